@@ -12,8 +12,8 @@ using parts::Json;
 
 namespace {
 
-/// Where what a hook printed begins: policies/service/runbook.cpp and service_rejoin.cpp say so. Or what the
-/// API server of a cluster has answered: daemon/kubernetes/clusters.cpp.
+/// These words precede the output of a hook (policies/service/runbook.cpp and rejoin.cpp), or the reply of a
+/// cluster's API server (daemon/kubernetes/clusters.cpp).
 constexpr std::array<std::string_view, 4> foreign_words{
     " hook failed: ", " hook is not known to have ended: ", " hook failed and was not required: ",
     " cannot be watched: "};
