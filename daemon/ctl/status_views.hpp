@@ -8,7 +8,7 @@ namespace fairway::ctl {
 /// Is it what was asked for: the service, or the datacenter, or was nothing named?
 bool asked_for(const Context& c, const std::string& service, const std::string& datacenter);
 /// Does the service, or one of its datacenters, have the name that was asked for?
-bool stands_in(const Context& c, const daemon::JsonValue& service);
+bool service_asked_for(const Context& c, const daemon::JsonValue& service);
 
 std::string state_of(const daemon::JsonValue& service); ///< in a word or two
 Colour colour_of(const daemon::JsonValue& service);     ///< by its state and by its alarms

@@ -68,7 +68,7 @@ void services(Context& c, const JsonValue& report) {
                                "then: fairwayctl reload");
     Rows rows{{"SERVICE", "STATE", "ACTIVE", "PREFERRED", "TTL", "SINCE", "WHY"}};
     for (const auto& s : report.at("services").items())
-        if (stands_in(c, s))
+        if (service_asked_for(c, s))
             rows.push_back({s.text("name"),
                             {state_of(s), colour_of(s)},
                             or_dash(s.text("active")),
@@ -169,7 +169,7 @@ void members(Context& c, const JsonValue& report, bool all) {
 void switches(Context& c, const JsonValue& report) {
     for (const auto& s : report.at("services").items()) {
         const auto w = s.at("switch");
-        if (w.is_null() || !stands_in(c, s)) continue;
+        if (w.is_null() || !service_asked_for(c, s)) continue;
         c.terminal.line("");
         c.terminal.line("switch " + w.text("id") + ": " + or_dash(w.text("from")) + " -> " + w.text("to") +
                             ", " + w.text("step") + " for " +
@@ -234,7 +234,7 @@ bool asked_for(const Context& c, const std::string& service, const std::string& 
     return !service.empty() && service == (title ? title->to_string() : said);
 }
 
-bool stands_in(const Context& c, const JsonValue& service) {
+bool service_asked_for(const Context& c, const JsonValue& service) {
     const auto endpoints = service.at("endpoints").items();
     return asked_for(c, service.text("name"), "") || std::ranges::any_of(endpoints, [&](const JsonValue& e) {
                return asked_for(c, "", e.text("datacenter"));
@@ -245,7 +245,7 @@ void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen) 
     for (const auto& s : report.at("services").items()) {
         const JsonValue automatic = s.at("automatic_failover");
         const std::string why = automatic.text("why_not");
-        if (why.empty() || !stands_in(c, s) || (!chosen && why.ends_with("as configured"))) continue;
+        if (why.empty() || !service_asked_for(c, s) || (!chosen && why.ends_with("as configured"))) continue;
         c.terminal.paragraph("Automatic failover of " + s.text("name") + " is off: " + why + ".");
     }
 }

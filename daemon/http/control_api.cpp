@@ -174,7 +174,8 @@ HttpResponse ControlApi::post(const HttpRequest& request, std::string_view what,
     const Commanded& came = std::get<Commanded>(*done);
     if (!came.elsewhere.valid()) return result(came.result, not_stored(came.stored));
     try {
-        if (came.elsewhere.wait_for(patience) == std::future_status::ready) return result(came.elsewhere.get());
+        if (came.elsewhere.wait_for(patience) == std::future_status::ready)
+            return result(came.elsewhere.get());
     } catch (const std::future_error&) {} // a reload has ended the connection to it
     return busy();
 }
@@ -188,7 +189,8 @@ HttpResponse ControlApi::kubernetes(const JsonValue& body, const Asker& asker) {
     if (auto key = unknown_field(body, "datacenter")) return error(400, "unknown field " + *key);
     const std::string datacenter = body.text("datacenter");
     if (datacenter.empty()) return error(400, "datacenter is missing");
-    const auto done = control_.ask([f = callbacks_.kubernetes, datacenter, asker] { return f(datacenter, asker); }, patience);
+    const auto done = control_.ask(
+        [f = callbacks_.kubernetes, datacenter, asker] { return f(datacenter, asker); }, patience);
     return done ? result(*done) : busy();
 }
 

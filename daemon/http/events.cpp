@@ -48,7 +48,7 @@ struct Events::Ring {
     unsigned streams = 0;
 
     /// Operators on this machine, operators from afar and strangers never take each other's places.
-    struct Door {
+    struct StreamQuota {
         unsigned most, most_per_peer;
         std::map<std::string, unsigned> readers{}; ///< by peer
 
@@ -59,10 +59,10 @@ struct Events::Ring {
             return all < most && (own == readers.end() || own->second < most_per_peer);
         }
     };
-    Door local{most_local, most_local}, remote{most_streams, most_per_peer},
+    StreamQuota local{most_local, most_local}, remote{most_streams, most_per_peer},
         anybody{most_streams, most_per_peer};
 
-    Door& door(const HttpRequest& request) {
+    StreamQuota& quota_of(const HttpRequest& request) {
         if (request.peer.empty()) return local;
         return request.anybody ? anybody : remote;
     }
@@ -75,7 +75,7 @@ class Events::Reader {
   public:
     Reader(std::shared_ptr<Ring> ring, const HttpRequest& request, std::uint64_t at)
         : ring_(std::move(ring)),
-          door_(ring_->door(request)),
+          quota_(ring_->quota_of(request)),
           peer_(request.peer),
           still_may_(request.still_may),
           connection_(request.connection),
@@ -85,7 +85,7 @@ class Events::Reader {
     ~Reader() {
         const std::lock_guard hold(ring_->mutex);
         --ring_->streams;
-        if (--door_.readers[peer_] == 0) door_.readers.erase(peer_);
+        if (--quota_.readers[peer_] == 0) quota_.readers.erase(peer_);
     }
 
     /// Waits for what comes next; empty: the end.
@@ -123,7 +123,7 @@ class Events::Reader {
     bool may() const { return !still_may_ || still_may_(); }
 
     std::shared_ptr<Ring> ring_;
-    Ring::Door& door_;
+    Ring::StreamQuota& quota_;
     std::string peer_;
     std::function<bool()> still_may_;
     int connection_;
@@ -136,10 +136,10 @@ Events::Events(std::chrono::milliseconds beat) : ring_(std::make_shared<Ring>(be
 
 void Events::configure(const WebLimits& readers, const WebLimits& operators) {
     const std::lock_guard hold(ring_->mutex);
-    for (const auto& [door, limits] :
+    for (const auto& [quota, limits] :
          {std::pair(&ring_->anybody, &readers), std::pair(&ring_->remote, &operators)}) {
-        door->most = limits->streams;
-        door->most_per_peer = limits->streams_per_client;
+        quota->most = limits->streams;
+        quota->most_per_peer = limits->streams_per_client;
     }
 }
 
@@ -156,7 +156,7 @@ void Events::publish(std::string_view event, std::string_view data) {
 
 HttpResponse Events::stream(const HttpRequest& request) {
     const std::lock_guard hold(ring_->mutex);
-    if (ring_->closed || !ring_->door(request).has_room(request.peer))
+    if (ring_->closed || !ring_->quota_of(request).has_room(request.peer))
         return {503, error_json("too many event streams are open. Try again later")};
     std::uint64_t at = ring_->last, seen = 0;
     if (const auto given = request.headers.find("last-event-id"); given != request.headers.end()) {
@@ -165,7 +165,7 @@ HttpResponse Events::stream(const HttpRequest& request) {
         if (seen <= ring_->last && seen + 1 >= ring_->first()) at = seen;
     }
     ++ring_->streams;
-    ++ring_->door(request).readers[request.peer];
+    ++ring_->quota_of(request).readers[request.peer];
     HttpResponse r{200, "", "text/event-stream"};
     r.more = [reader = std::make_shared<Reader>(ring_, request, at)] { return reader->next(); };
     return r;

@@ -13,7 +13,8 @@
 
 namespace fairway::daemon {
 
-HttpListeners::HttpListeners(const Model& model, Inherited& given) : model_(model), file_is_ours_(!given.control_stays) {
+HttpListeners::HttpListeners(const Model& model, Inherited& given)
+    : model_(model), file_is_ours_(!given.control_stays) {
     for (const auto& address : model.http.listen) {
         try {
             Descriptor fd = listen_tcp(address, &given.sockets);
@@ -52,12 +53,12 @@ bool is_for_machines(const std::string& path) {
 
 }
 
-HttpResponse HttpListeners::written(Scribe& scribe, const HttpRequest& request,
+HttpResponse HttpListeners::written(ResponseQueue& queue, const HttpRequest& request,
                                     const HttpServer::Handler& handler) const {
     const auto make = [&] { return [request, handler] { return handler(request); }; };
     if (ControlApi::is_comparison(request)) // each brings another configuration, which is loaded whole
-        return scribes_->comparisons.answer(std::to_string(++compared_), make(), comparison_patience);
-    return is_small(request) ? handler(request) : scribe.answer(Scribe::title(request), make());
+        return queues_->comparisons.answer(std::to_string(++compared_), make(), comparison_patience);
+    return is_small(request) ? handler(request) : queue.answer(ResponseQueue::title(request), make());
 }
 
 HttpResponse HttpListeners::read(const HttpRequest& request) const {
@@ -71,19 +72,20 @@ HttpResponse HttpListeners::read(const HttpRequest& request) const {
     }
     HttpRequest stranger = request;
     stranger.anybody = true;
-    return written(request.path == "/metrics" ? scribes_->metrics : scribes_->readers, stranger,
+    return written(request.path == "/metrics" ? queues_->metrics : queues_->readers, stranger,
                    callbacks_.readers);
 }
 
 void HttpListeners::open(Callbacks callbacks, const WebSettings& web, Inherited& given) {
     callbacks_ = std::move(callbacks);
-    scribes_ = std::make_unique<Scribes>();
+    queues_ = std::make_unique<ResponseQueues>();
     hosts_.configure(web.hosts, model_.node.name); // before anybody asks
     remote_ = std::make_unique<RemoteControl>(
         model_.control,
         [this](const HttpRequest& r, const std::string& who) {
-            return written(scribes_->remote, r, // what is read is the same for every operator
-                           [this, who](const HttpRequest& request) { return callbacks_.remote(request, who); });
+            return written(
+                queues_->remote, r, // what is read is the same for every operator
+                [this, who](const HttpRequest& request) { return callbacks_.remote(request, who); });
         },
         &given.sockets, callbacks_.refused, callbacks_.external_dns);
     HttpLimits local;
@@ -94,7 +96,7 @@ void HttpListeners::open(Callbacks callbacks, const WebSettings& web, Inherited&
     };
     servers_.push_back(std::make_unique<HttpServer>(
         std::move(control_socket_),
-        [this](const HttpRequest& r) { return written(scribes_->control, r, callbacks_.control); }, local));
+        [this](const HttpRequest& r) { return written(queues_->control, r, callbacks_.control); }, local));
     HttpLimits reading;
     reading.at_any_time = [](const HttpRequest& r) { return is_for_machines(r.path); };
     for (auto& [address, fd] : bound_)
@@ -111,13 +113,13 @@ void HttpListeners::configure(const WebSettings& web, const std::string& node) {
 
 void HttpListeners::close() {
     if (servers_.empty() && !control_socket_) return;
-    if (scribes_)
-        for (Scribe* s : {&scribes_->readers, &scribes_->metrics, &scribes_->control, &scribes_->remote,
-                          &scribes_->comparisons})
+    if (queues_)
+        for (ResponseQueue* s : {&queues_->readers, &queues_->metrics, &queues_->control, &queues_->remote,
+                                 &queues_->comparisons})
             s->close();
     servers_.clear();
     remote_.reset();
-    scribes_.reset();
+    queues_.reset();
     control_socket_.reset();
     if (file_is_ours_) unlink(model_.control.socket.c_str());
 }

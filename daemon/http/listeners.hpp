@@ -1,15 +1,16 @@
-// The listeners: every HTTP listener of the daemon, for readers, for the control socket and for remote control.
+// The listeners: every HTTP listener of the daemon, for readers, for the control socket and for remote
+// control.
 //
-// Large answers are made by a scribe for each door, so that no reader takes another door's turn, nor much
-// memory. Bound when made, open later: what is in the way of a start is found before anybody is answered.
-// Belongs to the control thread; the servers answer in threads of their own.
+// Large answers are made by a queue for each listener, so that no reader takes another listener's turn, nor
+// much memory. Bound when made, open later: what is in the way of a start is found before anybody is
+// answered. Belongs to the control thread; the servers answer in threads of their own.
 #pragma once
 
 #include "config/model.hpp"
 #include "config/web_settings.hpp"
 #include "daemon/http/hosts.hpp"
 #include "daemon/http/remote_control.hpp"
-#include "daemon/http/scribe.hpp"
+#include "daemon/http/response_queue.hpp"
 #include "daemon/http/server.hpp"
 #include "daemon/upgrade/inherited.hpp"
 
@@ -28,13 +29,13 @@ class HttpListeners {
     HttpListeners(const Model& model, Inherited& given);
     ~HttpListeners(); ///< closes them; the control socket's file goes, unless it is somebody else's by now
 
-    /// Who answers at each door, and who is told of what was refused there.
+    /// These functions handle the requests of each listener, and report those that were refused.
     struct Callbacks {
         HttpServer::Handler readers, control;
         RemoteControl::Answer remote;
         RemoteControl::Refused refused{}; ///< a token
         std::function<void(const std::string& name)>
-            unknown_host{}; ///< the status page was asked for by this name
+            unknown_host{};                  ///< the status page was asked for by this name
         RemoteControl::Knows external_dns{}; ///< it may send long lists
     };
     void open(Callbacks callbacks, const WebSettings& web, Inherited& given);
@@ -49,21 +50,22 @@ class HttpListeners {
     std::string remote() const;
 
     std::vector<Descriptor> sockets() const; ///< for another process
-    void leave();                             ///< accepts no more: another process does
-    unsigned connections() const;             ///< of readers and the control socket
+    void leave();                            ///< accepts no more: another process does
+    unsigned connections() const;            ///< of readers and the control socket
 
   private:
-    struct Scribes {
-        Scribe readers, metrics, control, remote, comparisons;
+    struct ResponseQueues {
+        ResponseQueue readers, metrics, control, remote, comparisons;
     };
     HttpResponse read(const HttpRequest& request) const; ///< at http.listen
-    /// What is large is made by a scribe.
-    HttpResponse written(Scribe& scribe, const HttpRequest& request, const HttpServer::Handler& handler) const;
+    /// Large responses are built in `queue`, and small ones at once.
+    HttpResponse written(ResponseQueue& queue, const HttpRequest& request,
+                         const HttpServer::Handler& handler) const;
 
     const Model& model_;
     Callbacks callbacks_;
     Hosts hosts_;
-    std::unique_ptr<Scribes> scribes_;
+    std::unique_ptr<ResponseQueues> queues_;
     mutable std::atomic<std::uint64_t> compared_ = 0;
     std::vector<std::pair<SocketAddress, Descriptor>> bound_;
     Descriptor control_socket_;

@@ -32,11 +32,17 @@ class Pages {
         /// Metrics with what was counted before this process; any thread. Empty: nothing was.
         std::function<std::string(std::string)> carried{};
         /// Engine::if_approved of each of these switches; control thread.
-        std::function<IfApproved(std::shared_ptr<const policies::Report>, std::vector<std::string>)> if_approved{};
+        std::function<IfApproved(std::shared_ptr<const policies::Report>, std::vector<std::string>)>
+            if_approved{};
     };
 
-    Pages(ControlThread& control_thread, NewestReport& reports, const Metrics& metrics, History& history, Callbacks callbacks)
-        : control_(control_thread), reports_(reports), metrics_(metrics), history_(history), callbacks_(std::move(callbacks)) {}
+    Pages(ControlThread& control_thread, NewestReport& reports, const Metrics& metrics, History& history,
+          Callbacks callbacks)
+        : control_(control_thread),
+          reports_(reports),
+          metrics_(metrics),
+          history_(history),
+          callbacks_(std::move(callbacks)) {}
 
     HttpResponse answer(const HttpRequest& request) const; ///< any thread but control
 

@@ -28,8 +28,8 @@ constexpr const char* tls_versions = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2
 
 /// libmicrohttpd's own limit, which nobody meets: Guests has ours.
 constexpr unsigned more_than_ever = 20'000;
-/// A handler's: what takes more is made elsewhere (daemon/http/scribe). Hundreds of threads with the usual 8 MB
-/// would not fit where address space is limited.
+/// A handler's: what takes more is made elsewhere (daemon/http/response_queue). Hundreds of threads with the
+/// usual 8 MB would not fit where address space is limited.
 constexpr std::size_t stack = std::size_t{1} << 20;
 constexpr auto look_at_the_time = 1s;
 
@@ -141,7 +141,8 @@ MHD_Result send(MHD_Connection* connection, const HttpResponse& r) {
     if (!response) return MHD_NO;
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, r.type.c_str());
     for (const auto& [name, value] : always) MHD_add_response_header(response, name, value);
-    if (r.more) // nginx would keep events until there are some kilobytes: ngx_http_proxy_module, proxy_buffering
+    if (r.more) // nginx would keep events until there are some kilobytes: ngx_http_proxy_module,
+                // proxy_buffering
         MHD_add_response_header(response, "X-Accel-Buffering", "no");
     if (r.status == MHD_HTTP_UNAUTHORIZED)
         MHD_add_response_header(response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
@@ -253,10 +254,11 @@ struct HttpServer::State {
     MHD_Result reply(MHD_Connection* connection, const Arriving& arriving) {
         Guests::Guest* guest = guest_of(connection);
         if (guest) guests.now_is(guest, Guests::Phase::waiting);
-        const bool may = !guest || (limits.at_any_time && limits.at_any_time(arriving.request)) ||
-                         guests.has_place(guest);
-        HttpResponse r = may ? answer(arriving)
-                             : HttpResponse{503, R"({"error":"all places are taken; try again in a moment"})"};
+        const bool may =
+            !guest || (limits.at_any_time && limits.at_any_time(arriving.request)) || guests.has_place(guest);
+        HttpResponse r =
+            may ? answer(arriving)
+                : HttpResponse{503, R"({"error":"all places are taken; try again in a moment"})"};
         if (r.more) {
             if (guest) guests.now_is(guest, Guests::Phase::listening);
             return send(connection, r);
@@ -321,7 +323,9 @@ int HttpServer::listening() const {
     return info ? info->listen_fd : -1;
 }
 
-void HttpServer::stop_accepting() { const Descriptor no_longer_listening(MHD_quiesce_daemon(state_->daemon)); }
+void HttpServer::stop_accepting() {
+    const Descriptor no_longer_listening(MHD_quiesce_daemon(state_->daemon));
+}
 
 unsigned HttpServer::connections() const {
     const auto* info = MHD_get_daemon_info(state_->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);

@@ -1,4 +1,4 @@
-#include "daemon/http/scribe.hpp"
+#include "daemon/http/response_queue.hpp"
 
 #include "daemon/base/memory.hpp"
 
@@ -17,9 +17,9 @@ HttpResponse come_again() {
 constexpr std::size_t large = std::size_t{128} << 10;
 }
 
-Scribe::Scribe() : thread_([this] { write(); }) {}
+ResponseQueue::ResponseQueue() : thread_([this] { write(); }) {}
 
-void Scribe::close() {
+void ResponseQueue::close() {
     {
         const std::lock_guard hold(mutex_);
         stop_ = true;
@@ -29,18 +29,18 @@ void Scribe::close() {
     work_.notify_one();
 }
 
-Scribe::~Scribe() {
+ResponseQueue::~ResponseQueue() {
     close();
     thread_.join();
 }
 
-std::string Scribe::title(const HttpRequest& request) {
+std::string ResponseQueue::title(const HttpRequest& request) {
     std::string all = request.path;
     for (const auto& [key, value] : request.query) all += '\n' + key + '=' + value;
     return all;
 }
 
-std::shared_ptr<Scribe::Order> Scribe::ordered(const std::string& what, Make make) {
+std::shared_ptr<ResponseQueue::Order> ResponseQueue::ordered(const std::string& what, Make make) {
     const std::lock_guard hold(mutex_);
     if (stop_) return nullptr;
     auto same = std::ranges::find_if(orders_, [&](const auto& o) { return o->what == what; });
@@ -56,7 +56,7 @@ std::shared_ptr<Scribe::Order> Scribe::ordered(const std::string& what, Make mak
     return *same;
 }
 
-HttpResponse Scribe::answer(const std::string& what, Make make, std::chrono::milliseconds at_most) {
+HttpResponse ResponseQueue::answer(const std::string& what, Make make, std::chrono::milliseconds at_most) {
     const auto order = ordered(what, std::move(make));
     if (!order) return come_again();
     const bool ready = order->answer.wait_for(at_most) == std::future_status::ready;
@@ -67,7 +67,7 @@ HttpResponse Scribe::answer(const std::string& what, Make make, std::chrono::mil
     return ready ? order->answer.get() : come_again();
 }
 
-void Scribe::write() {
+void ResponseQueue::write() {
     for (;;) {
         std::unique_lock hold(mutex_);
         work_.wait(hold, [&] { return stop_ || !orders_.empty(); });

@@ -1,8 +1,8 @@
-// The scribe: makes the large answers of one door, one after the other, in a thread of its own.
+// This queue builds the large responses of one listener, one after the other, in a thread of its own.
 //
 // A report of 2,000 services takes tens of megabytes while it is written, and anybody may ask for it. So only
 // one is written at a time, and all who asked for the same thing before it was begun are handed the same
-// text. Who would wait too long is told to come again.
+// text. A request that would wait too long gets status 503.
 #pragma once
 
 #include "daemon/http/server.hpp"
@@ -18,7 +18,7 @@
 
 namespace fairway::daemon {
 
-class Scribe {
+class ResponseQueue {
   public:
     using Make = std::function<HttpResponse()>;
 
@@ -26,9 +26,11 @@ class Scribe {
     /// Longer than the control thread is waited for, and than the largest what-if takes.
     static constexpr std::chrono::seconds patience{15};
 
-    Scribe();
-    ~Scribe();    ///< after the answer under way
-    void close(); ///< who waits is told to come again, and who comes
+    ResponseQueue();
+    /// Waits for the response that is being built.
+    ~ResponseQueue();
+    /// Waiting requests and all later ones get status 503.
+    void close();
 
     /// `what` is asked for, and `make` makes it. 503: too many wait, or it would take too long. Any thread.
     HttpResponse answer(const std::string& what, Make make, std::chrono::milliseconds at_most = patience);

@@ -1,7 +1,7 @@
 // Large answers are written one at a time, once for all who wait for the same.
 #include "daemon/ctl/client.hpp"
 #include "daemon/http/listeners.hpp"
-#include "daemon/http/scribe.hpp"
+#include "daemon/http/response_queue.hpp"
 #include "tests/unit/daemon/scratch.hpp"
 
 #include <doctest/doctest.h>
@@ -15,12 +15,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A scribe that is busy until it is told to go on.
+/// A queue that is busy until it is told to go on.
 struct Busy {
     std::promise<void> begun, go_on;
-    Scribe scribe;
+    ResponseQueue queue;
     std::future<HttpResponse> first = std::async(std::launch::async, [this] {
-        return scribe.answer("first", [this] {
+        return queue.answer("first", [this] {
             begun.set_value();
             go_on.get_future().wait();
             return HttpResponse{200, "first"};
@@ -38,7 +38,7 @@ TEST_CASE("who asks for the same thing while it is not begun is handed the same 
     for (int i = 0; i < 20; ++i)
         all.push_back(std::async(std::launch::async, [&] {
             ++asked;
-            return b.scribe.answer("status", [&] { return ++made, HttpResponse{200, "text"}; });
+            return b.queue.answer("status", [&] { return ++made, HttpResponse{200, "text"}; });
         }));
     while (asked < 20) std::this_thread::sleep_for(1ms);
     std::this_thread::sleep_for(50ms); // from being asked to waiting
@@ -54,7 +54,7 @@ TEST_CASE("who asks for the same thing while it is not begun is handed the same 
 TEST_CASE("who asks once it has begun is not given what was true before") {
     Busy b;
     auto later = std::async(std::launch::async, [&] {
-        return b.scribe.answer("first", [] { return HttpResponse{200, "new"}; });
+        return b.queue.answer("first", [] { return HttpResponse{200, "new"}; });
     });
     b.go_on.set_value();
     CHECK(*later.get().shared == "new");
@@ -63,37 +63,37 @@ TEST_CASE("who asks once it has begun is not given what was true before") {
 TEST_CASE("what would take too long is told to come again, and is not made for nobody") {
     Busy b;
     bool made = false;
-    CHECK(b.scribe
+    CHECK(b.queue
               .answer(
                   "x", [&] { return made = true, HttpResponse{}; }, 10ms)
               .status == 503);
     b.go_on.set_value();
-    CHECK(b.scribe.answer("y", [] { return HttpResponse{204}; }).status == 204);
+    CHECK(b.queue.answer("y", [] { return HttpResponse{204}; }).status == 204);
     CHECK_FALSE(made);
 }
 
-TEST_CASE("too many different things are refused at once, and a scribe that ends leaves nobody waiting") {
+TEST_CASE("too many different things are refused at once, and a queue that ends leaves nobody waiting") {
     Busy b;
     std::vector<std::future<HttpResponse>> all;
     std::atomic<int> refused = 0;
-    for (std::size_t i = 0; i < Scribe::most_waiting + 5; ++i)
+    for (std::size_t i = 0; i < ResponseQueue::most_waiting + 5; ++i)
         all.push_back(std::async(std::launch::async, [&, i] {
-            auto r = b.scribe.answer(std::to_string(i), [] { return HttpResponse{}; });
+            auto r = b.queue.answer(std::to_string(i), [] { return HttpResponse{}; });
             refused += r.status == 503;
             return r;
         }));
     while (refused < 5) std::this_thread::sleep_for(1ms);
-    b.scribe.close();
+    b.queue.close();
     for (auto& a : all) CHECK(a.get().status == 503);
-    CHECK(b.scribe.answer("z", [] { return HttpResponse{}; }).status == 503);
+    CHECK(b.queue.answer("z", [] { return HttpResponse{}; }).status == 503);
     b.go_on.set_value();
     CHECK(b.first.get().status == 200);
 }
 
 TEST_CASE("an answer that fails is the asker's to tell of, and the next one is made") {
-    Scribe scribe;
-    CHECK_THROWS_AS(scribe.answer("x", []() -> HttpResponse { throw std::bad_alloc(); }), std::bad_alloc);
-    CHECK(scribe.answer("y", [] { return HttpResponse{204}; }).status == 204);
+    ResponseQueue queue;
+    CHECK_THROWS_AS(queue.answer("x", []() -> HttpResponse { throw std::bad_alloc(); }), std::bad_alloc);
+    CHECK(queue.answer("y", [] { return HttpResponse{204}; }).status == 204);
 }
 
 TEST_CASE("configurations are compared one after the other, which holds up nothing else") {
