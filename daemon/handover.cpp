@@ -17,11 +17,11 @@ namespace {
 
 /// Starting, preparing and serving of the new process may take 79 s; after that it has failed.
 constexpr auto upgrade_patience = 90s;
-/// For the control thread to leave the sockets: it may be in the middle of a reload.
+/// The control thread has this long to leave the sockets, because it may be in the middle of a reload.
 constexpr auto leaving_patience = 60s;
-/// For the last writes before the new process reads them; a disk that is slower is no disk to upgrade on.
+/// The last writes have this long to reach the disk before the new process reads them.
 constexpr auto store_empties = 5s;
-/// How long connections go on in a process whose place was taken: as long as an idle one of DNS would.
+/// The replaced process keeps its connections for as long as an idle DNS connection would last.
 constexpr auto last_connections = 10s;
 
 }
@@ -71,7 +71,7 @@ CommandResult Handover::replace_us(const Asker& asker) {
     } catch (const std::exception& e) { return refusal(e.what()); }
 }
 
-/// Empty, or what is in the way.
+/// Returns the reason of a failure, or an empty string.
 std::string Handover::prepare(Successor& next) {
     if (!next.hear("hello", to_start, stop_)) return next.why();
     if (next.said().text("protocol") != TakeoverLink::protocol)
@@ -105,7 +105,7 @@ std::vector<Descriptor> Handover::sockets() {
     return parts_.control_thread.ask(all, ControlApi::patience).value_or(std::vector<Descriptor>());
 }
 
-/// Empty, or what is in the way.
+/// Returns the reason of a failure, or an empty string.
 std::string Handover::hand_over(Successor& next, const Asker& asker) {
     if (auto why = hold_still(); !why.empty()) return why;
     next.tell("yours", {{"who", asker.who}, {"from", asker.from}});
@@ -121,8 +121,8 @@ std::string Handover::hand_over(Successor& next, const Asker& asker) {
     return "";
 }
 
-/// From now on we decide nothing and write nothing, and what we decided is on disk. Empty, or why it is not
-/// so.
+/// From now on we decide nothing and write nothing, and what we decided is on disk. Returns the reason of a
+/// failure, or an empty string.
 std::string Handover::hold_still() {
     const auto ask = [this](auto f) {
         return parts_.control_thread.ask(std::move(f), ControlApi::patience)

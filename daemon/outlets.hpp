@@ -9,23 +9,24 @@
 
 namespace fairway::daemon {
 
-/// What the controller tells the world outside the decision. None of them may block; unset ones are left out.
+/// The controller calls these functions after a decision. None of them may block; unset ones are skipped.
 struct Outlets {
     /// Hands changed plans to dns/: `changed` names the services, `engine` has their plans. After a reload it
     /// names every service of the new model.
     std::function<void(std::span<const ServiceIndex> changed, const policies::Engine& engine,
                        std::uint64_t generation)>
         publish;
-    /// Log, journal, metrics and notifications; once per transition, as it is decided (`published` unset).
+    /// Reports each transition to log, journal, metrics and notifications when it is decided. `published` is
+    /// unset.
     std::function<void(const LoggedTransition&)> happened;
-    /// The same happening again once its answer is out, with `published` set; only for those that changed a
-    /// plan.
+    /// Reports a transition that changed a plan again when its answer is served. `published` is set.
     std::function<void(const LoggedTransition&)> answered;
-    /// In a cluster: what the other nodes are to be told, and all that is looked at, whenever that is
-    /// another.
+    /// Sends votes to the other nodes of a cluster.
     std::function<void(policies::VoteMessage)> votes{};
+    /// Gives the cluster the list of probed members whenever it changes.
     std::function<void(std::span<const policies::Member>)> members{};
-    std::uint64_t last_id = 0; ///< the journal's last number: happenings are numbered on from it
+    /// Transitions are numbered on from this id, which is the last one in the journal.
+    std::uint64_t last_id = 0;
 };
 
 } // namespace fairway::daemon
