@@ -100,7 +100,7 @@ bool tells_each(const Context& c) {
 }
 
 std::vector<policies::Moment> moments(const Context& c, const std::vector<JsonValue>& entries) {
-    std::vector<policies::Happening> all;
+    std::vector<policies::HistoryEntry> all;
     for (const JsonValue& e : entries) {
         const auto at = seconds_of(e.text("at"));
         const bool hook = e.text("kind") == "hook" && e.at("result").flag("ok");

@@ -72,8 +72,8 @@ Severity severity_of(const JournalEntry& e) {
 
 bool succeeded(const JournalEntry& e) { return JsonValue::parse(e.result).value_or(JsonValue()).flag("ok"); }
 
-std::vector<Happening> happenings(const std::vector<JournalLine>& lines) {
-    std::vector<Happening> all;
+std::vector<HistoryEntry> entries_of(const std::vector<JournalLine>& lines) {
+    std::vector<HistoryEntry> all;
     for (const JournalLine& l : lines) {
         const JournalEntry& e = l.entry;
         if (e.kind == JournalEntry::Kind::transition)
@@ -162,7 +162,7 @@ std::string overrides(const Facts& f) {
 
 std::string moments(const Facts& f, std::string_view title, std::size_t most, bool each) {
     std::string items;
-    const auto all = moments_of(each ? std::vector<Happening>(f.history.size()) : happenings(f.history));
+    const auto all = moments_of(each ? std::vector<HistoryEntry>(f.history.size()) : entries_of(f.history));
     for (const Moment& m : std::span(all).first(std::min(all.size(), most))) items += moment_item(f, m);
     const std::string none = f.history_problem.empty() ? "Nothing has happened." : escape(f.history_problem);
     return section("timeline", title,

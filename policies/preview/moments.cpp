@@ -43,12 +43,12 @@ constexpr std::array<Telling, 9> tellings{
       "services have their redundancy again",
       true}}};
 
-std::string told(std::span<const Happening> all) {
+std::string told(std::span<const HistoryEntry> all) {
     std::string text;
     for (const Telling& kind : tellings) {
         std::set<std::string_view> services, places;
         std::size_t times = 0;
-        for (const Happening& h : all) {
+        for (const HistoryEntry& h : all) {
             if (std::ranges::find(kind.changes, std::string_view(h.what)) == kind.changes.end()) continue;
             ++times;
             services.insert(h.service);
@@ -65,7 +65,7 @@ std::string told(std::span<const Happening> all) {
 
 } // namespace
 
-std::vector<Moment> moments_of(std::span<const Happening> all) {
+std::vector<Moment> moments_of(std::span<const HistoryEntry> all) {
     std::vector<Moment> moments;
     for (std::size_t first = 0; first < all.size();) {
         std::size_t end = first + 1;
@@ -79,7 +79,7 @@ std::vector<Moment> moments_of(std::span<const Happening> all) {
             continue;
         }
         const auto these = all.subspan(first, end - first);
-        const Severity worst = std::ranges::max(these, {}, &Happening::severity).severity;
+        const Severity worst = std::ranges::max(these, {}, &HistoryEntry::severity).severity;
         moments.push_back({first, end - first, told(these), worst});
         first = end;
     }

@@ -11,19 +11,19 @@ namespace fairway::policies {
 
 /// A transition as the journal has it, or a hook that succeeded. Without `what` it stands alone: what
 /// somebody ordered, and what failed.
-struct Happening {
+struct HistoryEntry {
     WallTime at{};
     std::string what{}, service{}, datacenter{};
     Severity severity = Severity::info;
 };
 
 struct Moment {
-    std::size_t first = 0, count = 1; ///< of the happenings
+    std::size_t first = 0, count = 1; ///< of the entries
     std::string text{};               ///< what they come to; empty: each one is told by itself
     Severity severity = Severity::info;
 };
 
 /// All of them, in the order in which they are given: the newest first, or last.
-std::vector<Moment> moments_of(std::span<const Happening> all);
+std::vector<Moment> moments_of(std::span<const HistoryEntry> all);
 
 } // namespace fairway::policies

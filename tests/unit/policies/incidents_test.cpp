@@ -124,7 +124,7 @@ TEST_CASE("a reason becomes a sentence; what is typed stays as it is typed") {
 
 TEST_CASE("what happened together is told together, a few changes and what people did by themselves") {
     const WallTime t = dawn_wall;
-    std::vector<Happening> all;
+    std::vector<HistoryEntry> all;
     for (int i = 0; i < 6; ++i) all.push_back({t + i * 1s, "member-down", "", "east"});
     for (int i = 0; i < 4; ++i) all.push_back({t + 6s, "plan-changed", "s" + std::to_string(i % 3), ""});
     all.push_back({t + 7s});
