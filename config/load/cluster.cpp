@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
+#include <map>
 
 namespace fairway::load {
 namespace {
@@ -108,6 +110,28 @@ void choose_for_two(const Mapping& m, const Cluster& c, Binding& b) {
         b.problems.warning(m.place(),
                            "fewer than three datacenters have a name server. A witness in a third place "
                            "(`role: witness`) tells a dead site from a cut link");
+    else if (!references && c.no_quorum == Cluster::NoQuorum::unsaid)
+        b.problems.warning(m.place(),
+                           "there are no `self_doubt.references`. If most datacenters die, the last name "
+                           "server takes itself for cut off and keeps answering them. Give a "
+                           "reference, or say `no_quorum: hold`");
+}
+
+/// The place of a member is known if it runs on the host of a name server. Otherwise its host is its place.
+void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
+    std::map<std::string, std::size_t> members;
+    for (std::string_view url : c.etcd.endpoints) {
+        url.remove_prefix(url.rfind('/') + 1);
+        const std::string_view host =
+            url.starts_with('[') ? url.substr(1, url.find(']') - 1) : url.substr(0, url.find(':'));
+        const auto node = std::ranges::find(c.nodes, host, &ClusterNode::host);
+        ++members[node == c.nodes.end() ? std::string(host) : node->datacenter];
+    }
+    for (const auto& [place, there] : members)
+        if (2 * there > c.etcd.endpoints.size())
+            b.problems.warning(m.place(), "the etcd is lost if " + place +
+                                              " is lost, and no hook begins by itself "
+                                              "then. Name members in three datacenters");
 }
 
 /// Every member answers alone, so an even number stands no more losses than one less.
@@ -157,8 +181,20 @@ void read_cluster(const Node& n, Binding& b) {
     read_nodes(m, c, b);
     if (c.nodes.empty()) return;
     choose_for_two(m, c, b);
+    review_places_of_etcd(m, c, b);
     find_self(m, c, b);
     if (c && c.etcd && !b.runbook_said && !c.nodes[c.self].witness) b.model.node.runbook = true;
+}
+
+void review_probes_of_cluster(const Binding& b, const std::map<std::string, double>& by_target) {
+    constexpr double most = 10;
+    const auto busiest = std::ranges::max_element(by_target, {}, [](const auto& t) { return t.second; });
+    if (busiest == by_target.end()) return;
+    const double together = busiest->second * static_cast<double>(b.model.cluster.nodes.size());
+    if (together <= most) return;
+    b.problems.warning({b.file}, "all name servers together probe " + busiest->first + " " +
+                                     std::to_string(std::lround(std::ceil(together))) +
+                                     " times a second. Choose a longer interval if that is too much for it");
 }
 
 void review_cluster(const Binding& b, const Service& s, const Place& place) {

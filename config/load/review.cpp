@@ -314,10 +314,14 @@ constexpr double looks_a_thread = 5000;
 void ceiling_of_looks(Binding& b) {
     double a_second = 0;
     std::set<std::string> seen; // identical ones run once
+    std::map<std::string, double> by_target;
     const auto count = [&](const Service& s, const Endpoint& e, CheckIndex c) {
-        for (const ProbeSpec& p : probe_specs(b.model, s, e, c))
-            if (!std::holds_alternative<PushCheck>(p.check->kind) && seen.insert(p.key()).second)
-                a_second += 1 / std::chrono::duration<double>(p.check->timing.interval).count();
+        for (const ProbeSpec& p : probe_specs(b.model, s, e, c)) {
+            if (std::holds_alternative<PushCheck>(p.check->kind) || !seen.insert(p.key()).second) continue;
+            const double rate = 1 / std::chrono::duration<double>(p.check->timing.interval).count();
+            a_second += rate;
+            if (b.model.cluster && p.port != 0) by_target[p.target_text()] += rate;
+        }
     };
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
         const Service& s = b.model.services[i];
@@ -327,6 +331,7 @@ void ceiling_of_looks(Binding& b) {
                 if (*tier && is_checked(s, e))
                     each_check(**tier, [&](CheckIndex c, bool) { count(s, e, c); });
     }
+    review_probes_of_cluster(b, by_target);
     const unsigned threads = b.model.probes.threads;
     if (a_second <= looks_a_thread * threads) return;
     const auto text = [](double n) { return std::to_string(static_cast<long>(std::ceil(n))); };

@@ -121,3 +121,32 @@ TEST_CASE("a check has one name on all nodes, whatever its rhythm, files and acc
     const auto tls_check = name("{type: https, name: a}");
     CHECK(tls_check == name("{type: https, name: a, tls: {ca: pem}}"));
 }
+
+TEST_CASE("a cluster is warned of missing references, an etcd in one place, and too many probes") {
+    const auto warns = [](const Loaded& l, const char* words) {
+        REQUIRE_MESSAGE(l.model, l.told());
+        return l.told().find(words) != std::string::npos;
+    };
+    CHECK(warns(with("{name: ns1}", three), "no `self_doubt.references`"));
+    CHECK_FALSE(warns(with("{name: ns1}", three, "  no_quorum: hold\n"), "no `self_doubt.references`"));
+    const auto etcd = [](const std::string& second) {
+        return with("{name: ns1}", three + node("ns3", "east"),
+                    "  etcd: {endpoints: ['https://ns1.example.net:2379', 'https://" + second +
+                        ".example.net:2379', 'https://[2001:db8::9]:2379']}\n");
+    };
+    CHECK(warns(etcd("ns3"), "etcd is lost if east is lost"));
+    CHECK_FALSE(warns(etcd("ns2"), "etcd is lost"));
+    const auto probed = [](const std::string& interval) {
+        return Loaded("node: {name: ns1}\nzones: {example.com: {nameservers: {ns1: [192.0.2.53]}}}\n"
+                      "datacenters: {east: {}}\nchecks: {web: {type: tcp, port: 80, interval: " +
+                          interval +
+                          "}}\n"
+                          "services: {a.example.com: {policy: weighted, application: web, "
+                          "endpoints: {east: {addresses: [192.0.2.1]}}}}\n"
+                          "cluster:\n  name: prod\n" +
+                          tls + "  nodes:\n" + three,
+                      {{"pem", ""}});
+    };
+    CHECK(warns(probed("250ms"), "probe 192.0.2.1:80 12 times a second"));
+    CHECK_FALSE(warns(probed("1s"), "times a second"));
+}
