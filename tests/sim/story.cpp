@@ -88,6 +88,9 @@ void Story::runs(Duration d) {
     if (!started_) start();
     time_.run_until(now() + d);
     if (!daemon_) return;
+    // A report costs five times as much as a simulated second, so a quiet one is kept for a while.
+    if (last_report_ && reported_.first == journal_.size() && now() - reported_.second < 10s) return;
+    reported_ = {journal_.size(), now()};
     last_report_ = std::make_shared<const Report>(report());
     for (const Alarm& a : last_report_->alarms)
         if (auto wrong = no_copy(a.text); !wrong.empty()) problem(wrong);
@@ -105,6 +108,7 @@ void Story::kill_daemon() {
     looks_before_ += looks_now();
     if (disk_.writes() == writes_before_) last_generation_ = 0; // nothing it said is on disk: nobody can know
     daemon_.reset();
+    last_report_.reset();
     for (auto& [name, answers] : answers_) answers.nobody(now());
 }
 
@@ -132,6 +136,7 @@ void Story::step_clock(Duration by) {
 
 void Story::reload(std::string_view yaml) {
     model_ = load_story(yaml);
+    last_report_.reset();
     if (daemon_) daemon_->controller->reload(model_); // else it is read at the next start
 }
 

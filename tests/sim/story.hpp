@@ -173,6 +173,8 @@ class Story {
     World world_;
     Disk disk_;
     std::shared_ptr<const policies::Report> last_report_;
+    /// The journal had this size when the last report was made, at this moment.
+    std::pair<std::size_t, Moment> reported_;
     Runbook runbook_;
     std::unique_ptr<Daemon> daemon_;
     bool started_ = false;

@@ -140,9 +140,15 @@ void Faults::misinforms() {
     }
     const Target* one = random_.pick(all);
     const auto scope = random_.below(3);
+    const bool serves_nobody = random_.chance(0.15);
+    if (serves_nobody) what = "serves nobody, and names no role";
     for (auto* t : all) {
         if (scope == 0 && t != one) continue;
         if (scope == 1 && t->site != one->site) continue;
+        if (serves_nobody) { // That is no misinformation: its users get the same answer.
+            if (t->database->state() == Database::State::running) t->database->starts_up();
+            continue;
+        }
         t->says = says;
         if (says.outcome == Outcome::fail && t->database->role() == Role::primary) t->says->facts.role = Role::primary;
     }

@@ -49,6 +49,7 @@ Watch::Truth Watch::seen(const Service& service, EndpointIndex e) const {
         Observation seen;
         auto takes = world.see(web, story_.now(), seen, world.own);
         truth.works |= seen.outcome == Outcome::pass && takes < 2s;
+        truth.answers |= seen.heard() && seen.reason != Reason::refused && takes < 2s;
     }
     if (!service.stateful) return truth;
     auto& server = world.target(SocketAddress{fairway::sim::database_of(endpoint), 5432}.to_string());
@@ -60,6 +61,7 @@ Watch::Truth Watch::seen(const Service& service, EndpointIndex e) const {
     if (!service.follows_primary()) truth.works &= answers;
     truth.primary = answers && seen.facts.role == Role::primary;
     truth.epoch = seen.facts.epoch.value_or(0);
+    truth.answers |= seen.heard() && seen.reason != Reason::refused;
     return truth;
 }
 
@@ -76,6 +78,10 @@ const policies::ServiceReport& Watch::report(const std::string& service) {
     return *found;
 }
 
+bool Watch::is_well(const Truth& t) const {
+    return t.primary && t.works && story_.now() - std::max(t.since, t.primary_since) > surely_known;
+}
+
 void Watch::see_truth() {
     for (const auto& service : story_.model().services)
         for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) {
@@ -90,6 +96,8 @@ void Watch::see_truth() {
             known.works = now.works;
             known.primary = now.primary;
             known.epoch = now.epoch;
+            if (!now.answers) known.last_gone = story_.now();
+            if (is_well(known) && deciding_for_itself()) known.last_well = story_.now();
         }
 }
 
@@ -136,7 +144,9 @@ std::map<std::string, std::string> Watch::places() const {
 /// taken by a move, which says why.
 void Watch::judge_places() {
     if (story_.now() - faults_.last_restart() > 1min) return;
+    if (std::exchange(writes_judged_, story_.disk().writes()) == story_.disk().writes()) return;
     const auto now = places();
+    if (now != places_) report_.reset();
     for (const auto& drawn : settings_.services) {
         const auto name = drawn.name + ".gtm.example.com";
         const auto place = now.find(name);
@@ -323,7 +333,8 @@ void Watch::judge_switches() {
     }
 }
 
-/// No fence and no promotion begins by itself where the primary and its application are well (L15).
+/// A fence or a promotion begins by itself only if nothing in the site answers, or if its database or its
+/// application has failed for `no_primary_hold` (L15).
 void Watch::judge_fence(const Run& run) {
     for (const auto& drawn : settings_.services) {
         if (drawn.name + ".gtm.example.com" != run.service || !drawn.follows || drawn.grouped) continue;
@@ -333,11 +344,12 @@ void Watch::judge_fence(const Run& run) {
         if (story_.now() - run.begun > 2s)
             continue; // strikes follow each other at once: nobody looked at that time
         const Truth& t = site->second;
-        const bool well =
-            t.primary && t.works && story_.now() - std::max(t.since, t.primary_since) > surely_known;
-        if (well)
-            problem(drawn.name + ": " + std::string(to_string(run.step)) + " of a healthy primary in " +
-                    run.from);
+        const std::string what = drawn.name + ": " + std::string(to_string(run.step));
+        if (is_well(t)) problem(what + " of a healthy primary in " + run.from);
+        const auto& model = story_.model();
+        const Duration hold = model.services[*model.find_titled(run.service)].no_primary_hold;
+        if (t.last_gone < t.last_well && run.begun - t.last_well < hold - 1s)
+            problem(what + " before no_primary_hold is over, although " + run.from + " answers");
     }
 }
 

@@ -32,10 +32,14 @@ class Watch {
         bool primary = false; ///< answers and says so
         std::uint64_t epoch = 0;
         Moment since{}, primary_since{}, last_primary = -1h;
+        /// Something in the site answers, whatever it says.
+        bool answers = false;
+        Moment last_gone = -1h, last_well = -1h;
     };
     using Key = std::pair<std::string, std::string>; ///< service, site
 
     void see_truth();
+    bool is_well(const Truth& t) const;
     Truth seen(const Service& service, EndpointIndex e) const;
     void judge_empty(const Drawn& service, const Answer& answer);
     void judge_excluded(const Drawn& service, const Answer& answer);
@@ -66,6 +70,7 @@ class Watch {
     std::map<std::string, std::string> places_; ///< as they were at the last look after a start, or before it
     std::map<std::string, std::uint64_t> highest_epoch_;
     std::size_t runs_judged_ = 0;
+    std::uint64_t writes_judged_ = 0;
     Moment last_doubt_ = -1h;
     std::optional<Moment> doubts_since_;
     std::optional<Moment> apart_since_;
