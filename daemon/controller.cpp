@@ -398,11 +398,13 @@ void Controller::reload(ModelPtr model) {
 }
 
 void Controller::told(NodeIndex from, const VoteMessage& votes) {
-    if (!state_->still) state_->carry_out(state_->engine.told(from, votes, state_->loop.now()));
+    if (state_->still) return state_->missed.push_back([this, from, votes] { told(from, votes); });
+    state_->carry_out(state_->engine.told(from, votes, state_->loop.now()));
 }
 
 void Controller::peer(NodeIndex node, const PeerState& is) {
-    if (!state_->still) state_->carry_out(state_->engine.peer(node, is, state_->loop.now()));
+    if (state_->still) return state_->missed.push_back([this, node, is] { peer(node, is); });
+    state_->carry_out(state_->engine.peer(node, is, state_->loop.now()));
 }
 
 void Controller::records_answer(bool answers) {

@@ -43,6 +43,8 @@ struct Override {
     bool forced = false;    ///< even if nothing is left
     bool this_node = false; ///< it is told to nobody
     bool ended = false;     ///< kept, so that nobody brings it back
+    /// This node was away for long, or has a wrong clock, so the others know better whether it still holds.
+    bool unsure = false;
     bool rests = false; ///< set at the same time as another one elsewhere: together they would leave nothing
 };
 

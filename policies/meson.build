@@ -18,6 +18,8 @@ policies_lib = static_library('policies',
   'engine/switches.cpp', 'engine/votes_report.cpp', 'zone_version.cpp',
   'health/inventory.cpp', 'clock_evidence.cpp', 'health/dns_records.cpp',
   'engine/renamed.cpp',
+  'engine/claims.cpp',
+  'service/shared_claim.cpp',
   cpp_pch: '../config/pch/model.hpp', override_options: 'unity_size=16',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

@@ -76,6 +76,10 @@ struct HookRequest {
     std::optional<Duration> lag; ///< of the target behind the last known primary
     bool alone = false;          ///< as the switch is: the shared records are not asked
     std::uint64_t token = 0;     ///< in a cluster with shared records: higher than that of every hook before
+    /// This is when the reason for the hook was judged. It is empty if the hook may begin at any later time.
+    std::optional<Now> judged{};
+    /// No fence of this switch was requested before this one.
+    bool first_fence = false;
 };
 
 struct HookResult {
@@ -87,6 +91,9 @@ struct HookResult {
     bool lost = false;  ///< what ran it is gone: nobody knows how far the hook came
     bool barred = false; ///< it did not begin: another name server runs it, or may do so (L28)
     std::string by{};    ///< that name server, if it is known
+    /// It was barred because the right to run it came late, so its reason is judged anew.
+    bool late = false;
+    bool first_fence = false;
 };
 
 } // namespace fairway::policies

@@ -1,6 +1,7 @@
 #include "daemon/cluster/etcd.hpp"
 
 #include "config/system/text_file.hpp"
+#include "daemon/base/lines.hpp"
 #include "daemon/json/etcd_words.hpp"
 
 #include <curl/curl.h>
@@ -15,6 +16,9 @@ namespace {
 
 /// 2,000 latches and as many overrides are a megabyte.
 constexpr std::size_t most_octets = std::size_t{32} << 20;
+
+/// A watch is renewed before a firewall forgets its silent connection.
+constexpr Duration watch_lasts = 4min;
 
 /// Called by libcurl at least once a second.
 int give_up(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
@@ -65,12 +69,40 @@ class Etcd::Line {
         return token_.empty() ? login : post(member, path, body, stop);
     }
 
+    /// Calls `changed` for each line of a watch, until the watch ends or `current` names another member.
+    void watch(const std::atomic<std::size_t>& current, const std::string& prefix,
+               const std::function<void()>& changed, const std::stop_token& stop) {
+        const std::size_t member = current;
+        // A watch without a valid token is cancelled within a status of 200, so a range logs in first.
+        if (ask(member, "/v3/kv/range", etcd::range(prefix + "?", 0), stop).status != 200) return;
+        const std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)> multi(curl_multi_init(),
+                                                                          curl_multi_cleanup);
+        if (!multi) return;
+        const std::stop_callback wake(stop, [&] { curl_multi_wakeup(multi.get()); });
+        const std::string body = etcd::watch(prefix);
+        std::string text;
+        const Headers headers = prepare(member, "/v3/watch", body, text, stop);
+        // Without this header a member that has lost its majority keeps a watch silent for ever.
+        curl_slist_append(headers.get(), "Grpc-Metadata-hasleader: true");
+        curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, static_cast<long>(watch_lasts / 1ms));
+        curl_multi_add_handle(multi.get(), easy_);
+        const auto take_line = [&](std::string_view line) { return changed(), etcd::watch_goes_on(line); };
+        for (int running = 1; !stop.stop_requested() && current == member;) {
+            const std::size_t had = text.size();
+            if (curl_multi_perform(multi.get(), &running) != CURLM_OK) break;
+            if (!take_lines(text, text.size() - had, take_line) || running == 0) break;
+            curl_multi_poll(multi.get(), nullptr, 0, 1000, nullptr);
+        }
+        curl_multi_remove_handle(multi.get(), easy_);
+    }
+
   private:
-    Said post(std::size_t member, const std::string& path, const std::string& body,
-              const std::stop_token& stop) {
-        if (!easy_) return {.problem = "libcurl cannot be started"};
+    using Headers = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+    /// The headers, `body` and `answer` have to live as long as the request.
+    Headers prepare(std::size_t member, const std::string& path, const std::string& body, std::string& answer,
+                    const std::stop_token& stop) {
         curl_easy_reset(easy_); // its connections stay
-        Said said;
         const std::string url = access_.endpoints[member] + path, token = "Authorization: " + token_;
         curl_slist* headers = curl_slist_append(nullptr, "Content-Type: application/json");
         if (!token_.empty()) headers = curl_slist_append(headers, token.c_str());
@@ -84,7 +116,7 @@ class Etcd::Line {
         set(CURLOPT_NOSIGNAL, 1L);
         set(CURLOPT_NOPROXY, "*");
         set(CURLOPT_WRITEFUNCTION, &take);
-        set(CURLOPT_WRITEDATA, &said.body);
+        set(CURLOPT_WRITEDATA, &answer);
         set(CURLOPT_NOPROGRESS, 0L);
         set(CURLOPT_XFERINFOFUNCTION, &give_up);
         set(CURLOPT_XFERINFODATA, &stop);
@@ -92,8 +124,15 @@ class Etcd::Line {
         if (!access_.ca_file.empty()) set(CURLOPT_CAINFO, access_.ca_file.c_str());
         if (!access_.cert_file.empty()) set(CURLOPT_SSLCERT, access_.cert_file.c_str());
         if (!access_.key_file.empty()) set(CURLOPT_SSLKEY, access_.key_file.c_str());
+        return {headers, curl_slist_free_all};
+    }
+
+    Said post(std::size_t member, const std::string& path, const std::string& body,
+              const std::stop_token& stop) {
+        if (!easy_) return {.problem = "libcurl cannot be started"};
+        Said said;
+        const Headers headers = prepare(member, path, body, said.body, stop);
         const CURLcode code = curl_easy_perform(easy_);
-        curl_slist_free_all(headers);
         if (code != CURLE_OK) said.problem = curl_easy_strerror(code);
         curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &said.status);
         return said;
@@ -132,6 +171,29 @@ void Etcd::write(std::vector<Write> all, Done done) {
     std::vector<etcd::Put> puts;
     for (Write& w : all) puts.push_back({root_ + w.key, std::move(w.value), w.stood});
     queue("/v3/kv/txn", etcd::transaction(puts), std::move(done));
+}
+
+void Etcd::watch(std::string prefix, std::function<void()> changed) {
+    const auto post = [this, alive = std::weak_ptr(alive_), changed = std::move(changed)] {
+        loop_.post([alive, changed] {
+            if (alive.lock()) changed();
+        });
+    };
+    threads_.emplace_back(
+        [this, key = root_ + prefix, post](const std::stop_token& stop) { keep_watching(key, post, stop); });
+    pthread_setname_np(threads_.back().native_handle(), "etcd-watch");
+}
+
+/// It reports no failure: the reads find the same one, and choose the next member.
+void Etcd::keep_watching(const std::string& prefix, const std::function<void()>& changed,
+                         const std::stop_token& stop) {
+    Line line(access_);
+    std::mutex mutex;
+    std::condition_variable_any pause;
+    for (std::unique_lock hold(mutex); !stop.stop_requested();) {
+        line.watch(member_, prefix, changed, stop);
+        pause.wait_for(hold, stop, patience, [] { return false; });
+    }
 }
 
 void Etcd::work(const std::stop_token& stop) {

@@ -1,11 +1,12 @@
-// The shared store in an etcd, by its JSON gateway (L27): range and transactions of /v3/kv.
+// The shared store in an etcd, by its JSON gateway (L27): range, transaction and watch.
 //
 // What it answers was looked up in etcd 3.4 to 3.6, whose errors have different forms: only the status of
 // HTTP counts, and any failure means that this member is of no use now. Every range is linearizable, so an
-// answer is one of a majority. There are no watches: a member without a majority keeps them silent for ever,
-// and a read of what has changed costs as little.
+// answer is one of a majority. A watch only says when to read. It begins at the present revision, so neither
+// a compaction nor a restored backup can mislead it.
 //
-// Calls return at once. Two threads carry them out, so that a dead member does not hold up a hook.
+// Calls return at once. Two threads carry them out, so that a dead member does not hold up a hook. A watch
+// has a thread of its own.
 #pragma once
 
 #include "config/cluster.hpp"
@@ -32,6 +33,7 @@ class Etcd : public SharedStore {
 
     void read(std::string prefix, std::uint64_t after, Done done) override;
     void write(std::vector<Write> all, Done done) override;
+    void watch(std::string prefix, std::function<void()> changed) override;
 
   private:
     struct Call {
@@ -42,6 +44,8 @@ class Etcd : public SharedStore {
 
     void queue(std::string path, std::string body, Done done);
     void work(const std::stop_token& stop);
+    void keep_watching(const std::string& prefix, const std::function<void()>& changed,
+                       const std::stop_token& stop);
     Answer ask(Line& line, const Call& call, const std::stop_token& stop);
 
     Loop& loop_;

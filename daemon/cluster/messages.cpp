@@ -242,7 +242,7 @@ Observation read_observation(Reader& r, Instant now) {
     return o;
 }
 
-enum OverrideBits : unsigned { is_forced = 1, has_ended = 2, with_hooks = 4 };
+enum OverrideBits : unsigned { is_forced = 1, has_ended = 2, with_hooks = 4, is_unsure = 8 };
 
 /// Its times are told as ages, too: since when, and how long it still lasts.
 void write(Writer& w, const Override& o, WallTime wall) {
@@ -256,6 +256,7 @@ void write(Writer& w, const Override& o, WallTime wall) {
     if (o.forced) bits |= is_forced;
     if (o.ended) bits |= has_ended;
     if (o.with_hooks) bits |= with_hooks;
+    if (o.unsure) bits |= is_unsure;
     w.number(bits);
     w.number(o.beside.size());
     for (const std::string& b : o.beside) w.text(b);
@@ -273,6 +274,7 @@ Override read_override(Reader& r, WallTime wall) {
     o.forced = bits & is_forced;
     o.ended = bits & has_ended;
     o.with_hooks = bits & with_hooks;
+    o.unsure = bits & is_unsure;
     for (std::size_t n = r.many(1); n > 0 && r.good(); --n) o.beside.push_back(r.text());
     return o;
 }

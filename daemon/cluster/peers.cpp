@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <numeric>
+#include <tuple>
 
 namespace fairway::daemon {
 
@@ -43,6 +44,15 @@ std::uint32_t answer_of(const Engine& engine, ServiceIndex s) {
     return static_cast<std::uint32_t>(h ^ (h >> 32));
 }
 
+/// Sorts the members by name. Two that differ only in what a name leaves out, such as the interval, get a
+/// name each, because each needs the votes of the others.
+void tell_twins_apart(std::vector<std::pair<std::uint64_t, const Member*>>& named) {
+    std::ranges::stable_sort(named, {},
+                             [](auto& p) { return std::tie(p.first, p.second->spec.check->name); });
+    for (std::size_t i = 1; i < named.size(); ++i)
+        named[i].first = std::max(named[i].first, named[i - 1].first + 1);
+}
+
 } // namespace
 
 Peers::Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks callbacks)
@@ -55,6 +65,10 @@ Peers::Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks
 Peers::~Peers() = default;
 
 void Peers::start() {
+    // After a reload of `cluster` the engine still hears those that the former connections brought.
+    for (NodeIndex n = 0; n < peers_.size(); ++n)
+        if (n != cluster_.self)
+            peers_[n].farewell = loop_.after(believed_for, [this, n] { set_heard(n, false, peers_[n].why); });
     streams_.open({[this](NodeIndex n) { opened(n); },
                    [this](NodeIndex n, std::string_view bytes) { received(n, bytes); },
                    [this](NodeIndex n, const std::string& why) { ended(n, why); }});
@@ -70,26 +84,23 @@ template<class M> void Peers::send(NodeIndex n, const M& message) {
 void Peers::members(std::span<const Member> all) {
     std::vector<std::pair<std::uint64_t, const Member*>> named;
     for (const Member& m : all) named.emplace_back(m.spec.shared_name(), &m);
-    std::ranges::sort(named, {}, [](auto& p) { return p.first; });
+    tell_twins_apart(named);
     auto names = std::make_shared<std::vector<std::uint64_t>>();
-    by_number_.clear();
+    const std::vector<MemberId> before = std::exchange(by_number_, {});
     texts_.clear();
     number_.clear();
     for (const auto& [name, m] : named) {
-        if (!names->empty() && names->back() == name) { // looked at twice in ways that are one to the others
-            number_.emplace(m->id, static_cast<std::uint32_t>(names->size() - 1));
-            continue;
-        }
         number_.emplace(m->id, static_cast<std::uint32_t>(names->size()));
         names->push_back(name);
         by_number_.push_back(m->id);
         texts_.push_back(m->spec.check->name + " " + m->spec.target_text());
     }
-    const bool same = *names == *names_;
+    const bool same = *names == *names_ && by_number_ == before;
     names_ = std::move(names);
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         understand(peers_[n]);
-        if (same || !peers_[n].greeted) continue;
+        if (!peers_[n].greeted) continue;
+        if (same && peers_[n].told_runbook == callbacks_.engine().model().node.runbook) continue;
         greet(n);
         if (peers_[n].hello.checks != digest(*names_)) send(n, CheckNames{*names_});
         tell_all(n);
@@ -117,11 +128,13 @@ void Peers::greet(NodeIndex n) {
                 .number_of_checks = static_cast<std::uint32_t>(names_->size()),
                 .runbook = callbacks_.engine().model().node.runbook};
     for (const ClusterNode& node : cluster_.nodes) hello.nodes.push_back(node.name);
+    peers_[n].told_runbook = hello.runbook;
     send(n, hello);
 }
 
 void Peers::opened(NodeIndex n) {
     Peer fresh{.open = true, .heard = peers_[n].heard}; // its last votes count until it is late
+    fresh.differs = peers_[n].differs;
     fresh.latest = loop_.now().mono;
     peers_[n] = std::move(fresh);
     greet(n);
@@ -162,9 +175,12 @@ void Peers::take(NodeIndex n, Hello hello) {
         peer.ours.clear();
     }
     peer.hello = std::move(hello);
-    if (!first) return;
+    // A later greeting follows a reload. That node has dropped our votes on the checks that it did not have
+    // then.
     if (!same_list) send(n, CheckNames{*names_});
     tell_all(n);
+    if (first) send(n, own_heartbeat());
+    if (peer.heard) set_heard(n, true, "");
 }
 
 void Peers::take(NodeIndex n, CheckNames list) {
@@ -279,7 +295,8 @@ void Peers::take(NodeIndex, const OrderEnd& end) {
 
 void Peers::set_heard(NodeIndex n, bool heard, const std::string& why) {
     peers_[n].heard = heard;
-    if (!heard) peers_[n].differs.reset();
+    peers_[n].why = why;
+    if (!heard) compare_answers(n);
     callbacks_.peer(n, {heard, why, peers_[n].hello.runbook});
 }
 
@@ -289,6 +306,10 @@ std::uint32_t Peers::hears() const {
     for (std::size_t n = 0; n < peers_.size(); ++n)
         if (peers_[n].greeted && now - peers_[n].latest < believed_for) set |= std::uint32_t{1} << n;
     return set;
+}
+
+Heartbeat Peers::own_heartbeat() const {
+    return {hears(), answers_digest_, loop_.now().wall, callbacks_.token ? callbacks_.token() : 0};
 }
 
 void Peers::beat() {
@@ -306,12 +327,12 @@ void Peers::beat() {
     for (const auto& one : answers_)
         all = ((all ^ one.service) * 1099511628211ULL ^ one.answer) * 1099511628211ULL;
     answers_digest_ = all;
-    const Heartbeat mine{hears(), all, now.wall, callbacks_.token ? callbacks_.token() : 0};
+    const Heartbeat mine = own_heartbeat();
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         Peer& peer = peers_[n];
-        if (!peer.greeted) continue;
-        send(n, mine);
-        if (peer.heard && now.mono - peer.latest >= believed_for) {
+        if (!peer.open) continue;
+        if (peer.greeted) send(n, mine);
+        if (now.mono - peer.latest >= believed_for) {
             set_heard(n, false, "it has said nothing for " + to_string(believed_for));
             streams_.end(n);
             peer.open = peer.greeted = false;
@@ -351,7 +372,10 @@ void Peers::compare_answers(NodeIndex n) {
     const Instant now = loop_.now().mono;
     if (!peer.differs) peer.differs = now;
     const auto beats = (now - *peer.differs) / heartbeat;
-    if (beats > 0 && beats % (differ_for / heartbeat) == 0) send(n, ServiceAnswers{answers_});
+    const auto round = beats % (differ_for / heartbeat);
+    // The other node may lack a record of a third one that it does not hear.
+    if (round == 1) send(n, Votes{callbacks_.engine().records()});
+    if (beats > 0 && round == 0) send(n, ServiceAnswers{answers_});
 }
 
 void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {

@@ -61,6 +61,9 @@ class Peers {
     struct Peer {
         bool open = false, greeted = false, heard = false;
         bool left = false; ///< it said goodbye
+        /// Our last greeting said that this node may run the hooks.
+        bool told_runbook = false;
+        std::string why = "no connection yet";
         Hello hello;
         Names names;                  ///< its list, once it is known
         std::vector<MemberId> ours;   ///< by its numbers; no_member: we have none like it
@@ -89,6 +92,7 @@ class Peers {
     void tell_all(NodeIndex n);
     void understand(Peer& peer);
     void beat();
+    Heartbeat own_heartbeat() const;
     void flush();
     void set_heard(NodeIndex n, bool heard, const std::string& why);
     void compare_answers(NodeIndex n);

@@ -22,6 +22,12 @@ std::uint64_t number_in(const std::string& text) {
     return n;
 }
 
+/// The steady clock stops while a machine is suspended, and the wall clock does not. A wall clock that is set
+/// forward costs one more question.
+Duration elapsed(Now since, Now now) {
+    return std::max<Duration>(now.mono - since.mono, now.wall - since.wall);
+}
+
 } // namespace
 
 void RunbookRight::hear_of(std::uint64_t token) {
@@ -85,6 +91,8 @@ void RunbookRight::judge(const WishPtr& wish, const SharedStore::Answer& answer)
     Seen& seen = seen_[wish->key];
     if (seen.changed != record_stood) seen = {record_stood, now};
     const Duration wait = may_run_for(record, process_, now - seen.since);
+    // A store that refuses writes is tried until it takes one, or the engine would ask again for ever.
+    if (wait == Duration{} && is_late(*wish) && !wish->not_written) return hand_back(wish);
     if (wait == Duration{}) return take(wish, record_stood, token_stood);
     if (record->node != callbacks_.node() && callbacks_.heard(record->node))
         return refuse(wish,
@@ -104,13 +112,14 @@ void RunbookRight::take(const WishPtr& wish, std::uint64_t record_stood, std::ui
                              .token = token,
                              .limit = wish->hook.timeout,
                              .runs = true};
-    wish->asked = loop_.now().mono;
+    wish->asked = loop_.now();
     store->write(
         {{wish->key, shared_json(mine), record_stood}, {token_key, std::to_string(token), token_stood}},
         [this, wish, mine, turn = next_turn(wish),
          alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
             if (!alive.lock() || turn != wish->turn) return;
             if (!answer.problem.empty()) {
+                wish->not_written = true;
                 if (callbacks_.not_written) callbacks_.not_written(answer.problem);
                 return not_answered(wish, answer.problem);
             }
@@ -118,7 +127,8 @@ void RunbookRight::take(const WishPtr& wish, std::uint64_t record_stood, std::ui
             hear_of(mine.token);
             wish->token = mine.token;
             ours_[wish->key] = mine;
-            if (loop_.now().mono - wish->asked > valid_for) return again(wish, 50ms);
+            if (elapsed(wish->asked, loop_.now()) > valid_for) return again(wish, 50ms);
+            if (wish->not_written && is_late(*wish)) return give_back(wish->key), hand_back(wish);
             begin(wish);
         });
 }
@@ -168,6 +178,20 @@ void RunbookRight::not_answered(const WishPtr& wish, const std::string& why) {
     refuse(wish, "the shared records do not answer (" + why + "): another name server may be at work", "");
 }
 
+bool RunbookRight::is_late(const Wish& wish) const {
+    return wish.request.judged && elapsed(*wish.request.judged, loop_.now()) > reason_lasts;
+}
+
+/// The pause lets a node that has stood still notice that it has lost the others.
+void RunbookRight::hand_back(const WishPtr& wish) {
+    wish->late = true;
+    wish->timer = loop_.after(250ms, [this, weak = std::weak_ptr(wish)] {
+        const WishPtr mine = weak.lock();
+        const auto spent = std::move(mine->timer); // alive until we are done: it is what called us
+        refuse(mine, "the right to run it came late", "");
+    });
+}
+
 void RunbookRight::refuse(const WishPtr& wish, std::string detail, std::string by) {
     wish->timer.reset();
     waiting_.erase(wish);
@@ -177,7 +201,9 @@ void RunbookRight::refuse(const WishPtr& wish, std::string detail, std::string b
                 .step = r.step,
                 .detail = std::move(detail),
                 .barred = true,
-                .by = std::move(by)});
+                .by = std::move(by),
+                .late = wish->late,
+                .first_fence = r.first_fence});
 }
 
 } // namespace fairway::daemon

@@ -24,6 +24,8 @@ class RunbookRight : public HookRunner {
     static constexpr Duration tries_again_after = 500ms;
     /// A right that comes later is none: whoever asked may have stood still since.
     static constexpr Duration valid_for = 2s;
+    /// A hook that has waited longer is handed back to the engine, because the primary may have returned.
+    static constexpr Duration reason_lasts = 3s;
     /// A store that a reload has replaced answers nobody.
     static constexpr Duration answers_within = 8s;
 
@@ -59,7 +61,9 @@ class RunbookRight : public HookRunner {
         Done done;
         std::string key;
         std::uint64_t token = 0; ///< of the right that was given, whatever others get meanwhile
-        Instant begun{}, asked{};
+        Instant begun{};
+        Now asked{};
+        bool late = false, not_written = false;
         unsigned turn = 0; ///< an answer to an earlier question comes too late
         Loop::HandlePtr timer;
     };
@@ -77,6 +81,8 @@ class RunbookRight : public HookRunner {
     unsigned next_turn(const WishPtr& wish);
     void again(const WishPtr& wish, Duration after);
     void not_answered(const WishPtr& wish, const std::string& why);
+    bool is_late(const Wish& wish) const;
+    void hand_back(const WishPtr& wish);
     void refuse(const WishPtr& wish, std::string detail, std::string by);
 
     Loop& loop_;

@@ -2,6 +2,7 @@
 
 #include "daemon/json/serialize.hpp"
 #include "daemon/json/shared_records.hpp"
+#include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -19,6 +20,9 @@ constexpr std::size_t most_writes = 100;
 /// Ends of overrides that are kept in the store. The nodes know those of the last 30 days themselves.
 constexpr std::size_t most_ends = 1000;
 
+/// An override that was set further in the future shows a wrong clock. The streams tell its age instead.
+constexpr auto clocks_agree_within = 1h;
+
 bool is_over(const std::string& text) {
     const auto there = override_record(text);
     return !there || there->ended;
@@ -26,7 +30,12 @@ bool is_over(const std::string& text) {
 
 } // namespace
 
-void SharedRecords::start() { round(); }
+void SharedRecords::start() {
+    store_.watch(prefix, [this, alive = std::weak_ptr(alive_)] {
+        if (alive.lock()) changed();
+    });
+    round();
+}
 
 void SharedRecords::come_again(Duration after) {
     next_ = loop_.after(after, [this] {
@@ -36,20 +45,21 @@ void SharedRecords::come_again(Duration after) {
 }
 
 void SharedRecords::changed() {
-    if (asked_) wanted_ = true;
-    else come_again(100ms);
+    owes_ = true;
+    if (!std::exchange(wanted_, true) && !asked_) come_again(100ms);
 }
 
 void SharedRecords::round() {
     come_again(every);
     if (std::exchange(asked_, true)) return;
+    wanted_ = false;
     const bool whole = rounds_++ % whole_every == 0;
     store_.read(prefix, whole ? 0 : revision_,
                 [this, whole, alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
                     if (!alive.lock()) return;
                     asked_ = false;
                     take(answer, whole);
-                    if (std::exchange(wanted_, false)) come_again(100ms);
+                    if (wanted_) come_again(100ms);
                 });
 }
 
@@ -63,8 +73,7 @@ void SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
         fails_ = true;
         return callbacks_.answers(answer.problem);
     }
-    if (!refuses_.empty()) try_to_write();
-    else if (std::exchange(fails_, false) || history_.empty()) callbacks_.answers("");
+    const bool first = history_.empty();
     const bool same_past = answer.history == history_ && answer.revision >= revision_;
     if (!same_past && !whole) { // restored from a backup, or built anew: what was read of it is void
         rounds_ = 0;
@@ -74,14 +83,16 @@ void SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
     revision_ = answer.revision;
     if (whole) known_.clear();
     VoteMessage news;
-    const VoteMessage ours = callbacks_.engine().records();
+    const VoteMessage ours = answer.entries.empty() ? VoteMessage{} : callbacks_.engine().records();
     for (const SharedStore::Entry& e : answer.entries) {
         known_[e.key] = e;
         if (e.key.starts_with(override_key)) {
             const auto o = override_record(e.value);
             const auto same = [&](const Override& mine) { return mine.instance == o->instance; };
             // Its times are those of another clock: what is known here keeps its own, and may only end.
-            if (o && (o->ended || std::ranges::none_of(ours.overrides, same))) news.overrides.push_back(*o);
+            const bool plausible = o && o->since < loop_.now().wall + clocks_agree_within;
+            if (o && (o->ended || (plausible && std::ranges::none_of(ours.overrides, same))))
+                news.overrides.push_back(*o);
         } else if (e.key.starts_with(latch_key)) {
             if (auto latch = shared_latch(e.value)) news.latches.push_back(std::move(*latch));
         } else if (e.key.starts_with(claim_key)) {
@@ -89,7 +100,10 @@ void SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
         }
     }
     if (!news.empty()) callbacks_.told(news);
-    write_news();
+    // The engine has the records before it learns that the store answers, because it may act on that.
+    if (!refuses_.empty()) try_to_write();
+    else if (std::exchange(fails_, false) || first) callbacks_.answers("");
+    if (whole || owes_ || !answer.entries.empty()) write_news();
 }
 
 void SharedRecords::not_written(const std::string& why) {
@@ -119,6 +133,7 @@ void SharedRecords::write_news() {
     const VoteMessage ours = callbacks_.engine().records();
     for (const Override& o : ours.overrides) {
         const std::string key = override_key + o.instance;
+        if (o.unsure) continue;
         if (o.ended && !known(key)) continue; // nobody can bring it back from there
         put(
             key, [&](const std::string& text) { return o.ended && !is_over(text); }, o);
@@ -136,10 +151,11 @@ void SharedRecords::write_news() {
             claim_key + c.service,
             [&](const std::string& text) {
                 const auto there = shared_claim(text);
-                return !there || there->term < c.term;
+                return !there || supersedes(c, *there);
             },
             c);
     if (writes.empty()) forget_old_ends(writes);
+    owes_ = !writes.empty();
     if (writes.empty()) return;
     const bool more = writes.size() >= most_writes;
     store_.write(std::move(writes),

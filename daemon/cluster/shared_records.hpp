@@ -1,5 +1,5 @@
 // What all nodes of a cluster have to know, kept in their shared store as well (L27): overrides, the places
-// of latched services, and which primary a person has accepted. A node that is the first to start again finds
+// of latched services, and which primary is followed. A node that is the first to start again finds
 // it there, and a store that has lost its past gets it back.
 //
 // Nodes tell each other of changes at once, so nothing waits for this. Belongs to the control loop.
@@ -31,7 +31,7 @@ class SharedRecords {
         : loop_(loop), store_(store), callbacks_(std::move(callbacks)) {}
 
     void start();
-    void changed(); ///< a record has changed here: it is written soon
+    void changed(); ///< a record has changed here or in the store: both are compared soon
     /// The store answers, and refuses what is written, as a full one does: it is of no use until it takes a
     /// write.
     void not_written(const std::string& why);
@@ -54,6 +54,8 @@ class SharedRecords {
     std::uint64_t revision_ = 0;
     unsigned rounds_ = 0;
     bool asked_ = false, wanted_ = false, fails_ = false;
+    /// The store may lack a record of this node.
+    bool owes_ = false;
     std::string refuses_; ///< why it takes no writes; empty: it does
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -41,6 +41,9 @@ class SharedStore {
     virtual void read(std::string prefix, std::uint64_t after, Done done) = 0;
     /// All of them, or none if one does not stand as expected.
     virtual void write(std::vector<Write> all, Done done) = 0;
+    /// Calls `changed` in the control loop when entries with this prefix may have changed. A change may be
+    /// missed, so the caller still reads from time to time.
+    virtual void watch(std::string prefix, std::function<void()> changed) = 0;
 };
 
 } // namespace fairway::daemon

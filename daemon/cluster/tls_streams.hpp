@@ -22,7 +22,7 @@ namespace fairway::daemon {
 
 class TlsStreams : public PeerStreams {
   public:
-    static constexpr Duration tries_again_after = 1s;
+    static constexpr Duration tries_again_after = 500ms;
     static constexpr Duration handshake_limit = 5s;
     static constexpr std::size_t strangers = 64;          ///< at once that have not proved who they are
     static constexpr std::size_t most_waiting = 64 << 20; ///< bytes that the other side does not take

@@ -80,6 +80,16 @@ std::string transaction(const std::vector<Put>& all) {
     return Json{{"compare", compare}, {"success", success}}.dump();
 }
 
+std::string watch(std::string_view prefix) {
+    return Json{{"create_request", {{"key", base64(prefix)}, {"range_end", base64(behind(prefix))}}}}.dump();
+}
+
+bool watch_goes_on(std::string_view json) {
+    const Json line = Json::parse(json, nullptr, false);
+    const auto result = line.find("result");
+    return result != line.end() && !result->contains("canceled");
+}
+
 std::string login(std::string_view user, std::string_view password) {
     return Json{{"name", user}, {"password", password}}.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -29,6 +29,11 @@ struct Reply {
 /// /v3/kv/range, of all keys that begin with `prefix` and have changed after this revision.
 std::string range(std::string_view prefix, std::uint64_t after);
 std::string transaction(const std::vector<Put>& all); ///< /v3/kv/txn
+/// /v3/watch, of all keys that begin with `prefix`, from now on.
+std::string watch(std::string_view prefix);
+/// Reads a line of a watch. An `error` ends a watch, and so does `canceled`, although the connection stays
+/// open.
+bool watch_goes_on(std::string_view json);
 std::string login(std::string_view user, std::string_view password);
 Reply reply(std::string_view json);
 std::string token(std::string_view json);   ///< of a login

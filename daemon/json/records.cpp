@@ -138,7 +138,8 @@ Override override_of(const Json& j) {
             .beside = j.value("beside", std::vector<std::string>()),
             .forced = j.value("forced", false),
             .this_node = j.value("this_node", false),
-            .ended = j.value("ended", false)};
+            .ended = j.value("ended", false),
+            .unsure = j.value("unsure", false)};
 }
 
 AliasRecord alias_of(const Json& j) {
@@ -254,8 +255,8 @@ std::string to_json(const Override& o) {
     j["expires"] = ms(o.expires);
     if (!o.instance.empty()) j["instance"] = o.instance;
     if (!o.beside.empty()) j["beside"] = o.beside;
-    for (const auto& [key, is] :
-         {std::pair("forced", o.forced), std::pair("this_node", o.this_node), std::pair("ended", o.ended)})
+    for (const auto& [key, is] : {std::pair("forced", o.forced), std::pair("this_node", o.this_node),
+                                  std::pair("ended", o.ended), std::pair("unsure", o.unsure)})
         if (is) j[key] = true;
     return dump(j);
 }

@@ -24,8 +24,18 @@ constexpr Duration clock_is_set_within = 10min;
 
 } // namespace
 
+void shift(Switch& s, WallTime::duration by) {
+    for (WallTime* t : {&s.started, &s.step_since}) *t += by;
+    for (std::optional<WallTime>* t : {&s.stepped, &s.fenced})
+        if (*t) **t += by;
+}
+
 void Engine::State::follow_clock(Effects& out, Now now) {
-    if (now.mono >= clock_proved) said_before.clear();
+    if (now.mono >= clock_proved && !said_before.empty()) {
+        said_before.clear();
+        for (Override& o : overrides) // Nobody has known better in that time.
+            if (o.expires > now.wall + least_step) out.overrides |= std::exchange(o.unsure, false);
+    }
     const WallTime zero = now.wall_at(Instant{});
     if (!wall_at_zero) wall_at_zero = zero;
     const auto step = zero - *wall_at_zero;
@@ -35,7 +45,10 @@ void Engine::State::follow_clock(Effects& out, Now now) {
 }
 
 void Engine::State::await_clock(std::chrono::milliseconds absence, Now now) {
-    if (absence < long_absence && absence > -long_absence) return;
+    const bool unsure = std::ranges::any_of(overrides, &Override::unsure);
+    if (absence < long_absence && absence > -long_absence && !unsure) return;
+    for (Override& o : overrides)
+        o.unsure |= votes && (o.expires <= now.wall || absence >= endings_kept || absence <= -long_absence);
     clock_proved = now.mono + clock_is_set_within;
     said_before = overrides;
     for (Override& o : overrides)
@@ -58,16 +71,16 @@ void Engine::State::leap(std::chrono::milliseconds step, Effects& out, Now now) 
         o.since += step;
         o.expires += step;
     }
-    out.overrides |= !overrides.empty();
+    for (Override& o : ended) o.since += step, o.expires += step;
+    out.overrides |= !overrides.empty() || !ended.empty();
+    for (auto& [service, elsewhere] : votes.switches) shift(elsewhere.is, step);
+    for (auto& [service, returning] : votes.rejoins) returning.is.since += step;
     if (drill) {
         drill->report.since += step;
         drill->report.until += step;
     }
     for (ServiceState& s : services) {
-        if (s.running) {
-            s.running->started += step;
-            s.running->step_since += step;
-        }
+        if (s.running) shift(*s.running, step);
         if (s.rejoin) s.rejoin->since += step;
         if (s.diverging_since) *s.diverging_since += step;
         out.services.push_back(stored(s, *model, now));

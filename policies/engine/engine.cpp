@@ -134,13 +134,14 @@ Effects Engine::State::turn(ServiceIndex s, Now now) {
 }
 
 bool Engine::State::idle(Now now) const {
-    return marked.empty() && overrides.empty() && aliases.empty() &&
+    return marked.empty() && overrides.empty() && aliases.empty() && votes.claims.empty() &&
            (dues.empty() || dues.begin()->first > now.mono);
 }
 
 Effects Engine::State::settle(Now now) {
     Effects out;
     expire_overrides(out, now);
+    review_claims(out, now);
     for (auto due = dues.begin(); due != dues.end() && due->first <= now.mono; ++due) mark(due->second);
     out.append(turns(now));
     if (review_aliases(out, now)) {

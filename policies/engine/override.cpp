@@ -255,7 +255,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
                                .reason = who + " has ended the " + std::string(to_string(it->kind)) + " of " +
                                          scope.to_string() + ".",
                                .decided = now.mono});
-    share_end(*it, out, now);
+    share_end(*it, out, now, true);
     overrides.erase(it);
     out.overrides = true;
     review_rests(out, now);
@@ -282,8 +282,11 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
                                        .reason = "the " + std::string(to_string(o.kind)) + " of " +
                                                  o.scope.to_string() + " has expired",
                                        .decided = now.mono});
+    for (const Override& o : overrides) // Without a record a node with another clock would bring it back.
+        if (expired(o) && !o.unsure) share_end(o, out, now);
     if (std::erase_if(overrides, expired) == 0) return;
     out.overrides = true;
+    review_rests(out, now);
     const bool drilled = std::ranges::count(overrides, Override::Kind::drill, &Override::kind) > 0;
     if (drill && !drill->over && !drilled) end_drill(out, "its time is up", Severity::info, now);
     review_freezes(out, now);

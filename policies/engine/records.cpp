@@ -12,7 +12,8 @@ namespace fairway::policies {
 
 namespace {
 
-constexpr std::chrono::days endings_kept{30};
+/// The nodes count an override down each by itself, and end within this time of each other.
+constexpr auto expires_alike = 1s;
 
 /// Nobody else makes the same one: another node has another name, and this one another moment.
 std::string instance_of(const Override& o, const std::string& node, Now now) {
@@ -42,6 +43,12 @@ bool at_once(const Override& a, const Override& b) {
     return !knew(a, b) && !knew(b, a);
 }
 
+/// The service has never moved, and is not where a node that starts now would put it.
+bool began_elsewhere(const ServiceState& s, const Model& model) {
+    const auto* p = std::get_if<ActivePassive>(&model.services[s.index].policy);
+    return p && !p->follow_primary && !s.opening.unsure && !p->order.empty() && s.active != p->order.front();
+}
+
 } // namespace
 
 void Engine::State::share(Override& o, const SetOverride& set, Effects& out, Now now) {
@@ -53,13 +60,18 @@ void Engine::State::share(Override& o, const SetOverride& set, Effects& out, Now
     if (is_shared(o)) out.votes.overrides.push_back(o);
 }
 
-void Engine::State::share_end(const Override& o, Effects& out, Now now) {
+void Engine::State::share_end(const Override& o, Effects& out, Now now, bool ordered) {
     if (!votes || o.instance.empty()) return;
     Override end = o;
     end.ended = true;
+    end.unsure = false;
+    end.since = now.wall;
+    end.beside.clear();
+    for (const Override& other : overrides)
+        if (ordered && other.kind == Override::Kind::freeze) end.beside.push_back(other.instance);
     end.expires =
         std::min(end.expires, now.wall); // a version that does not know of endings lets it go as well
-    std::erase_if(ended, [&](auto& e) { return e.expires + endings_kept < now.wall; });
+    std::erase_if(ended, [&](auto& e) { return e.since + endings_kept < now.wall; });
     std::erase_if(ended, [&](const Override& known) { return known.instance == end.instance; });
     ended.push_back(end);
     if (is_shared(o)) out.votes.overrides.push_back(std::move(end));
@@ -71,7 +83,7 @@ void Engine::State::tell_records(VoteMessage& all) const {
     for (const Override& o : ended)
         if (is_shared(o)) all.overrides.push_back(o);
     for (const ServiceState& s : services)
-        if (s.active && s.moves > 0)
+        if (s.active && (s.moves > 0 || began_elsewhere(s, *model)))
             all.latches.push_back({model->services[s.index].title(),
                                    model->datacenter_of(model->services[s.index], *s.active).name, s.moves});
     tell_claims(all);
@@ -93,8 +105,10 @@ bool Engine::State::take_override(const Override& o, Effects& out, Now now) {
     };
     const std::string what = "the " + std::string(to_string(o.kind)) + " of " + o.scope.to_string();
     if (o.ended) {
-        if (past == ended.end()) ended.push_back(o), out.overrides = true;
+        const bool recent = mine != overrides.end() || o.since + endings_kept >= now.wall;
+        if (past == ended.end() && recent) ended.push_back(o), out.overrides = true;
         if (mine == overrides.end()) return false;
+        if (mine->expires <= now.wall + expires_alike) return false; // It is reported as expired in a moment.
         if (o.kind == Override::Kind::drill) {
             end_drill(out, "it has ended on another name server", Severity::info, now);
             return true;
@@ -106,6 +120,11 @@ bool Engine::State::take_override(const Override& o, Effects& out, Now now) {
     if (past != ended.end()) { // it was away when this one ended
         out.votes.overrides.push_back(*past);
         return false;
+    }
+    if (o.unsure) return false;
+    if (mine != overrides.end() && std::erase_if(said_before, same) > 0) {
+        *mine = o; // Our own clock is not proved yet.
+        return true;
     }
     if (mine != overrides.end()) {
         if (o.expires >= mine->expires) return false;
@@ -137,10 +156,51 @@ bool Engine::State::take_override(const Override& o, Effects& out, Now now) {
     return true;
 }
 
-void Engine::State::take_overrides(std::span<const Override> theirs, Effects& out, Now now) {
-    bool news = false;
-    for (const Override& o : theirs)
-        if (!o.instance.empty() && is_shared(o)) news |= take_override(o, out, now);
+/// A node that is unsure takes the others' set as a whole. It records no end, since a third node may know
+/// better.
+bool Engine::State::drop_unsure(std::span<const Override> theirs, Effects& out, Now now) {
+    const auto unknown = [&](const Override& o) {
+        return o.unsure && is_shared(o) && !o.instance.empty() && o.kind != Override::Kind::drill &&
+               std::ranges::find(theirs, o.instance, &Override::instance) == theirs.end();
+    };
+    for (const Override& o : overrides)
+        if (unknown(o))
+            out.transitions.push_back({.change = Change::override_ended,
+                                       .service = o.scope.service,
+                                       .datacenter = o.scope.datacenter,
+                                       .subject = o.id,
+                                       .reason = "the " + std::string(to_string(o.kind)) + " of " +
+                                                 o.scope.to_string() +
+                                                 " has ended while this name server was away",
+                                       .decided = now.mono});
+    return std::erase_if(overrides, unknown) > 0;
+}
+
+/// What a person has ordered with --while-frozen passes the same freeze on every node.
+void Engine::State::thaw_for(const Override& o, Now now) {
+    if (o.kind >= Override::Kind::freeze || o.beside.empty()) return;
+    for (const ServiceIndex s : touched({SetOverride{.scope = o.scope}})) {
+        const Override* freeze = services[s].frozen ? freezing_override(context(s, now)) : nullptr;
+        services[s].thawed |= freeze && std::ranges::count(o.beside, freeze->instance) > 0;
+    }
+}
+
+/// A move on another node counts under a freeze as well, for the service and for its group.
+void Engine::State::thaw_once(ServiceIndex moved) {
+    if (!services[moved].frozen) return;
+    for (const ServiceIndex s : touched({Move{.service = model->services[moved].title()}}))
+        services[s].thawed = services[s].frozen.has_value();
+}
+
+void Engine::State::take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now) {
+    bool news = whole && drop_unsure(theirs, out, now);
+    for (const Override& o : theirs) {
+        if (o.instance.empty() || !is_shared(o)) continue;
+        const auto holds = [&] { return std::ranges::count(overrides, o.instance, &Override::instance) > 0; };
+        const bool held = holds();
+        news |= take_override(o, out, now);
+        if (holds() != held) thaw_for(o, now);
+    }
     if (!news) return;
     out.overrides = true;
     review_rests(out, now);
@@ -194,24 +254,27 @@ void Engine::State::review_rests(Effects& out, Now now) {
 /// order.
 void Engine::State::take_latch(NodeIndex from, const SharedLatch& latch, Effects& out, Now now) {
     const auto index = model->find_titled(latch.service);
-    if (!index || latch.moves == 0) return;
+    if (!index) return;
     ServiceState& s = services[*index];
     const Service& service = model->services[*index];
     const auto* p = std::get_if<ActivePassive>(&service.policy);
     const auto to =
         service.endpoint_in(model->find_datacenter(latch.datacenter).value_or(~DatacenterIndex{0}));
     const bool at_work = s.running && s.hook_running;
-    if (!p || p->follow_primary || !to || at_work || s.frozen || leader_of(*index) != *index) return;
-    if (latch.moves < s.moves) {
-        out.votes.latches.push_back(
-            {latch.service, s.active ? model->datacenter_of(service, *s.active).name : "", s.moves});
-        return;
-    }
+    if (!p || p->follow_primary || !to || at_work || leader_of(*index) != *index) return;
     const auto rank = [&](std::optional<EndpointIndex> e) {
         return e ? std::ranges::find(p->order, *e) - p->order.begin()
                  : static_cast<std::ptrdiff_t>(p->order.size());
     };
-    if (latch.moves == s.moves && (s.running || rank(to) >= rank(s.active))) return;
+    const bool tie = latch.moves == s.moves;
+    if (tie && (s.running || s.active == to)) return;
+    if (latch.moves < s.moves || (tie && rank(to) >= rank(s.active))) {
+        if (!s.active || (tie && s.moves > 0)) return;
+        // A place without a move is not told by itself. Once it has won a tie, it counts as the first move.
+        s.moves = std::max<decltype(s.moves)>(s.moves, 1);
+        out.votes.latches.push_back({latch.service, model->datacenter_of(service, *s.active).name, s.moves});
+        return;
+    }
     if (s.running) { // this node was away, and the others have gone on
         out.transitions.push_back({.change = Change::switch_obsolete,
                                    .service = latch.service,
@@ -230,7 +293,8 @@ void Engine::State::take_latch(NodeIndex from, const SharedLatch& latch, Effects
     const std::string before = s.active ? model->datacenter_of(service, *s.active).name : "";
     s.active = to;
     s.active_since = now.mono;
-    s.awaiting_failback = false;
+    s.awaiting_failback = s.opening.unsure = false;
+    thaw_once(*index);
     out.transitions.push_back(
         {.change = Change::failover,
          .severity = Severity::info,

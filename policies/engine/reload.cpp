@@ -84,8 +84,9 @@ void tell_reloaded(Effects& out, const Model& old_model, const std::vector<Servi
                  .service = name,
                  .from = joined(before),
                  .to = joined(after),
-                 .reason = s.frozen ? "the configuration does not have this answer any more. A freeze keeps it"
-                                    : "the configuration has changed",
+                 .reason = s.frozen
+                               ? "the configuration does not have this answer any more. A freeze keeps it"
+                               : "the configuration has changed",
                  .decided = now.mono});
     }
 }
@@ -138,7 +139,8 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
     }
     next.hook_running &= next.running.has_value();
     next.rejoin_running &= next.rejoin.has_value();
-    next.shedding = {.limits = std::vector<double>(next.endpoints.size(), 1), .acted = now.mono, .lag = from.shedding.lag};
+    next.shedding = {
+        .limits = std::vector<double>(next.endpoints.size(), 1), .acted = now.mono, .lag = from.shedding.lag};
     for (EndpointIndex e = 0; e < from.shedding.limits.size(); ++e)
         if (number[e]) next.shedding.limits[*number[e]] = from.shedding.limits[e];
     if (std::ranges::count(next.shedding.limits, 1.0) == std::ssize(next.shedding.limits))
@@ -184,7 +186,8 @@ static void rename_overrides(std::vector<Override>& overrides, const Renamed& na
 Effects Engine::reload(ModelPtr model, Now now) {
     auto& st = *state_;
     Effects out;
-    if (st.drill && !st.drill->over) st.end_drill(out, "the configuration was read again", Severity::info, now);
+    if (st.drill && !st.drill->over)
+        st.end_drill(out, "the configuration was read again", Severity::info, now);
     ModelPtr old = st.model;
     auto old_members = std::move(st.members);
     auto old_services = st.services;
@@ -192,7 +195,8 @@ Effects Engine::reload(ModelPtr model, Now now) {
     st.adopt(std::move(model), {}, now, std::move(old_members), old_services, old.get());
     out.aliases = !st.aliases.empty();
     for (const MemberState& m : st.members) // what is looked at in another way from now on has its old role
-        if (m.health.claim.known && m.health.last.begun == Instant{}) out.members.push_back(record_of(m, now));
+        if (m.health.claim.known && m.health.last.begun == Instant{})
+            out.members.push_back(record_of(m, now));
     st.review_doubt(out, now);
     out.append(st.settle(now));
     tell_reloaded(out, *old, old_services, *st.model, st.services, now);

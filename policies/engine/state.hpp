@@ -50,6 +50,9 @@ struct AliasState {
     std::optional<NameObservation> all(const std::string& name, const NameObservation& seen);
 };
 
+/// A cluster remembers the end of an override for so long (L27).
+inline constexpr std::chrono::days endings_kept{30};
+
 struct Engine::State {
     ModelPtr configured; ///< as it was loaded
     ModelPtr model;      ///< the same, with the addresses that aliases have
@@ -82,7 +85,7 @@ struct Engine::State {
     std::vector<Override> as_said;        ///< what Engine::overrides() told last of these
     Instant clock_proved{};               ///< from then on what the wall clock says of an absence is believed
 
-    // ---- making (engine_make.cpp, engine_reload.cpp)
+    // ---- making (make.cpp, reload.cpp)
     void adopt(ModelPtr next, const Restored& restored, Now now, std::vector<MemberState> old_members,
                std::vector<ServiceState> old_services, const Model* old_model);
     void restore(const Restored& restored, Now now);
@@ -107,12 +110,12 @@ struct Engine::State {
     std::optional<Lag> lag_of_standby(const Observation& seen);
     MemberHealth::Facts judge_facts(MemberState& m, const Observation& seen);
 
-    void follow_clock(Effects& out, Now now); ///< engine_clock.cpp: first of all, whatever comes in
+    void follow_clock(Effects& out, Now now); ///< clock.cpp: first of all, whatever comes in
     void leap(std::chrono::milliseconds step, Effects& out, Now now);
     void await_clock(std::chrono::milliseconds absence, Now now);
     const Override* before_start(const Override& o) const; ///< as it was restored; null: the clock is proved
 
-    // ---- aliases (engine_alias.cpp)
+    // ---- aliases (alias.cpp)
     void adopt_aliases(const Restored& restored, Now now); ///< those of `configured`; makes `model`
     void note(std::span<const NameObservation> seen, Effects& out, Now now);
     void note(const AliasKey& key, AliasState& a, const NameObservation& seen, Effects& out, Now now);
@@ -123,7 +126,7 @@ struct Engine::State {
     void rebind(Now now);
     Instant alias_due() const; ///< max: never
 
-    // ---- silence (engine_doubt.cpp)
+    // ---- silence (doubt.cpp)
     void weigh_silence(Effects& out, Now now) { ///< all of it, after each batch and each tick
         if (about_to_fall.empty() && !doubt.active && binding->references.empty()) return;
         judge_silence(out, now);
@@ -169,25 +172,33 @@ struct Engine::State {
     void take_rejoin(NodeIndex from, const std::string& service, std::optional<Rejoin> is,
                      WallTime::duration ahead);
     void take_switches(NodeIndex from, const VoteMessage& message, Now now);
-    void share_claim(ServiceState& s, Effects& out); ///< a person has accepted it here
-    void take_claim(const SharedClaim& claim, Effects& out, Now now);
-    void follow_accepted(ServiceState& s, Followed claim);
     void tell_switches(VoteMessage& all, Now now) const;
-    void tell_claims(VoteMessage& all) const;
     void report_switches(Report& r, Now now) const;
     void take_hold(const SharedHold& hold, Now now); ///< an endpoint flaps (records.cpp)
     void tell_holds(VoteMessage& all, Now now) const;
 
+    // ---- the primary that all nodes follow (claims.cpp)
+    void share_claim(ServiceState& s, Effects& out); ///< a person has accepted it here
+    void tell_claims(VoteMessage& all) const;
+    void take_claim(const SharedClaim& claim, Effects& out, Now now);
+    void review_claims(Effects& out, Now now);
+    void follow_told(ServiceState& s, const SharedClaim& claim, Effects& out, Now now);
+    void follow_accepted(ServiceState& s, Followed claim);
+
     // ---- records that all nodes have (records.cpp)
     void share(Override& o, const SetOverride& set, Effects& out, Now now); ///< it is set here
-    void share_end(const Override& o, Effects& out, Now now);               ///< it ends here
-    void take_overrides(std::span<const Override> theirs, Effects& out, Now now);
+    /// The override ends here. `ordered`: a person ends it, who knows of the freezes in force.
+    void share_end(const Override& o, Effects& out, Now now, bool ordered = false);
+    void take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now);
+    bool drop_unsure(std::span<const Override> theirs, Effects& out, Now now);
+    void thaw_for(const Override& o, Now now);
+    void thaw_once(ServiceIndex moved);
     bool take_override(const Override& o, Effects& out, Now now);
     void review_rests(Effects& out, Now now);
     void take_latch(NodeIndex from, const SharedLatch& latch, Effects& out, Now now);
     void tell_records(VoteMessage& all) const;
 
-    // ---- drills (engine_drill.cpp)
+    // ---- drills (drill.cpp)
     CommandResult start_drill(const SetOverride& set, const std::string& who, Effects& out, Now now);
     std::string begin_drill(const Override& o, Effects& out, Now now);
     void adopt_drill(Now now);
@@ -198,11 +209,11 @@ struct Engine::State {
     void mark_drill(Effects& out);
     bool played_lost(const MemberState& m) const;
 
-    // ---- operators: a command on its way (engine_command.cpp)
+    // ---- operators: a command on its way (command.cpp)
     std::vector<ServiceIndex> touched(const Command& command) const;
     CommandResult refuse_frozen(const Command& command, Now now);
 
-    // ---- operators: overrides (engine_override.cpp)
+    // ---- operators: overrides (override.cpp)
     CommandResult run(const SetOverride& o, const std::string& who, Effects& out, Now now);
     CommandResult run(const EndOverride& o, const std::string& who, Effects& out, Now now);
     std::string held_by_another(const Scope& scope, Now now) const;
@@ -210,7 +221,7 @@ struct Engine::State {
     void review_freezes(Effects& out, Now now); ///< freezes and thaws the services that overrides say
     void quiet_maintenance(Effects& out, Now now) const; ///< maintenance.cpp
 
-    // ---- operators: switches (engine_switch.cpp)
+    // ---- operators: switches (switch.cpp)
     CommandResult run(const Failover& f, const std::string& who, Effects& out, Now now);
     CommandResult run(const Failback& f, const std::string& who, Effects& out, Now now);
     CommandResult run(const Approve& a, const std::string& who, Effects& out, Now now);
@@ -244,6 +255,9 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
 
 /// Not fit, perhaps, but it passes: it is used at once where nothing else is fit (L10).
 bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+
+/// Moves all moments of a switch to a wall clock that is so far ahead.
+void shift(Switch& s, WallTime::duration by);
 
 CommandResult refused(std::string why);
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w); ///< that waits for approval

@@ -1,6 +1,6 @@
 // Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
-#include "policies/engine/state.hpp"
 #include "config/sentence.hpp"
+#include "policies/engine/state.hpp"
 #include "policies/service/danger.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
@@ -22,8 +22,8 @@ std::string not_one(const Model& model, const std::string& said) {
 std::string moved_by_another(const ServiceState& s, const ServiceContext& c) {
     const ServiceState* other = c.service.follows_primary() ? switching_database(s, c) : nullptr;
     if (!other) return {};
-    return "switch " + other->running->id + " moves the same database (" + std::string(to_string(other->running->step)) +
-           "). Wait for its end";
+    return "switch " + other->running->id + " moves the same database (" +
+           std::string(to_string(other->running->step)) + "). Wait for its end";
 }
 
 /// Where failback leads: a planned switch to it is no departure.
@@ -34,15 +34,15 @@ std::optional<EndpointIndex> preferred_endpoint(const Service& service) {
 
 } // namespace
 
-/// What is not known refuses no person (L18a): a standby that answers, but only about us, may well take over. Empty: it
-/// is known whether it can.
+/// What is not known refuses no person (L18a): a standby that answers, but only about us, may well take over.
+/// Empty: it is known whether it can.
 static std::string standby_unknown(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const bool well = !s.endpoints[to].excluded && s.endpoints[to].assessment.application == Readiness::ready;
     for (const BoundCheck& b : c.bound[to].stateful)
         for (MemberSlot slot : b.members)
             if (const MemberState& m = c.members[slot]; well && m.health.last.about_us())
-                return "it is not known whether the database in " + c.model.datacenter_of(c.service, to).name +
-                       " can take over: " + refusal_text(m);
+                return "it is not known whether the database in " +
+                       c.model.datacenter_of(c.service, to).name + " can take over: " + refusal_text(m);
     return {};
 }
 
@@ -58,8 +58,8 @@ std::optional<ServiceIndex> Engine::State::moved_by(const std::string& service) 
 }
 
 /// Why a switch of the service cannot begin; empty: it can.
-std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
-                                                        Now now, bool accept_unknown) {
+std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, SwitchCause cause,
+                                                        EndpointIndex to, Now now, bool accept_unknown) {
     const ServiceState& s = services[index];
     ServiceContext c = context(index, now);
     const std::string& dc = model->datacenter_of(c.service, to).name;
@@ -68,7 +68,8 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
                "). Approve it, or wait for its end";
     if (const std::string other = moved_by_another(s, c); !other.empty()) return other;
     if (!s.orphan.empty())
-        return "a hook of switch " + s.orphan + " still runs, although its target is not configured any more. Wait for its end";
+        return "a hook of switch " + s.orphan +
+               " still runs, although its target is not configured any more. Wait for its end";
     const bool planned = cause == SwitchCause::requested_move || cause == SwitchCause::requested_failback;
     if (const auto window = planned ? hold_window(model->rules, now.wall, Held::commanded) : std::nullopt)
         return window->text() + ". Until then nothing planned moves. fairwayctl failover moves all the same";
@@ -81,8 +82,8 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     if (follow && !can_take_over(s, c, to))
         if (const std::string unknown = standby_unknown(s, c, to); !unknown.empty()) {
             if (!accept_unknown)
-                return unknown + ". To go on all the same: fairwayctl failover " + c.service.title() + " --to " + dc +
-                       " --accept-unknown";
+                return unknown + ". To go on all the same: fairwayctl failover " + c.service.title() +
+                       " --to " + dc + " --accept-unknown";
             return std::nullopt;
         }
     if (follow ? !can_take_over(s, c, to) : !s.endpoints[to].fit && !s.endpoints[to].serves_group)
@@ -115,8 +116,9 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
     return draft;
 }
 
-CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Accepted accepted,
-                                            const std::string& who, Effects& out, Now now) {
+CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
+                                            Accepted accepted, const std::string& who, Effects& out,
+                                            Now now) {
     if (auto why = cannot_switch(index, cause, to, now, accepted.unknown)) return refused(*why);
     ServiceState& s = services[index];
     ServiceContext c = context(index, now);
@@ -160,7 +162,8 @@ CommandResult Engine::State::run(const Failover& f, const std::string& who, Effe
         return refused(f.service + " is not active/passive. Drain the site that it should leave");
     if (!f.accept_claim) {
         if (!service.follows_primary() && service.failback == Service::Failback::automatic)
-            return refused(f.service + " would return by itself (failback: auto). Drain the site that it should leave");
+            return refused(f.service +
+                           " would return by itself (failback: auto). Drain the site that it should leave");
         const Accepted accepted{f.accept_two_primaries, f.accept_unknown};
         return request_switch(*index, SwitchCause::requested_failover, *to, accepted, who, out, now);
     }
@@ -170,12 +173,14 @@ CommandResult Engine::State::run(const Failover& f, const std::string& who, Effe
     const auto others = sharing_database(services[*index], context(*index, now));
     accept_claim(*index, *to, who, out, now);
     for (const ServiceIndex o : others)
-        if (const auto there = model->endpoint_in(model->services[o], f.to); there && model->services[o].follows_primary())
+        if (const auto there = model->endpoint_in(model->services[o], f.to);
+            there && model->services[o].follows_primary())
             accept_claim(o, *there, who, out, now);
     return {.accepted = true, .message = service.title() + " follows the primary database in " + f.to};
 }
 
-void Engine::State::believe_promotion(ServiceIndex index, const std::string& datacenter, Effects& out, Now now) {
+void Engine::State::believe_promotion(ServiceIndex index, const std::string& datacenter, Effects& out,
+                                      Now now) {
     const auto to = model->endpoint_in(model->services[index], datacenter);
     if (!to) return;
     for (const BoundCheck& b : binding->services[index][*to].stateful)
@@ -191,7 +196,8 @@ void Engine::State::believe_promotion(ServiceIndex index, const std::string& dat
         }
 }
 
-void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std::string& who, Effects& out, Now now) {
+void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std::string& who, Effects& out,
+                                 Now now) {
     ServiceState& s = services[index];
     const SiteClaim claim = claims_of(s, context(index, now))[to];
     if (!claim.fresh) return;
@@ -266,9 +272,10 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
                            c.service.title() + " --to " + s.running->to);
         if (auto why = not_accepted(a, danger)) return refused(*why);
         if (const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr)
-            return refused(votes.cluster.nodes[other->node].name + " is heard and has switch " + other->is.id +
-                           ": approve that one");
-        s.running->alone = a.without_cluster && !danger.alone.empty(); // else the records are asked all the same
+            return refused(votes.cluster.nodes[other->node].name + " is heard and has switch " +
+                           other->is.id + ": approve that one");
+        s.running->alone =
+            a.without_cluster && !danger.alone.empty(); // else the records are asked all the same
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
                                    a.accept_two_primaries, a.accept_unknown);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
@@ -276,7 +283,8 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         if (step.ended) s.running.reset();
         out.services.push_back(stored(s, *model, now));
         mark(s.index);
-        return {.accepted = true, .message = "switch " + a.switch_id + " goes on. To watch it: fairwayctl status"};
+        return {.accepted = true,
+                .message = "switch " + a.switch_id + " goes on. To watch it: fairwayctl status"};
     }
     return refused("no switch " + a.switch_id + " waits. To see those that do: fairwayctl status");
 }
@@ -291,8 +299,9 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
         return refused(m.service + " is not active/passive. Drain the site that it should leave");
     if (!service.follows_primary() && service.failback != Service::Failback::manual &&
         to != preferred_endpoint(service))
-        return refused(m.service +
-                       " would return by itself (failback is not manual). Drain the site that it should leave");
+        return refused(
+            m.service +
+            " would return by itself (failback is not manual). Drain the site that it should leave");
     constexpr auto cause = SwitchCause::requested_move;
     if (!m.dry_run) return request_switch(*index, cause, *to, {}, who, out, now);
     if (auto why = cannot_switch(*index, cause, *to, now)) return refused(*why);
@@ -306,8 +315,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     const bool lives = service.follows_primary() && s.followed && claims_of(s, c)[s.followed->endpoint].fresh;
     if (lives && !service.hooks.contains(Hook::Step::fence)) {
         const std::string& from = model->datacenter_of(service, s.followed->endpoint).name;
-        result.details.push_back("Before it promotes, it waits until you have stopped the database in " + from +
-                                 ", because no fence hook does that.");
+        result.details.push_back("Before it promotes, it waits until you have stopped the database in " +
+                                 from + ", because no fence hook does that.");
     }
     return result;
 }
@@ -324,13 +333,14 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
     const ServiceContext c = context(*index, now);
     const bool by_itself = s.running->cause < SwitchCause::requested_failover;
     if (by_itself && !s.frozen && runbook_view(s, c, claims_of(s, c)).cause_holds)
-        return refused("switch " + id + " would begin again at once, because its reason lasts: " +
-                       as_sentence(s.running->reason) +
-                       (s.running->step == SwitchStep::awaiting_approval ? " It does nothing without your approval."
-                                                                         : "") +
-                       " To be rid of it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
-                       "--service " +
-                       c.service.title());
+        return refused(
+            "switch " + id +
+            " would begin again at once, because its reason lasts: " + as_sentence(s.running->reason) +
+            (s.running->step == SwitchStep::awaiting_approval ? " It does nothing without your approval."
+                                                              : "") +
+            " To be rid of it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
+            "--service " +
+            c.service.title());
     out.transitions.push_back({.change = Change::switch_obsolete,
                                .service = model->services[*index].title(),
                                .datacenter = s.running->to,
@@ -341,9 +351,8 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
     out.services.push_back(stored(s, *model, now));
     mark(*index);
     return {.accepted = true,
-            .message =
-                "switch " + id + " is given up. " +
-                (untouched ? "Nothing was changed" : "Undo by hand what its hooks did")};
+            .message = "switch " + id + " is given up. " +
+                       (untouched ? "Nothing was changed" : "Undo by hand what its hooks did")};
 }
 
 } // namespace fairway::policies

@@ -1,5 +1,5 @@
-// Switches, and primaries that a person has accepted, among the nodes of a cluster (L27, L28): what is told
-// of them, what becomes of that here, and which node an operator's command is for.
+// Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
+// node an operator's command is for.
 #include "policies/engine/state.hpp"
 #include "policies/service/danger.hpp"
 #include "policies/service/line.hpp"
@@ -17,13 +17,6 @@ std::string gist(const ServiceState& service) {
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
     return s->id + ' ' + std::string(to_string(s->step)) + ' ' + std::string(to_string(s->resume)) +
            (s->approved ? " approved " : " ") + (s->fence_begun ? "fenced " : "") + s->failure;
-}
-
-SharedClaim claim_of(const ServiceState& s, const Model& model) {
-    const Service& service = model.services[s.index];
-    const Followed& f = *s.followed;
-    return {service.title(), model.datacenter_of(service, f.endpoint).name, f.system, f.counted_by, f.epoch,
-            s.term};
 }
 
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {
@@ -90,9 +83,7 @@ void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, No
         const auto ahead = now.wall - told.clock;
         take_rejoin(from, service, rejoin_in(told.record.fields), ahead);
         if (is) {
-            for (WallTime* t : {&is->started, &is->step_since}) *t += ahead;
-            for (std::optional<WallTime>* t : {&is->stepped, &is->fenced})
-                if (*t) **t += ahead;
+            shift(*is, ahead);
             votes.switches.insert_or_assign(service, Assembly::Elsewhere{from, std::move(*is)});
         } else if (known != votes.switches.end() && known->second.node == from) votes.switches.erase(known);
         stir(service);
@@ -108,46 +99,9 @@ void Engine::State::take_rejoin(NodeIndex from, const std::string& service, std:
     } else if (known != votes.rejoins.end() && known->second.node == from) votes.rejoins.erase(known);
 }
 
-void Engine::State::share_claim(ServiceState& s, Effects& out) {
-    if (!votes || !s.followed) return;
-    constexpr std::uint64_t nodes = Cluster::most_nodes; // so that two nodes never make the same one
-    s.term = (s.term / nodes + 1) * nodes + votes.self();
-    out.votes.claims.push_back(claim_of(s, *model));
-}
-
-/// What a person has accepted on one node is accepted on all.
-void Engine::State::take_claim(const SharedClaim& claim, Effects& out, Now now) {
-    const auto index = model->find_titled(claim.service);
-    if (!index) return;
-    ServiceState& s = services[*index];
-    const auto to = model->endpoint_in(model->services[*index], claim.datacenter);
-    if (!to || !model->services[*index].follows_primary()) return;
-    if (claim.term < s.term && s.followed) out.votes.claims.push_back(claim_of(s, *model)); // it was away
-    if (claim.term <= s.term) return;
-    s.term = claim.term;
-    const bool same = s.followed && s.followed->endpoint == *to && s.followed->system == claim.system;
-    if (!same) follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by});
-    out.services.push_back(stored(s, *model, now));
-    if (same) return;
-    out.transitions.push_back(
-        {.change = Change::primary_followed,
-         .severity = Severity::warning,
-         .service = claim.service,
-         .datacenter = claim.datacenter,
-         .to = claim.datacenter,
-         .reason = "the claim of " + claim.datacenter + " was accepted on another name server",
-         .decided = now.mono});
-    mark(*index);
-}
-
 void Engine::State::tell_switches(VoteMessage& all, Now now) const {
     for (const ServiceState& s : services)
         if (s.running || s.rejoin) all.switches.push_back({stored_switch(s, *model), now.wall});
-}
-
-void Engine::State::tell_claims(VoteMessage& all) const {
-    for (const ServiceState& s : services)
-        if (s.term > 0 && s.followed) all.claims.push_back(claim_of(s, *model));
 }
 
 /// A switch that another node has is shown here as well, and waits for a person here as well.
@@ -170,6 +124,7 @@ void Engine::State::report_switches(Report& r, Now now) const {
 Effects Engine::records_answer(bool answers, Now now) {
     State& st = *state_;
     if (!st.votes || std::exchange(st.votes.records_answer, answers) == answers) return {};
+    st.votes.informed = true;
     st.mark_all(); // a switch that waited for this alone may go on
     return tick(now);
 }

@@ -13,6 +13,12 @@ constexpr Duration fresh_answer = 5s;
 /// How many targets elsewhere are looked at to find out whose fault a silence is.
 constexpr std::size_t asked_elsewhere = 3;
 
+/// A node that has stood still for longer has no vote until it has probed again (L22).
+Duration vote_lasts(const MemberState& m) {
+    const CheckTiming& timing = m.spec.check->timing;
+    return 3 * timing.interval + 2 * timing.timeout;
+}
+
 Ballot ballot_of(const MemberState& m, const Cast& before, Vote vote) {
     const MemberHealth& h = m.health;
     const auto lost = [](const Run& run) { return run.verdict == Readiness::unready; };
@@ -74,6 +80,7 @@ void Engine::State::convene(Now now) {
         votes = {.places = Places(cluster), .heard = only(cluster.self)};
         votes.peers.assign(cluster.nodes.size(), {.since = now.mono, .why = "no connection yet"});
         votes.first_row = static_cast<std::uint16_t>(now.wall.time_since_epoch().count() / 1000);
+        votes.asks_until = started + asks_at_start;
         contact_due = now.mono + 1s;
     }
     votes.cluster = cluster;
@@ -167,7 +174,9 @@ void Engine::State::cast(MemberSlot slot, Effects& out, Now now) {
     Cast& own = votes.polls[slot].casts[votes.self()];
     const bool fell_silent = m.health.works.verdict == Readiness::unready && is_silence(m.health.last.reason);
     const bool has_witness = !fell_silent || witnessed(m);
-    const Vote vote = dates_are_doubtful(m) ? Vote::none : vote_of(m.health, own.vote, has_witness);
+    const bool outdated = now.mono - m.health.last.begun > vote_lasts(m);
+    const Vote vote =
+        outdated || dates_are_doubtful(m) ? Vote::none : vote_of(m.health, own.vote, has_witness);
     if (!has_witness && vote == Vote::none) await_witness(slot, out);
     const Ballot ballot = ballot_of(m, own, vote);
     if (ballot == own.ballot(m.id)) return;
@@ -212,7 +221,8 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     const NodeSet heard = of_same_target(poll.casts, votes.self(), votes.heard);
     Tally t = count(poll.casts, heard, votes.places, home, true);
     if (t.rests_on_silence && !votes.acts()) {
-        const Instant since = m.health.silent_since ? m.health.last.begun : now.mono - fresh_answer;
+        const Instant since = m.health.silent_since ? std::max(m.health.last.begun, now.mono - vote_lasts(m))
+                                                    : now.mono - fresh_answer;
         if (!votes.reaches_most(since, votes.place_of))
             t = count(poll.casts, heard, votes.places, home, false);
     }
@@ -279,20 +289,23 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
         touched.push_back(static_cast<MemberSlot>(slot_of[id]));
         return touched.back();
     };
-    if (message.whole)
+    for (const Ballot& b : message.ballots)
+        if (const auto slot = slot_for(b.member)) take_ballot(*slot, from, b, out, now);
+    if (message.whole) { // A vote that is repeated keeps the objections to it.
+        std::vector<bool> repeated(members.size());
+        for (const MemberSlot slot : touched) repeated[slot] = true;
         for (MemberSlot slot = 0; slot < members.size(); ++slot) {
             Cast& c = votes.polls[slot].casts[from];
-            if (c.vote == Vote::none && !c.failing) continue;
+            if (repeated[slot] || (c.vote == Vote::none && !c.failing)) continue;
             c = Cast{.row = c.row};
             touched.push_back(slot);
         }
-    for (const Ballot& b : message.ballots)
-        if (const auto slot = slot_for(b.member)) take_ballot(*slot, from, b, out, now);
+    }
     for (const Objection& o : message.objections)
         if (const auto slot = slot_for(o.member); slot && o.node < votes.polls[*slot].casts.size())
             votes.polls[*slot].casts[o.node].object(from, o.row);
     for (const Observation& seen : message.seen) take_sight(seen, out, now);
-    take_overrides(message.overrides, out, now);
+    take_overrides(message.overrides, message.whole, out, now);
     for (const SharedLatch& latch : message.latches) take_latch(from, latch, out, now);
     for (const SharedClaim& claim : message.claims) take_claim(claim, out, now);
     for (const SharedHold& hold : message.holds) take_hold(hold, now);
@@ -309,6 +322,8 @@ void Engine::State::take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b
     Cast& c = poll.casts[from];
     const bool news = b.failing && (!c.failing || c.row != b.row);
     c.say(b);
+    // A single vote can hold the runbook back, although it changes no verdict (L28).
+    if (members[slot].health.verdict() == Readiness::unready) mark(members[slot]);
     if (!b.failing) poll.hints &= ~only(from);
     if (!news) return;
     poll.hints |= only(from);
@@ -350,6 +365,7 @@ void Engine::State::review_contact(Effects& out, Now now) {
                                                "are, and silence takes nothing down"
                                              : "this name server reaches the others again",
                                .decided = now.mono});
+    if (!cut) recount_all(out, now);
 }
 
 /// Goes on as if it were alone, from what was agreed on: for previews.
@@ -386,6 +402,7 @@ Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
     st.follow_clock(out, now);
     peer.since = now.mono;
     st.votes.heard ^= only(node);
+    st.votes.informed = true;
     const ClusterNode& n = st.votes.cluster.nodes[node];
     out.transitions.push_back(
         {.change = is.heard ? Change::node_heard : Change::node_lost,

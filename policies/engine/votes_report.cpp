@@ -87,6 +87,11 @@ void Engine::State::report_nodes(Report& r, Now now) const {
                                 " is not heard: " + votes.peers[n].why,
                             votes.peers[n].since});
     }
+    if (!votes.informed && votes.cluster.nodes.size() > 1 && now.mono - started >= first_contact)
+        r.alarms.push_back({"old_state", Severity::warning, "", "",
+                            "this name server has heard no other one since its start. It goes by its own "
+                            "records, and may not know of a drain or a move",
+                            started});
     if (votes.cut_off)
         r.alarms.push_back(
             {"cut_off", Severity::critical, "", "",

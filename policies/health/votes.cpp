@@ -171,7 +171,9 @@ Vote vote_of(const MemberHealth& h, Vote before, bool witnessed) {
     const Observation& last = h.last;
     if (last.begun == Instant{} || last.outcome == Outcome::unknown || h.held) return Vote::none;
     if (h.works.verdict == Readiness::undecided) return Vote::none;
-    if (h.works.verdict == Readiness::ready) return Vote::pass;
+    // A node without a vote does not begin to vote for a target that has just failed.
+    if (h.works.verdict == Readiness::ready)
+        return before == Vote::none && last.outcome == Outcome::fail ? Vote::none : Vote::pass;
     // It passes again, and not for long enough yet: a failure that was no vote does not become one by its
     // end.
     if (last.outcome != Outcome::fail) return before == Vote::pass ? Vote::refused : before;
@@ -190,6 +192,16 @@ bool Assembly::reaches_most(Instant since,
         if (answered[d] != Instant{} && answered[d] >= since && place_of_datacenter[d])
             reached[*place_of_datacenter[d]] = true;
     return 2 * static_cast<std::size_t>(std::ranges::count(reached, true)) > reached.size();
+}
+
+bool Assembly::asks(Instant now) const {
+    const bool hears_all = std::popcount(heard) == static_cast<int>(cluster.nodes.size());
+    return now < asks_until && (!hears_all || (cluster.etcd && !records_answer));
+}
+
+bool Assembly::hears_most_places() const {
+    const auto is_heard = [&](NodeSet place) { return (place & heard) != 0; };
+    return 2 * std::ranges::count_if(places.nodes, is_heard) > std::ssize(places.nodes);
 }
 
 std::optional<NodeIndex> Assembly::runs_hooks(bool self_may, std::string_view from,

@@ -26,6 +26,8 @@ constexpr NodeSet only(NodeIndex n) { return NodeSet{1} << n; }
 bool is_told(const Check& check);
 /// A name server that starts has so long to be heard.
 inline constexpr Duration first_contact = 10s;
+/// A name server that starts waits so long for the records of the others before it decides (L27).
+inline constexpr Duration asks_at_start = 2s;
 
 /// What one node said last of one member.
 struct Cast {
@@ -112,7 +114,19 @@ struct Assembly {
     };
     std::map<std::string, Returning> rejoins; ///< likewise: old primaries that other nodes will bring back
     bool records_answer = false;              ///< the etcd, to this node
+    struct ToldClaim {
+        SharedClaim is;
+        Instant since{};
+    };
+    /// These primaries are followed by other nodes, and wait here for one more probe. The key is the service.
+    std::map<std::string, ToldClaim> claims{};
+    Instant asks_until{};
+    /// Another node or the etcd has answered since the start.
+    bool informed = false;
 
+    /// This node has just started, and not every other node and the etcd have told their records yet.
+    bool asks(Instant now) const;
+    bool hears_most_places() const;
     explicit operator bool() const { return !places.names.empty(); }
     NodeIndex self() const { return cluster.self; }
     bool acts() const { return cluster.no_quorum == Cluster::NoQuorum::act; }

@@ -1,5 +1,6 @@
 // The one place where the decisions of the stages change the service's state (policies/service/decided.hpp).
 #include "policies/service/decided.hpp"
+#include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
 
@@ -23,6 +24,9 @@ void apply(Turn& t, Notes&& notes) {
 }
 
 void take_place(Turn& t, EndpointIndex to) {
+    expect(to < t.s.endpoints.size(), "a service is latched at one of its own sites");
+    expect(!t.c.service.follows_primary(), "a service that follows the primary has no latch");
+    expect(!t.frozen, "a frozen service stays where it is");
     t.s.active = to;
     t.s.active_since = t.c.now.mono;
 }
@@ -31,6 +35,17 @@ void move_place(Turn& t, EndpointIndex to) {
     take_place(t, to);
     ++t.s.moves;
     if (t.c.votes) t.out.votes.latches.push_back({t.c.service.title(), t.datacenter(to), t.s.moves});
+}
+
+/// In a cluster a change that no higher epoch shows begins a new term (L27).
+void take_primary(Turn& t, Followed next) {
+    const auto before =
+        t.c.votes && t.s.followed ? std::optional(shared_claim_of(t.s, t.c.model)) : std::nullopt;
+    t.s.followed = std::move(next);
+    if (!t.c.votes) return;
+    SharedClaim is = shared_claim_of(t.s, t.c.model);
+    if (before && !supersedes(is, *before)) is.term = t.s.term = next_term(t.s.term, t.c.votes->self());
+    t.out.votes.claims.push_back(std::move(is));
 }
 
 } // namespace
@@ -47,15 +62,19 @@ void apply(Turn& t, FollowedSite&& d) {
     s.another_history = d.another_history;
     s.claimed = d.claimed;
     if (!d.takes) return;
+    expect(!t.frozen, "a frozen service follows no other primary");
+    expect(d.moved || (s.followed && s.followed->endpoint == d.takes->endpoint),
+           "another followed site is reported as a move");
     if (d.moved) {
         t.why = std::move(d.why);
         s.followed_since = s.followed ? now : Instant{};
     }
-    s.followed = std::move(d.takes);
+    take_primary(t, std::move(*d.takes));
     t.latched = t.news = true;
 }
 
 void apply(Turn& t, PrimaryPresence&& d) {
+    expect(!d.no_primary || !t.s.claimed, "a primary that serves is not reported as missing");
     apply(t, std::move(d.notes));
     t.s.no_primary = d.no_primary;
     t.s.no_primary_critical = d.critical;
@@ -68,6 +87,7 @@ void apply(Turn& t, PrimaryPresence&& d) {
 }
 
 void apply(Turn& t, FollowedSiteHealth&& d) {
+    expect(!d.partial_failure || t.s.followed, "only a followed site fails in part");
     apply(t, std::move(d.notes));
     if (!t.s.partial_failure) t.s.partial_since = t.c.now.mono;
     t.s.partial_failure = d.partial_failure;
@@ -77,6 +97,9 @@ void apply(Turn& t, FollowedSiteHealth&& d) {
 }
 
 void apply(Turn& t, SwitchDecision&& d) {
+    expect(d.hooks.size() <= 1, "a switch begins one hook at a time");
+    expect(d.hooks.empty() || (d.running && d.hook_running), "a hook that begins is noted in its switch");
+    expect(d.hooks.empty() || t.s.served, "no hook begins before the service is decided");
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
     t.s.running = std::move(d.running);
@@ -91,6 +114,7 @@ void apply(Turn& t, SwitchDecision&& d) {
 }
 
 void apply(Turn& t, const LatchDecision::Move& move) {
+    expect(t.s.active != move.to, "a move leads to another site");
     const Severity severity = move.change == Change::failover ? Severity::warning : Severity::info;
     auto& said = t.say(move.change, severity, move.reason);
     if (t.s.active) said.from = t.datacenter(*t.s.active);
@@ -105,6 +129,7 @@ void apply(Turn& t, const LatchDecision::Move& move) {
 }
 
 void apply(Turn& t, LatchDecision&& d) {
+    expect(!d.first || (!t.s.active && !d.move), "only a service without a place gets its first one");
     apply(t, std::move(d.notes));
     t.s.awaiting_failback = d.awaiting_failback;
     if (d.settled) {

@@ -62,6 +62,7 @@ void pull_brake(Turn& t) {
         } else if (!brake && t.s.endpoints[e].braked && !t.s.endpoints[e].fit)
             t.because(e, with_capital(t.datacenter(e)) +
                              " leaves the answers now: " + unfit_reason(t.s, t.c, e));
+        expect(!brake || !t.s.endpoints[e].excluded, "the brake keeps no site that an operator took out");
         t.s.endpoints[e].braked = brake;
     }
     if (auto due = brake_due(out, t.c.model.brake, t.c.now.mono)) t.due(*due);

@@ -233,6 +233,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     bool decided = state.readiness != Readiness::undecided || state.excluded;
     bool changed = fit != state.fit || (state.since == Instant{} && decided);
     note_out(t, state, decided, fit);
+    expect(!fit || !state.out_since || !decided, "a site that is fit does not count as out");
     if (!changed) return;
     const bool returns = state.was_fit && state.damping.returned == t.c.now.mono && !forced;
     if (!fit) state.ramp_step.reset();

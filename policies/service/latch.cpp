@@ -108,7 +108,8 @@ std::string how_to_return(const ServiceContext& c) {
     switch (c.service.failback) {
     case Service::Failback::manual: return "To return: fairwayctl failback " + c.service.title();
     case Service::Failback::delayed:
-        return "The service returns by itself after " + brief(c.service.failback_after) + " without a failure";
+        return "The service returns by itself after " + brief(c.service.failback_after) +
+               " without a failure";
     case Service::Failback::automatic: break;
     }
     return "The service returns by itself";
@@ -143,8 +144,7 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
         const Instant judged = std::max(s.born, passing_since(c, *better)) + judged_after;
         if (c.now.mono < judged && !judged_above(s, c, *better)) d.notes.due.push_back(judged);
         else consider_failback(d, s, c, *better);
-    }
-    else d.awaiting_failback = false;
+    } else d.awaiting_failback = false;
     return d;
 }
 

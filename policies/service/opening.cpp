@@ -214,6 +214,7 @@ void tell_long_opening(Turn& t) {
 
 void open(Turn& t, bool decided) {
     Opening& o = t.s.opening;
+    expect(!t.s.served, "a service is opened once");
     t.s.served = true;
     o.unsure |= !decided && !t.s.active && !t.c.service.follows_primary();
     if (!decided)
@@ -257,6 +258,8 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
 
 void open_service(Turn& t, bool claim_confirmed) {
     if (t.s.served) return;
+    // The other name servers may know of a move or a drain (L27).
+    if (t.c.votes && !goes_on(t.s) && t.c.votes->asks(t.c.now.mono)) return t.due(t.c.votes->asks_until);
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it
     // either.
     const bool known_before = t.c.now.mono == t.s.born && !t.s.kept;

@@ -154,6 +154,31 @@ std::string not_borne_out(const ServiceContext& c, EndpointIndex e) {
     return fail != 0 ? "" : "no name server has said yet that " + site + " fails";
 }
 
+/// Returns the nodes that are heard and for which a member passes although it is down.
+NodeSet disputing(const ServiceContext& c, const MemberState& m) {
+    if (m.health.verdict() != Readiness::unready) return 0;
+    NodeSet pass = 0;
+    const std::vector<Cast>& casts = c.votes->polls[&m - c.members.data()].casts;
+    for (std::size_t n = 0; n < casts.size(); ++n)
+        if (casts[n].vote == Vote::pass && !casts[n].failing) pass |= only(static_cast<NodeIndex>(n));
+    return pass & c.votes->heard;
+}
+
+/// A database or an application that fails in a living site may only refuse some name servers. So most places
+/// have to be heard, and no node may reach it (L28).
+Outage with_votes(Outage o, const ServiceContext& c, EndpointIndex e) {
+    if (!c.votes || o.kind == Outage::Kind::none) return o;
+    NodeSet others = 0;
+    c.each_member(e, [&](const MemberState& m) { others |= disputing(c, m); });
+    o.disputed = others != 0;
+    if (o.kind == Outage::Kind::site_gone || !o.person.empty()) return o;
+    if (o.disputed) o.person = c.votes->names(others) + " still reached what fails in " + c.datacenter(e);
+    else if (!c.votes->acts() && !c.votes->hears_most_places())
+        o.person = "too few name servers are heard, so " + c.datacenter(e) + " may fail only for this one";
+    if (!o.person.empty()) o.asks = std::max(o.asks, o.starts - c.service.no_primary_hold + others_catch_up);
+    return o;
+}
+
 Outage gone(const ServiceContext& c, EndpointIndex e) {
     Outage o{.kind = Outage::Kind::site_gone, .starts = c.now.mono, .asks = c.now.mono};
     o.what = "nothing in " + c.datacenter(e) + " answers any more";
@@ -258,6 +283,12 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
 
 } // namespace
 
+bool database_is_disputed(const ServiceContext& c, EndpointIndex e) {
+    bool disputed = false;
+    each_database(c, e, [&](const MemberState& m) { disputed |= disputing(c, m) != 0; });
+    return disputed;
+}
+
 bool site_gone(const ServiceContext& c, EndpointIndex e) {
     bool any = false, application = false;
     const bool alive = c.any_member(e, [&](const MemberState& m) {
@@ -340,7 +371,7 @@ Outage outage_of(const ServiceState& s, const ServiceContext& c, std::span<const
     const bool elsewhere = std::ranges::any_of(
         claims, [&](const SiteClaim& k) { return k.endpoint != e && k.fresh && continues(k, s.followed); });
     if (elsewhere || s.another_history) return {};
-    Outage o = seen_outage(s, c, claims);
+    Outage o = with_votes(seen_outage(s, c, claims), c, e);
     if (std::string why = mistyped(c, e, o.kind); !why.empty()) o.person = std::move(why);
     return o;
 }
@@ -367,7 +398,7 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
         o.person = c.datacenter(e) +
                    " is silent, and nothing there has said that it fails. So this name server may be "
                    "shut out itself";
-    return judged(std::move(o));
+    return judged(with_votes(std::move(o), c, e));
 }
 
 std::string mistyped(const ServiceContext& c, EndpointIndex e, SwitchCause cause) {
@@ -417,6 +448,7 @@ std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
         if (c.votes->places.names.size() - home.has_value() < 2)
             return "only one datacenter besides " + from +
                    " has a name server, and a cut link would look like a dead site";
+        if (!c.votes->hears_most_places()) return "too few of the other name servers are heard";
     } else if (!refuses(c, s.followed->endpoint) && !witnessed(c, s.followed->endpoint, Instant{}))
         return "only " + from +
                " and this name server's own site answer. A third site or a reference has to tell a dead site "

@@ -19,6 +19,8 @@ struct Outage {
     std::string person; ///< why a person has to decide whatever is configured; empty: it may start by itself
     Instant starts{};   ///< when it may start by itself
     Instant asks{};     ///< when a person may be asked, where one has to be
+    /// Another name server reaches what fails here (L28).
+    bool disputed = false;
 
     bool loses_primary() const { return kind == Kind::site_gone || kind == Kind::database_down; }
 };
@@ -29,6 +31,9 @@ Outage outage_of(const ServiceState& s, const ServiceContext& c, std::span<const
 /// The same for a service with data that does not follow its primary, and whose active site has been down
 /// `since`. Kind `none`: its runbook touches no data, and nothing is waited for.
 Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since);
+
+/// In a cluster: a database of the site is down by the votes, and passes for a node that is heard.
+bool database_is_disputed(const ServiceContext& c, EndpointIndex e);
 
 /// Since when the followed site's database, and its application, have failed without a break.
 SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const SiteClaim& site);

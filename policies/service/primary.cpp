@@ -42,8 +42,7 @@ std::string epoch_text(const std::optional<std::uint64_t>& epoch) {
 void report_two_primaries(Notes& notes, const ServiceState& s, const ServiceContext& c,
                           const FollowDecision& d) {
     if (!d.primaries.empty() && s.primaries.empty())
-        notes.say(c, Change::two_primaries, Severity::critical,
-                  two_primaries_text(s, c, d.primaries));
+        notes.say(c, Change::two_primaries, Severity::critical, two_primaries_text(s, c, d.primaries));
     if (d.primaries.empty() && !s.primaries.empty())
         notes.say(c, Change::two_primaries_over, Severity::info, "only one database takes writes again");
 }
@@ -52,8 +51,7 @@ void report_refused_claims(Notes& notes, const ServiceState& s, const ServiceCon
                            const FollowDecision& d, std::span<const SiteClaim> claims) {
     for (EndpointIndex e : d.refused) {
         if (std::ranges::find(s.refused_claims, e) != s.refused_claims.end()) continue;
-        Transition& said =
-            notes.say(c, Change::stale_claim, Severity::critical, stale_claim_text(s, c, e));
+        Transition& said = notes.say(c, Change::stale_claim, Severity::critical, stale_claim_text(s, c, e));
         said.datacenter = c.datacenter(e);
         said.evidence = {difference(claims[e], *s.followed)};
     }
@@ -148,7 +146,8 @@ void end_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext
                  const SiteClaim* site) {
     if (!s.claimed && blind && !c.doubt) forget_absence(d, c, site);
     if (s.claimed) {
-        if (d.no_primary) d.notes.say(c, Change::no_primary_over, Severity::info, "a database takes writes again");
+        if (d.no_primary)
+            d.notes.say(c, Change::no_primary_over, Severity::info, "a database takes writes again");
         d.durable |= d.no_primary;
         d.news |= d.no_primary;
         d.no_primary = d.critical = false;
@@ -213,10 +212,8 @@ void judge_partial_failure(FollowedSiteHealth& d, const ServiceState& s, const S
     const EndpointIndex e = site.endpoint;
     d.partial_failure = site.fresh && !s.endpoints[e].excluded && application_fails(c, e);
     if (!d.partial_failure || s.partial_failure) return;
-    d.notes
-        .say(c, Change::partial_failure, Severity::critical,
-             partial_failure_text(s, c, e))
-        .datacenter = c.datacenter(e);
+    d.notes.say(c, Change::partial_failure, Severity::critical, partial_failure_text(s, c, e)).datacenter =
+        c.datacenter(e);
 }
 
 /// The followed site's database answers, but only about us: its role grows old (L1a). One such answer is no

@@ -82,7 +82,7 @@ class Walk {
     /// True if the switch moved and may move further.
     bool step() {
         if (view_.role_elsewhere) return end(Change::switch_obsolete, "the primary database is at another site");
-        if (!view_.cause_holds && !s_.fence_begun && before_promotion())
+        if (!view_.cause_holds && (!s_.fence_begun || view_.repeats_fence) && before_promotion())
             return end(Change::switch_obsolete, "the reason for the switch is gone: " + s_.reason);
         if (view_.target_failed && s_.step < SwitchStep::await_role)
             return end(Change::switch_obsolete, s_.to + " can no longer take over");
@@ -222,7 +222,8 @@ class Walk {
   private:
     bool run(const Hook&) {
         hook_running_ = true;
-        if (s_.step == SwitchStep::fence && !s_.fence_begun) s_.fence_begun = out_.changed = true;
+        const bool first_fence = s_.step == SwitchStep::fence && !s_.fence_begun;
+        if (first_fence) s_.fence_begun = out_.changed = true;
         say(Change::switch_step, Severity::info, "the " + std::string(to_string(s_.step)) + " hook runs");
         out_.hooks.push_back({.service = view_.service.title(),
                               .switch_id = s_.id,
@@ -231,7 +232,9 @@ class Walk {
                               .to = s_.to,
                               .reason = s_.reason,
                               .lag = view_.lag,
-                              .alone = s_.alone});
+                              .alone = s_.alone,
+                              .judged = view_.now,
+                              .first_fence = first_fence});
         return false;
     }
 
@@ -311,6 +314,8 @@ RunbookStep advance(Switch& s, bool& hook_running, const RunbookView& view) {
 
 /// The right to run it could not be had (L28).
 static RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
+    if (result.first_fence) s.fence_begun = false;
+    if (result.late) return {.changed = true};
     Walk walk(s, hook_running, view);
     if (!result.by.empty()) {
         walk.leave(result.detail);

@@ -30,6 +30,8 @@ struct RunbookView {
     std::optional<std::string> guard; ///< why promoting would put data at risk (L16); empty: it would not
     std::optional<Duration> lag;
     Now now;
+    /// The fence is about to be tried once more, and needs its reason as the first try did (L28).
+    bool repeats_fence = false;
 };
 
 /// What a step of the runbook wants done.

@@ -1,7 +1,7 @@
 // One service's decision: what is remembered of it, and the turn that brings it up to date.
 //
-// A turn looks at everything the service depends on and goes, in this order: endpoints, who is pressed into
-// service, ramps, brake, who holds the primary, may it be served, the running switch, rejoin, the latch, load
+// A turn looks at everything the service depends on and goes, in this order: endpoints, last
+// resorts, ramps, brake, who holds the primary, may it be served, the running switch, rejoin, the latch, load
 // to shed, the plan and its TTL; then redundancy and divergence. Each stage is one function in one file.
 #pragma once
 
@@ -25,7 +25,8 @@ struct EndpointState : LastingEndpoint {
     Assessment assessment;
     Readiness readiness = Readiness::undecided; ///< application and stateful tier together
     bool excluded = false;                      ///< by the operator, by weight 0, or named by no branch (L7)
-    bool last_resort = false;                       ///< into service before its hold-down: nothing else is fit (L10)
+    /// It is used before its hold-down is over, because nothing else is fit (L10).
+    bool last_resort = false;
     std::optional<Instant> calm_since; ///< begin of the unbroken run in which it has been ready
     std::optional<Instant> held_until{}; ///< other nodes of the cluster hold it out until then, because it flaps
     bool hold_told = false;              ///< that this one does
@@ -40,7 +41,7 @@ struct EndpointState : LastingEndpoint {
     std::optional<std::string> group_risk; ///< why moving there would put their data at risk (L16)
 };
 
-/// Fit for the service, or pressed into service, and for those it moves with.
+/// The endpoint is fit or a last resort, and no other service of the group fails there.
 inline bool usable_here(const EndpointState& e) {
     return (e.fit || e.last_resort) && e.group_verdict != Readiness::unready;
 }

@@ -64,8 +64,7 @@ std::string needs_a_person_anyway(const ServiceState& s, const ServiceContext& c
     if (std::string why = records_do_not_answer(c); !why.empty()) return why;
     if (cause == SwitchCause::application_down) {
         const auto fence = c.service.hooks.find(Hook::Step::fence);
-        if (fence == c.service.hooks.end() || !fence->second.required)
-            return database_runs_on();
+        if (fence == c.service.hooks.end() || !fence->second.required) return database_runs_on();
     }
     return rpo_guard(s, c, to).value_or("");
 }
@@ -109,6 +108,8 @@ class Stage {
   private:
     bool waits() const { return d_.running && d_.running->step == SwitchStep::awaiting_approval; }
 
+    bool needs_reason() const { return !d_.running->fence_begun || repeats_fence(*d_.running, s_, c_); }
+
     void step() {
         if (!s_.served || !s_.orphan.empty()) return;
         // Under a freeze only what an operator began or approved in spite of it goes on.
@@ -123,7 +124,7 @@ class Stage {
         if (!d_.running) take_over();
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
-        if (!d_.running->fence_begun && !cause_holds(*d_.running, s_, c_, claims_)) // not known yet
+        if (needs_reason() && !cause_holds(*d_.running, s_, c_, claims_)) // not known yet
             return probe_source();
         advance_runbook();
     }
@@ -134,8 +135,8 @@ class Stage {
         d_.durable = true;
     }
 
-    /// Two nodes have begun it, or one is back after the other has gone on: the one that is further keeps it. Both
-    /// come to the same (L28).
+    /// Two nodes have begun it, or one is back after the other has gone on: the one that is further keeps it.
+    /// Both come to the same (L28).
     void yield_to_another_node() {
         const auto* other = d_.running && !d_.hook_running ? switch_elsewhere(s_, c_) : nullptr;
         if (!other) return;
@@ -156,7 +157,8 @@ class Stage {
         d_.durable = true;
         d_.notes
             .say(c_, Change::switch_step, Severity::warning,
-                 c_.votes->cluster.nodes[left->node].name + " had this switch and is not heard: this node goes on")
+                 c_.votes->cluster.nodes[left->node].name +
+                     " had this switch and is not heard: this node goes on")
             .subject = left->is.id;
     }
 
@@ -169,7 +171,8 @@ class Stage {
         running.step = running.resume;
         running.step_since = c_.now.wall;
         d_.durable = true;
-        d_.notes.say(c_, Change::switch_step, Severity::warning, "the shared records answer again: it goes on")
+        d_.notes
+            .say(c_, Change::switch_step, Severity::warning, "the shared records answer again: it goes on")
             .subject = running.id;
     }
 
@@ -324,7 +327,8 @@ class Stage {
             (wait.empty() ? "The runbook would now move the service to " + dc + "."
                           : "A switch to " + dc + " would now wait for approval. " + as_sentence(wait));
         if (std::exchange(d_.drill_held, text).empty())
-            d_.notes.say(c_, Change::switch_waiting, Severity::info, text + " In this drill the service stays.");
+            d_.notes.say(c_, Change::switch_waiting, Severity::info,
+                         text + " In this drill the service stays.");
     }
 
     /// Before the next step, the site that is left is probed once more.
@@ -334,9 +338,9 @@ class Stage {
         if (running.step == SwitchStep::awaiting_approval) return;
         const bool promotes = running.step == SwitchStep::promote;
         const bool open = promotes && !source_claims(running, c_, claims_[s_.followed->endpoint]);
-        if (!open && (running.fence_begun || seen_since_last_step(running, s_, c_))) return;
-        const Instant since = running.stepped ? c_.now.at(*running.stepped) : c_.now.mono;
+        if (!open && (!needs_reason() || seen_since_last_step(running, s_, c_))) return;
         c_.each_member(s_.followed->endpoint, [&](const MemberState& m) {
+            const Instant since = running.stepped ? counts_from(running, m, c_) : c_.now.mono;
             if (m.health.last.begun < since) d_.notes.look.push_back(m.id);
         });
     }
@@ -354,7 +358,8 @@ class Stage {
             const auto to = c_.endpoint_in(d_.running->to);
             if (to && s_.active != to && !target_failed(s_, c_, *to)) {
                 d_.to = to;
-                d_.why = "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->reason);
+                d_.why =
+                    "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->reason);
             }
         }
         if (!step.ended) {

@@ -27,13 +27,25 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
     return any && !alive;
 }
 
+bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
+    const SwitchStep next = running.by_records ? running.resume : running.step;
+    return c.votes && running.fence_begun && !s.hook_running && next == SwitchStep::fence;
+}
+
+Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c) {
+    const Instant stepped = running.stepped ? c.now.at(*running.stepped) : Instant::min();
+    if (!c.votes || is_told(*m.spec.check)) return stepped;
+    // A node that has stood still probes first.
+    return std::max(stepped, c.now.mono - believed_for(m.spec.check->timing));
+}
+
 bool seen_since_last_step(const Switch& running, const ServiceState& s, const ServiceContext& c) {
-    if (!running.stepped || !s.followed) return true;
-    const Instant since = c.now.at(*running.stepped);
+    if (!s.followed) return true;
     bool all = true;
     c.each_member(s.followed->endpoint, [&](const MemberState& m) {
         const bool reports = std::holds_alternative<PushCheck>(m.spec.check->kind); // nobody can probe it
-        all &= m.health.last.begun >= since || (reports && m.health.last.outcome == Outcome::unknown);
+        all &= m.health.last.begun >= counts_from(running, m, c) ||
+               (reports && m.health.last.outcome == Outcome::unknown);
     });
     return all;
 }
@@ -48,6 +60,7 @@ std::optional<bool> primary_stays_gone(const Switch& running, const ServiceState
                                        std::span<const SiteClaim> claims) {
     if (s.claimed) return false;
     const Outage o = outage_of(s, c, claims);
+    if (o.disputed && by_itself(running)) return false;
     const bool seen = seen_since_last_step(running, s, c);
     if (o.loses_primary() && seen && (!by_itself(running) || c.now.mono >= o.starts)) return true;
     // Its database answers, and nothing says that it is no primary: that is none of the reasons (L15).
@@ -59,6 +72,7 @@ std::optional<bool> application_stays_down(const Switch& running, const ServiceS
                                            const ServiceContext& c, std::span<const SiteClaim> claims) {
     if (!s.followed) return true;
     if (!seen_since_last_step(running, s, c)) return std::nullopt;
+    if (c.votes && by_itself(running) && outage_of(s, c, claims).disputed) return false;
     const EndpointIndex e = s.followed->endpoint;
     if (!claims[e].fresh) // worse, once that is known
         return claims[e].judged ? std::optional(true) : std::nullopt;
@@ -110,6 +124,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     RunbookView view{.service = c.service, .now = c.now};
     const auto to = c.endpoint_in(running.to);
     view.cause_holds = cause_holds(running, s, c, claims).value_or(true);
+    view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
         view.target_failed = target_failed(s, c, *to);
         view.guard = rpo_guard(s, c, *to);
@@ -127,6 +142,10 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     const std::string& at = s.followed ? c.datacenter(s.followed->endpoint) : running.from;
     view.role_arrived = at == running.to;
     if (s.followed) view.source_claims = source_claims(running, c, claims[s.followed->endpoint]);
+    // Another name server may be the first to notice that the old primary is back.
+    if (c.votes && s.followed && view.source_claims == false && by_itself(running) &&
+        !claims[s.followed->endpoint].answers && database_is_disputed(c, s.followed->endpoint))
+        view.source_claims.reset();
     const Danger danger = danger_of(s, c, running, claims);
     view.danger = danger.text();
     view.flags = danger.flags();

@@ -19,6 +19,13 @@ inline bool group_fails(const EndpointState& e) { return e.group_verdict == Read
 /// fails.
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
+/// In a cluster a fence that has begun may be tried again much later: on another node, after a restart, or
+/// when the etcd answers again. The primary may be back by then (L28).
+bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c);
+
+/// Returns from when on a probe of this member counts for the next step.
+Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c);
+
 /// The reason is judged anew before each step, by probes that began after the step before had ended (L15).
 bool seen_since_last_step(const Switch& running, const ServiceState& s, const ServiceContext& c);
 

@@ -154,7 +154,11 @@ static void expect_sound(const ServiceState& s, const ServiceContext& c) {
 static bool follow_primary(Turn& t) {
     if (!t.c.service.follows_primary()) return false;
     t.claims = claims_of(t.s, t.c);
-    apply(t, judge_followed(t.s, t.c, t.claims, t.frozen));
+    // The record of the other name servers goes before this one's first choice (L27).
+    const bool asks = t.c.votes && !t.s.followed &&
+                      (t.c.votes->asks(t.c.now.mono) || t.c.votes->claims.contains(t.c.service.title()));
+    if (asks) t.due(t.c.votes->asks_until);
+    apply(t, judge_followed(t.s, t.c, t.claims, t.frozen || asks));
     apply(t, judge_presence(t.s, t.c, t.claims));
     apply(t, judge_followed_site(t.s, t.c, t.claims));
     return is_confirmed(t.s.followed, t.claims);
@@ -248,7 +252,8 @@ Effects broken_off(ServiceState& s, const ServiceContext& c, const Mistake& mist
 
 std::string internal_fault_text(const ServiceState& s) {
     return "a mistake in Fairway keeps it from deciding (" + s.fault_of_ours +
-           "). DNS keeps the last answer, whatever happens to the sites. Restart fairwayd, and report this line";
+           "). DNS keeps the last answer, whatever happens to the sites. Restart fairwayd, and report this "
+           "line";
 }
 
 Effects take_turn(ServiceState& s, const ServiceContext& c) {

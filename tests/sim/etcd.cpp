@@ -33,6 +33,11 @@ void SimSharedStore::call(std::function<void(Answer&)> act, Done done) {
         calls_[number] = loop_.after(patience, [end] { end({.problem = "no member of the etcd answers"}); });
         return;
     }
+    if (loop_.world_now() < etcd_.elects_until) {
+        if (Answer lost; etcd_.random_.chance(0.5)) act(lost);
+        calls_[number] = loop_.after(patience, [end] { end({.problem = "etcdserver: leader changed"}); });
+        return;
+    }
     const Duration way = etcd_.random_.between(1ms, 15ms);
     calls_[number] = loop_.after(way, [this, number, act = std::move(act), end, way] {
         const auto spent = std::move(calls_.at(number));
@@ -71,6 +76,7 @@ void SimSharedStore::write(std::vector<Write> all, Done done) {
                 else entries[w.key] = {w.value, revision};
             }
             answer.written = true;
+            written = loop_.world_now();
         },
         std::move(done));
 }

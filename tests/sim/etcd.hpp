@@ -28,6 +28,8 @@ class SimEtcd {
         std::uint64_t revision = 0;
     };
     bool stopped = false, full = false;
+    /// It has no leader until then: no call is answered, and a write may be carried out all the same.
+    Moment elects_until{};
     Past backup() const { return now_; }
     void restore(Past past) { now_ = std::move(past), ++history_; }
     std::string value(const std::string& key) const; ///< empty: there is none
@@ -47,17 +49,21 @@ class SimEtcd {
 /// One node's way to it.
 class SimSharedStore : public daemon::SharedStore {
   public:
-    SimSharedStore(SimEtcd& etcd, Loop& loop, std::string site)
+    SimSharedStore(SimEtcd& etcd, SimLoop& loop, std::string site)
         : etcd_(etcd), loop_(loop), site_(std::move(site)) {}
     void read(std::string prefix, std::uint64_t after, Done done) override;
     void write(std::vector<Write> all, Done done) override;
+    /// It misses every change, which is the worst that a watch may do.
+    void watch(std::string, std::function<void()>) override {}
     bool cut = false; ///< this node alone does not reach it
+    /// This is when the latest write of this node was carried out.
+    Moment written = -1h;
 
   private:
     /// `act` is carried out on the way, if anybody is there.
     void call(std::function<void(Answer&)> act, Done done);
     SimEtcd& etcd_;
-    Loop& loop_;
+    SimLoop& loop_;
     const std::string site_;
     std::map<std::uint64_t, Loop::HandlePtr> calls_;
     std::uint64_t last_ = 0;

@@ -105,6 +105,7 @@ TEST_CASE("L18, L28: the old primary is brought back, though the node that was t
 TEST_CASE("L28: a hook has the token of its own right, whatever others are given meanwhile") {
     struct Store : SharedStore {
         void read(std::string, std::uint64_t, Done done) override { done({}); }
+        void watch(std::string, std::function<void()>) override {}
         void write(std::vector<Write>, Done done) override { written.push_back(std::move(done)); }
         std::deque<Done> written;
     };

@@ -20,6 +20,7 @@ struct Store : SharedStore {
             if (key.starts_with(prefix) && e.changed > after) a.entries.push_back(e);
         done(a);
     }
+    void watch(std::string, std::function<void()>) override {}
     void write(std::vector<Write> writes, Done done) override {
         if (writes_left == 0) return done({.problem = "gone", .history = {}, .entries = {}});
         --writes_left;

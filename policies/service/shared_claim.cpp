@@ -1,0 +1,25 @@
+#include "policies/service/shared_claim.hpp"
+
+#include "policies/service/service.hpp"
+
+namespace fairway::policies {
+
+SharedClaim shared_claim_of(const ServiceState& s, const Model& model) {
+    const Service& service = model.services[s.index];
+    const Followed& f = *s.followed;
+    return {service.title(), model.datacenter_of(service, f.endpoint).name, f.system, f.counted_by, f.epoch,
+            s.term};
+}
+
+bool supersedes(const SharedClaim& later, const SharedClaim& earlier) {
+    if (later.term != earlier.term) return later.term > earlier.term;
+    return later.system == earlier.system && later.counted_by == earlier.counted_by &&
+           later.epoch > earlier.epoch;
+}
+
+std::uint64_t next_term(std::uint64_t term, NodeIndex self) {
+    constexpr std::uint64_t nodes = Cluster::most_nodes;
+    return (term / nodes + 1) * nodes + self;
+}
+
+} // namespace fairway::policies
