@@ -50,6 +50,7 @@ int main(int argc, char** argv) {
     for (int n = 0; n < nodes; ++n)
         all.push_back({"n" + std::to_string(10 + n), "d" + std::to_string(n % datacenters)});
     ClusterStory s(configuration(services), all);
+    s.without_invariants();
     s.runs(30s);
     const auto at_rest = s.net().bytes;
     const double together = share(s);

@@ -41,7 +41,8 @@ struct ClusterStory::Node {
               store(loop, n.disk),
               hooks(*story.runbook_),
               streams(*story.net_, loop, n.model->cluster.self, n.model->cluster.nodes.size()),
-              peers(loop, streams, n.model->cluster,
+              cluster(n.model->cluster),
+              peers(loop, streams, cluster,
                     {[this](NodeIndex from, const VoteMessage& m) { controller->told(from, m); },
                      [this](NodeIndex node, const PeerState& is) { controller->peer(node, is); },
                      [this]() -> const Engine& { return controller->engine(); },
@@ -82,6 +83,11 @@ struct ClusterStory::Node {
             };
             out.members = [this](auto all) { peers.members(all); };
             controller.emplace(loop, reports, store, right, std::move(out), n.model, n.disk.restored());
+            shared.cut = n.no_etcd;
+            hooks.begins = [&](const Service& service, const HookRequest& request) {
+                if (story.invariants_)
+                    story.invariants_->hook_begins(story.views(), n.model->cluster.self, service, request);
+            };
             controller->start();
             peers.start();
             if (n.model->cluster.etcd) records.start();
@@ -92,6 +98,7 @@ struct ClusterStory::Node {
         SimStore store;
         SimHooks hooks;
         SimStreams streams;
+        fairway::Cluster cluster;
         daemon::Peers peers;
         SimSharedStore shared;
         daemon::SharedRecords records;
@@ -109,18 +116,18 @@ struct ClusterStory::Node {
     std::unique_ptr<Process> process;
     bool down = false; ///< by hand
     bool no_etcd = false;
-    int starts = 0;
+    int starts = 0, disks = 0;
+    std::string yaml;
+    Moment awake_since{};
 };
 
 ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, const std::string& more,
                            std::uint64_t seed)
-    : stands_(std::move(nodes)), random_(seed), seed_(seed) {
+    : stands_(std::move(nodes)), random_(seed) {
     std::ranges::sort(stands_, {}, &Stands::node);
-    yaml_ = yaml + cluster_text(stands_, more);
-    const auto of = [&](const Stands& s) {
-        return load_story("node: {name: " + s.node + (s.runbook ? ", runbook: true" : "") + "}\n" + yaml_);
-    };
-    auto outside = std::make_shared<Model>(*of(stands_.front()));
+    cluster_yaml_ = cluster_text(stands_, more);
+    yaml_ = yaml + cluster_yaml_;
+    auto outside = std::make_shared<Model>(*model_of(stands_.front(), yaml));
     outside->node.datacenter.reset();
     model_ = outside;
     world_ = std::make_unique<World>(time_, model_);
@@ -134,27 +141,65 @@ ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, c
     for (const Stands& s : stands_) {
         auto n = std::make_unique<Node>();
         n->name = s.node;
-        n->model = of(s);
+        n->model = model_of(s, yaml);
+        n->yaml = yaml;
         n->eye = {.home = &world_->add_site(s.datacenter), .by_lines = true};
         nodes_.push_back(std::move(n));
     }
+    invariants_.emplace(time_, *world_, *runbook_);
 }
 
 ClusterStory::~ClusterStory() {
+    if (const std::string broken = take_problems(); !broken.empty()) FAIL_CHECK(broken, journal());
     for (auto& n : nodes_) n->process.reset();
+}
+
+ModelPtr ClusterStory::model_of(const Stands& s, const std::string& yaml) const {
+    return load_story("node: {name: " + s.node + (s.runbook ? ", runbook: true" : "") + "}\n" + yaml +
+                      cluster_yaml_);
+}
+
+std::vector<NodeView> ClusterStory::views() const {
+    std::vector<NodeView> all;
+    all.reserve(nodes_.size());
+    for (const auto& n : nodes_) {
+        all.push_back({n->name, n->yaml, n->answers, n->journal, n->disks, n->awake_since});
+        if (!n->process || now() < n->awake_since) continue;
+        NodeView& view = all.back();
+        view.controller = &*n->process->controller;
+        view.clock = n->process->loop.now();
+        view.wrote_to_etcd = n->process->shared.written;
+        for (std::size_t other = 0; other < nodes_.size(); ++other)
+            view.hears[other] = n->process->peers.hears(nodes_[other]->name);
+    }
+    return all;
+}
+
+std::string ClusterStory::take_problems() {
+    return std::exchange(problems_, {}) + (invariants_ ? invariants_->take_problems() : "");
 }
 
 bool ClusterStory::lives(const Node& n) const { return !n.down && n.eye.home->alive; }
 
 bool ClusterStory::reaches(NodeIndex from, NodeIndex to) const {
     const Eye &a = nodes_[from]->eye, &b = nodes_[to]->eye;
+    if (now() < nodes_[to]->awake_since) return false;
+    if (net_->private_link) return a.home->alive && b.home->alive;
     return a.uplink && b.uplink && world_->connected(a.home->name, b.home->name);
 }
 
 void ClusterStory::runs(Duration d) {
-    for (auto& n : nodes_)
-        if (!n->process && lives(*n)) n->process = std::make_unique<Node::Process>(*this, *n);
-    time_.run_until(now() + d);
+    for (auto& n : nodes_) {
+        if (n->process || !lives(*n)) continue;
+        n->awake_since = now();
+        n->process = std::make_unique<Node::Process>(*this, *n);
+    }
+    const Moment end = now() + d;
+    if (!invariants_ || running().empty()) return time_.run_until(end);
+    do {
+        time_.run_until(std::min(end, now() + ClusterInvariants::every));
+        invariants_->check(views());
+    } while (now() < end);
 }
 
 ClusterStory::Node& ClusterStory::node(const std::string& name) const {
@@ -223,6 +268,30 @@ Moment ClusterStory::stop_node(const std::string& name) {
 
 Moment ClusterStory::start_node(const std::string& name) { return node(name).down = false, now(); }
 
+Moment ClusterStory::stall_node(const std::string& name, Duration d) {
+    Node& n = node(name);
+    if (!n.process) return now();
+    n.awake_since = now() + d;
+    n.process->loop.stall(d);
+    n.process->prober.stall(d);
+    return now();
+}
+
+void ClusterStory::failed_upgrade(const std::string& name, const std::function<void()>& meanwhile) {
+    daemon::Controller& controller = *node(name).process->controller;
+    controller.hold_still();
+    meanwhile();
+    controller.go_on();
+}
+
+Moment ClusterStory::reload(const std::string& name, const std::string& yaml) {
+    Node& n = node(name);
+    n.model = model_of(stands_[n.model->cluster.self], yaml);
+    n.yaml = yaml;
+    if (n.process) n.process->controller->reload(n.model);
+    return now();
+}
+
 Moment ClusterStory::target(const std::string& name, const Sight& says) {
     return world_->target(name).says = says, now();
 }
@@ -242,7 +311,10 @@ Moment ClusterStory::references(const Sight& says) {
     return now();
 }
 
-void ClusterStory::lose_disk(const std::string& name) { node(name).disk.lose(); }
+void ClusterStory::lose_disk(const std::string& name) {
+    node(name).disk.lose();
+    ++node(name).disks;
+}
 
 Moment ClusterStory::cut_from_etcd(const std::string& name, bool cut) {
     node(name).no_etcd = cut;
@@ -258,11 +330,17 @@ void ClusterStory::step_clock(const std::string& name, Duration by) {
 
 // ---- operators
 
-CommandResult ClusterStory::command(const std::string& who, decltype(Command::what) what) {
+CommandResult ClusterStory::command(const std::string& who, decltype(Command::what) what, bool while_frozen) {
     auto& p = *node(who).process;
-    const Command c{std::move(what), "ana", false};
+    const Command c{std::move(what), "ana", while_frozen};
     const auto in_charge = p.controller->engine().in_charge(c, p.loop.now());
-    if (!in_charge) return p.controller->command(c);
+    if (!in_charge) {
+        const std::vector<Override> before(p.controller->engine().overrides().begin(),
+                                           p.controller->engine().overrides().end());
+        CommandResult result = p.controller->command(c);
+        if (invariants_) invariants_->commanded(views()[p.cluster.self], before);
+        return result;
+    }
     std::optional<CommandResult> came;
     p.peers.order(*in_charge, c, [&](CommandResult r) { came = std::move(r); });
     while (!came) time_.run_until(now() + 10ms);

@@ -5,8 +5,11 @@
 //     s.runs(1min);
 //     const auto death = s.kill("east");              // with its name server
 //     CHECK(s.left("shop", "east", death) <= 9s);     // on every node that lives
+//
+// Every story is held to the invariants of cluster_invariants.hpp, and fails at its end if it has broken one.
 #pragma once
 
+#include "tests/sim/cluster_invariants.hpp"
 #include "tests/sim/drill.hpp"
 #include "tests/sim/etcd.hpp"
 #include "tests/sim/net.hpp"
@@ -36,6 +39,8 @@ class ClusterStory {
     ~ClusterStory();
 
     void runs(Duration d);
+    /// A benchmark does not pay for the invariants.
+    void without_invariants() { invariants_.reset(); }
     Moment now() const { return time_.now(); }
 
     // ---- what happens; each returns the moment
@@ -50,6 +55,12 @@ class ClusterStory {
     Moment kill_node(const std::string& node); ///< its process
     Moment stop_node(const std::string& node); ///< in order: it says goodbye
     Moment start_node(const std::string& node);
+    /// The process gets no processor for so long, like one in a suspended virtual machine.
+    Moment stall_node(const std::string& node, Duration d);
+    /// The node holds still for a new process, which fails after `meanwhile`.
+    void failed_upgrade(const std::string& node, const std::function<void()>& meanwhile);
+    /// `yaml` is as in the constructor.
+    Moment reload(const std::string& node, const std::string& yaml);
     Moment target(const std::string& name, const Sight& says); ///< to everybody
     Moment target_for(const std::string& node, const std::string& name,
                       const Sight& says);         ///< to one node alone
@@ -59,6 +70,8 @@ class ClusterStory {
     void lose_disk(const std::string& node); ///< while it does not run
 
     // ---- operators: on one node
+    policies::CommandResult command(const std::string& node, decltype(policies::Command::what) what,
+                                    bool while_frozen = false);
     policies::CommandResult drain(const std::string& node, const std::string& service,
                                   const std::string& site, bool this_node = false);
     policies::CommandResult undrain(const std::string& node, const std::string& service,
@@ -89,12 +102,14 @@ class ClusterStory {
     std::string journal() const;
     std::vector<std::string> running() const;
     const std::vector<Stands>& stands() const { return stands_; }
-    const std::string& problems() const { return problems_; }
+    /// Returns what has broken an invariant so far. The end of the story does not report it again.
+    std::string take_problems();
 
   private:
     struct Node;
     Node& node(const std::string& name) const;
-    policies::CommandResult command(const std::string& node, decltype(policies::Command::what) what);
+    ModelPtr model_of(const Stands& node, const std::string& yaml) const;
+    std::vector<NodeView> views() const;
     const Service& service(const std::string& label) const;
     bool lives(const Node& n) const;
     bool reaches(NodeIndex from, NodeIndex to) const;
@@ -108,8 +123,8 @@ class ClusterStory {
     std::unique_ptr<SimEtcd> etcd_;
     Random random_;
     std::vector<std::unique_ptr<Node>> nodes_;
-    std::string problems_, yaml_;
-    std::uint64_t seed_;
+    std::optional<ClusterInvariants> invariants_;
+    std::string problems_, yaml_, cluster_yaml_;
 };
 
 } // namespace fairway::sim

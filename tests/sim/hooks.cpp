@@ -112,6 +112,7 @@ void SimHooks::run(const Hook& hook, const Service& service, const policies::Hoo
                    [alive = std::weak_ptr(alive_), done = std::move(done)](auto result) {
                        if (alive.lock()) done(std::move(result));
                    });
+    if (begins) begins(service, request);
 }
 
 } // namespace fairway::sim

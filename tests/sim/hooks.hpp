@@ -65,6 +65,8 @@ class SimHooks : public daemon::HookRunner {
     explicit SimHooks(Runbook& runbook) : runbook_(runbook) {}
     void run(const Hook& hook, const Service& service, const policies::HookRequest& request,
              Done done) override;
+    /// It is called for each program that this process has started.
+    std::function<void(const Service&, const policies::HookRequest&)> begins;
 
   private:
     Runbook& runbook_;

@@ -6,7 +6,7 @@ sim_lib = static_library('sim_world',
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [controller_dep, records_dep, push_dep, config_load_dep])
 
 # Several name servers in one world.
-sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', dependencies: [sim_dep, peers_dep, doctest_dep])
+sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp', dependencies: [sim_dep, peers_dep, doctest_dep])
 sim_cluster_dep = declare_dependency(link_with: sim_cluster_lib, dependencies: [sim_dep, peers_dep])
 
 # Random worlds, watched for what may never happen.
@@ -79,7 +79,8 @@ drills = executable('sim',
   dependencies: [sim_dep, unit_dep])
 test('sim', drills, suite: 'sim', protocol: 'exitcode', timeout: 900, priority: 20) # the longest first
 
-cluster = executable('cluster', 'drill.cpp', 'cluster/votes.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/records.cpp', 'cluster/runbook.cpp', 'cluster/random_runbook.cpp', cpp_pch: 'pch/drill.hpp', dependencies: [sim_cluster_dep, unit_dep])
+cluster = executable('cluster', 'drill.cpp', 'cluster/votes.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/records.cpp', 'cluster/runbook.cpp', 'cluster/random_runbook.cpp',
+  'cluster/operation.cpp', cpp_pch: 'pch/drill.hpp', dependencies: [sim_cluster_dep, unit_dep])
 test('cluster', cluster, suite: 'sim', protocol: 'exitcode', timeout: 600)
 
 # FAIRWAY_SWARM_SEEDS=5000 makes it long.

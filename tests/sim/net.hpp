@@ -24,6 +24,12 @@ class Net {
 
     std::set<std::pair<NodeIndex, NodeIndex>> cut; ///< from, to: only the streams between nodes
     std::uint64_t bytes = 0;                       ///< carried so far
+    /// Each message takes up to so much longer.
+    Duration delay{};
+    /// This share of the messages is lost once. TCP sends them again after 200 ms.
+    double loss = 0;
+    /// The streams have lines of their own, which stand when those of the users are cut.
+    bool private_link = false;
     bool stands(NodeIndex from, NodeIndex to) const { return !cut.contains({from, to}) && stands_(from, to); }
 
   private:
@@ -41,7 +47,10 @@ class Net {
     void carry(NodeIndex from, NodeIndex to, std::string message);
     void retry(NodeIndex from, NodeIndex to, std::weak_ptr<Connection> c);
     void close(NodeIndex by, NodeIndex other);
-    Duration latency() { return random_.between(3ms, 30ms); }
+    Duration latency() {
+        const bool lost = loss > 0 && random_.chance(loss);
+        return random_.between(3ms, 30ms + delay) + (lost ? 200ms : 0ms);
+    }
 
     Timeline& timeline_;
     std::function<bool(NodeIndex, NodeIndex)> stands_;

@@ -90,3 +90,73 @@ TEST_CASE("L26: an ordinary switchover raises no alarm on any node") {
         CHECK(s.count(node, Change::stale_claim, begin) == 0);
     }
 }
+
+namespace {
+
+/// The databases report their role and nothing else, as MySQL and Redis do.
+void hide_epochs(ClusterStory& s) {
+    for (const std::string& name : {db_east, db_west, db_eu}) {
+        Target& target = s.world().target(name);
+        target.script = [&target] { return Sight{.facts = {.role = target.database->role()}}; };
+    }
+}
+
+} // namespace
+
+TEST_CASE("L27: a node that returns with the old primary of its site sends nobody there") {
+    for (const bool epochs : {true, false}) {
+        CAPTURE(epochs);
+        ClusterStory s{sites(3, {{"shop", follow}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}};
+        if (!epochs) hide_epochs(s);
+        s.runs(30s);
+        s.kill("east");
+        s.runs(15s);
+        s.world().database("west").promote();
+        s.runs(1min);
+        s.revive("east");
+        s.runs(2s);
+        CHECK(s.answers("ns1", "shop") == "west");
+        s.runs(1min);
+        for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.answers(n, "shop") == "west");
+    }
+}
+
+TEST_CASE("L27: each node follows a switchover once, also where the database has no epoch") {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{
+            sites(3, {{"shop", follow}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd, seed};
+        if (seed % 2 == 0) hide_epochs(s);
+        s.runs(30s);
+        const auto begin = s.now();
+        s.world().database("east").steps_down();
+        s.world().database("west").promote();
+        s.runs(45s);
+        CHECK(s.moves("shop", begin) == 3);
+        for (const char* n : {"ns1", "ns2", "ns3"})
+            CHECK(s.count(n, Change::stale_claim) + s.count(n, Change::two_primaries) == 0);
+    }
+}
+
+TEST_CASE("L27: a new node holds still with the others while there are two primaries") {
+    ClusterStory s{sites(3, {{"shop", follow}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}};
+    s.kill_node("ns3");
+    s.runs(30s);
+    s.world().database("west").promote();
+    s.runs(10s);
+    s.start_node("ns3");
+    s.runs(15s);
+    for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.answers(n, "shop") == "east");
+}
+
+TEST_CASE("L27: the etcd's record of a database that is gone misleads no new cluster") {
+    ClusterStory s{
+        sites(3, {{"shop", follow}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd};
+    s.runs(30s);
+    for (const char* n : {"ns1", "ns2", "ns3"}) s.kill_node(n), s.lose_disk(n), s.start_node(n);
+    s.world().database("east").steps_down();
+    s.world().database("west").promote();
+    for (const char* site : {"east", "west", "eu"}) s.world().database(site).another_system("42");
+    s.runs(30s);
+    for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.answers(n, "shop") == "west");
+}

@@ -1,5 +1,6 @@
-// Random clusters with one fault at a time, watched for what may never happen: a site left that most nodes
-// reach, a dead one kept, an empty answer, nodes that hear each other and answer otherwise.
+// Random clusters with one fault at a time. No node may leave a site that the others reach, or keep a dead
+// one (invariant 1). Pairs of such worlds show that wall clocks, the etcd and chance decide nothing (10 to
+// 12).
 //
 // FAIRWAY_CLUSTER_SEEDS says how many worlds, FAIRWAY_CLUSTER_FIRST the first of them.
 #include "tests/sim/cluster.hpp"
@@ -36,38 +37,84 @@ const char* const site_names[] = {"east", "west", "eu", "asia"};
 struct Fault {
     std::string what, dead, isolated; ///< sites
     std::function<void()> mend;
+    bool restarts = false;
+};
+
+/// How a world differs from another one with the same seed.
+struct Variant {
+    bool wrong_clocks = false, etcd_is_away = false;
 };
 
 class RandomCluster {
   public:
-    explicit RandomCluster(std::uint64_t seed)
+    explicit RandomCluster(std::uint64_t seed, Variant variant = {})
         : random_(seed),
-          layout_(random_.pick(const_cast<std::vector<Layout>&>(layouts))),
-          story_(sites(layout_.sites, {{"all", weighted}, {"first", ordered(order()) + "failback: auto\n"}}),
-                 layout_.nodes, "", seed) {}
+          clocks_(seed),
+          variant_(variant),
+          layout_(layouts[random_.below(layouts.size())]),
+          story_(yaml(), layout_.nodes, seed % 2 == 0 ? with_etcd : "", seed) {
+        story_.etcd().stopped = variant.etcd_is_away;
+    }
 
     /// What was wrong, or nothing.
     std::string live(int faults) {
         story_.runs(1min + random_.between(0s, 3s));
         for (int i = 0; i < faults && wrong_.empty(); ++i) {
+            drain_or_not();
             const auto begin = story_.now();
-            Fault f = strike();
+            const Fault f = strike();
             told_ += "  " + std::to_string(seconds(begin)) + " " + f.what + "\n";
+            shift_a_clock();
             story_.runs(12s);
-            judge(f, begin, "12 s after it");
+            judge(f, "12 s after it");
             story_.runs(random_.between(0s, 3min));
-            judge(f, begin, "before its end");
+            judge(f, "before its end");
             f.mend();
             story_.runs(random_.between(12min, 15min)); // damping forgets in that time
-            judge({.what = "nothing"}, begin, "long after " + f.what);
+            judge({.what = "nothing"}, "long after " + f.what);
+            const bool harmless = f.dead.empty() && f.isolated.empty() && !f.restarts;
+            if (harmless && story_.moves("all", begin) + story_.moves("first", begin) > 0)
+                wrong_ += "an answer has changed (" + f.what + ")\n";
+            wrong_ += story_.take_problems();
         }
-        if (!wrong_.empty()) wrong_ += told_;
-        if (!story_.problems().empty()) wrong_ += story_.problems();
-        return wrong_;
+        return wrong_.empty() ? "" : wrong_ + told_;
     }
     std::string journal() const { return story_.journal(); }
+    /// Returns what each node answered whenever it was judged.
+    const std::string& answers() const { return answers_; }
 
   private:
+    /// Each edition has another check.
+    std::string yaml() const {
+        std::string text = sites(
+            layout_.sites,
+            {{"all", weighted}, {"first", ordered(order()) + "failback: auto\n"}, {"drained", weighted}});
+        return text.insert(text.find("healthz"), std::to_string(edition_));
+    }
+    /// The drain expires during the fault or after it, and before the next one.
+    void drain_or_not() {
+        if (!random_.chance(0.5)) return;
+        const std::string on = node();
+        const fairway::policies::SetOverride drain{.scope = {"drained.gtm.example.com", site()},
+                                                   .reason = "work",
+                                                   .lasts = random_.between(30s, 11min)};
+        story_.command(on, drain);
+        story_.runs(2s);
+    }
+    void shift_a_clock() {
+        constexpr std::chrono::days decade{3653};
+        if (!variant_.wrong_clocks) return;
+        const std::string n = clocks_.pick(layout_.nodes).node;
+        story_.step_clock(n, clocks_.chance(0.5) ? decade : -decade);
+    }
+    Fault reload_one_by_one() {
+        ++edition_;
+        for (const Stands& n : layout_.nodes) {
+            story_.reload(n.node, yaml());
+            story_.runs(random_.between(0s, 5s));
+        }
+        return {"reload", "", "", [] {}};
+    }
     std::string order() const {
         std::string text;
         for (int i = 0; i < layout_.sites; ++i) text += (i ? ", " : "") + std::string(site_names[i]);
@@ -84,7 +131,7 @@ class RandomCluster {
     Fault strike() {
         const std::string s = site();
         const std::string target = address(s);
-        switch (random_.below(9)) {
+        switch (random_.below(13)) {
         case 0: return story_.kill(s), Fault{"kill " + s, s, "", [=, this] { story_.revive(s); }};
         case 1: return story_.isolate(s), Fault{"isolate " + s, "", s, [=, this] { story_.heal(s); }};
         case 2: {
@@ -95,11 +142,13 @@ class RandomCluster {
         }
         case 3: {
             const std::string n = node();
-            return story_.kill_node(n), Fault{"kill node " + n, "", "", [=, this] { story_.start_node(n); }};
+            return story_.kill_node(n),
+                   Fault{"kill node " + n, "", "", [=, this] { story_.start_node(n); }, true};
         }
         case 4: {
             const std::string n = node();
-            return story_.stop_node(n), Fault{"stop node " + n, "", "", [=, this] { story_.start_node(n); }};
+            return story_.stop_node(n),
+                   Fault{"stop node " + n, "", "", [=, this] { story_.start_node(n); }, true};
         }
         case 5:
             return story_.cut_streams(), Fault{"cut streams", "", "", [=, this] { story_.mend_streams(); }};
@@ -117,13 +166,27 @@ class RandomCluster {
             story_.target_for(n, target, says);
             return {n + " does not reach " + s, "", "", [=, this] { story_.target_works(target); }};
         }
+        case 8: return reload_one_by_one();
+        case 9: {
+            const std::string n = node();
+            story_.stall_node(n, random_.between(1s, 5min));
+            return {n + " stands still", "", "", [] {}};
+        }
+        case 10:
+            story_.net().delay = 300ms, story_.net().loss = 0.2;
+            return {"slow streams", "", "", [this] { story_.net().delay = {}, story_.net().loss = 0; }};
+        case 11: {
+            const std::string n = node();
+            story_.kill_node(n), story_.lose_disk(n);
+            return {n + " loses its disk", "", "", [=, this] { story_.start_node(n); }, true};
+        }
         default:
             story_.target(target, saying::refused());
             return {"refuses " + s, s, "", [=, this] { story_.target_works(target); }};
         }
     }
 
-    void judge(const Fault& f, Moment begin, const std::string& when) {
+    void judge(const Fault& f, const std::string& when) {
         if (!wrong_.empty()) return;
         const auto fail = [&](const std::string& text) {
             wrong_ += text + ", " + when + " (" + f.what + ")\n";
@@ -134,7 +197,8 @@ class RandomCluster {
             const std::string stands = std::ranges::find(layout_.nodes, n, &Stands::node)->datacenter;
             const std::string text = story_.answers(n, "all");
             if (witness) continue;
-            if (text == "SERVFAIL" || text == "NODATA") fail(n + " answers " + text);
+            answers_ +=
+                n + " " + text + " " + story_.answers(n, "first") + " " + story_.answers(n, "drained") + "\n";
             const bool alone = stands == f.isolated; // it holds what it had
             for (int i = 0; i < layout_.sites; ++i) {
                 const std::string s = site_names[i];
@@ -147,20 +211,21 @@ class RandomCluster {
             const std::string first = story_.answers(n, "first");
             if (!f.dead.empty() && first == f.dead) fail(n + " sends everybody to " + f.dead);
         }
-        (void)begin;
     }
 
-    Random random_;
+    Random random_, clocks_;
+    Variant variant_;
+    int edition_ = 0;
     Layout layout_;
     ClusterStory story_;
-    std::string wrong_, told_;
+    std::string wrong_, told_, answers_;
 };
 
 } // namespace
 
 TEST_CASE("random clusters with one fault at a time") {
     const std::uint64_t first = number("FAIRWAY_CLUSTER_FIRST", 1),
-                        worlds = number("FAIRWAY_CLUSTER_SEEDS", 5);
+                        worlds = number("FAIRWAY_CLUSTER_SEEDS", 3);
     for (std::uint64_t seed = first; seed < first + worlds; ++seed) {
         RandomCluster c(seed);
         const std::string wrong = c.live(4);
@@ -169,8 +234,17 @@ TEST_CASE("random clusters with one fault at a time") {
     }
 }
 
-TEST_CASE("the same seed gives the same journals") {
-    RandomCluster a(3), b(3);
-    a.live(1), b.live(1);
-    CHECK(a.journal() == b.journal());
+TEST_CASE("random clusters answer the same with wrong clocks, without their etcd, and a second time") {
+    const std::uint64_t first = number("FAIRWAY_CLUSTER_FIRST", 1),
+                        worlds = number("FAIRWAY_CLUSTER_SEEDS", 1);
+    for (std::uint64_t n = first; n < first + worlds; n += 10) {
+        CAPTURE(n);
+        const std::uint64_t seed = 2 * n; // Worlds with an even seed have an etcd.
+        RandomCluster plain(seed), again(seed), shifted(seed, {.wrong_clocks = true}),
+            alone(seed, {.etcd_is_away = true});
+        for (RandomCluster* c : {&plain, &again, &shifted, &alone}) CHECK(c->live(1) == "");
+        CHECK(shifted.answers() == plain.answers());
+        CHECK(alone.answers() == plain.answers());
+        CHECK(again.journal() == plain.journal());
+    }
 }

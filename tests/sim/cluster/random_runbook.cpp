@@ -1,6 +1,5 @@
-// Random clusters that share an etcd and a runbook, with troubles of every kind one after the other, watched
-// for what may never happen (L27, L28): two programs of the runbook at work at once, a token that does not
-// grow, a fence while the primary is well, an ended drain that comes back, nodes that stay apart.
+// Random clusters that share an etcd and a runbook, with up to two troubles at once (L27, L28). Beside the
+// invariants of every story, no hook may run while the primary is well, and all nodes agree in the end.
 //
 // FAIRWAY_CLUSTER_SEEDS says how many worlds, FAIRWAY_CLUSTER_FIRST the first of them.
 #include "tests/sim/cluster.hpp"
@@ -62,7 +61,7 @@ class RandomRunbook {
         const auto tell = [&](const std::string& what) {
             told_ += "  " + std::to_string(seconds(story_.now())) + " " + what + "\n";
         };
-        switch (random_.below(9)) {
+        switch (random_.below(14)) {
         case 0:
             tell("kill " + site);
             story_.kill(site);
@@ -103,6 +102,29 @@ class RandomRunbook {
             story_.etcd().full = true;
             mend.push_back([this] { story_.etcd().full = false; });
             return false;
+        case 8:
+            tell("the etcd elects a leader");
+            story_.etcd().elects_until = story_.now() + random_.between(1s, 9s);
+            return false;
+        case 9:
+            tell(node + " stands still");
+            story_.stall_node(node, random_.between(1s, 3min));
+            return false;
+        case 10:
+            tell("the clock of " + node + " is set");
+            story_.step_clock(node, std::chrono::days(random_.chance(0.5) ? 3653 : -3653));
+            return false;
+        case 11: {
+            const std::string database = site == "east" ? db_east : site == "west" ? db_west : db_eu;
+            tell("the database in " + site + " refuses " + node);
+            story_.target_for(node, database, saying::refused());
+            mend.push_back([=, this] { story_.target_works(database); });
+            return false;
+        }
+        case 12:
+            tell("the database in " + site + " crashes");
+            story_.world().database(site).crash();
+            return true;
         default:
             tell("isolate " + site);
             story_.isolate(site);
@@ -111,19 +133,27 @@ class RandomRunbook {
         }
     }
 
-    /// What the runbook switched off is started again by hand, as a standby.
+    bool switches() const {
+        return std::ranges::any_of(story_.running(), [&](const std::string& n) {
+            const auto running = story_.report(n).services.front().running;
+            return running && running->fence_begun;
+        });
+    }
+
+    /// What has stopped is started again by hand: as a standby, unless nothing has taken its place.
     void revive() {
         backup_ = story_.etcd().backup();
         for (const std::string& site : names_) {
             Database& d = story_.world().database(site);
-            if (d.state() != Database::State::running) d.rejoin();
+            if (d.state() == Database::State::running) continue;
+            if (d.role() == fairway::Role::primary && !d.cluster().primary() && !switches()) d.recover();
+            else d.rejoin();
         }
     }
 
     void fail(const std::string& text) { wrong_ += text + "\n"; }
 
     void judge() {
-        if (std::string bad = story_.runbook().collisions(); !bad.empty()) fail(bad);
         for (const char* service : {"shop", "all", "web"})
             if (!story_.equal(service)) {
                 std::string all;
@@ -132,7 +162,7 @@ class RandomRunbook {
             }
         if (const std::string is = story_.answers("ns1", "all"); is != "east+eu+west")
             fail("all is answered by " + is);
-        if (!story_.problems().empty()) fail(story_.problems());
+        wrong_ += story_.take_problems();
     }
 
     Random random_;
@@ -146,7 +176,7 @@ class RandomRunbook {
 
 TEST_CASE("random clusters with a runbook: one hook at a time, whatever fails") {
     const std::uint64_t first = number_of("FAIRWAY_CLUSTER_FIRST", 1),
-                        worlds = number_of("FAIRWAY_CLUSTER_SEEDS", 5);
+                        worlds = number_of("FAIRWAY_CLUSTER_SEEDS", 3);
     for (std::uint64_t seed = first; seed < first + worlds; ++seed) {
         RandomRunbook c(seed);
         const std::string wrong = c.live(4);

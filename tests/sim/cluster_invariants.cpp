@@ -1,0 +1,179 @@
+#include "tests/sim/cluster_invariants.hpp"
+
+#include <algorithm>
+
+namespace fairway::sim {
+
+using namespace policies;
+
+namespace {
+
+/// The brake keeps a site for a minute, and silence needs 9 s to become a verdict.
+constexpr Duration dead_site_is_left = 75s;
+/// A hook has the right for 2 s after it has asked the etcd.
+constexpr Duration right_lasts = 2s;
+
+/// A hook begins up to 3 s after its reason was judged, and the invariants look once a second.
+constexpr Duration news_arrive = 4s;
+
+bool hears_most_places(const NodeView& node) {
+    const auto& nodes = node.controller->engine().model().cluster.nodes;
+    std::set<std::string_view> all, heard;
+    for (std::size_t n = 0; n < nodes.size(); ++n) {
+        all.insert(nodes[n].datacenter);
+        if (node.hears[n]) heard.insert(nodes[n].datacenter);
+    }
+    return all.size() >= 3 && 2 * heard.size() > all.size();
+}
+
+/// A frozen node keeps what it had, and an override for one node is meant to make a difference.
+bool may_differ(const NodeView& node) {
+    return std::ranges::any_of(node.controller->engine().overrides(), [](const Override& o) {
+        return o.this_node || o.kind == Override::Kind::freeze;
+    });
+}
+
+/// The node has found the application and a primary in this site three times in a row, so the others know it.
+bool sees_primary_well(const NodeView& node, const std::string& site) {
+    bool primary = false;
+    for (const MemberReport& m : node.controller->report().members) {
+        if (m.datacenter != site) continue;
+        if (!m.last || m.passes < 3 || m.last->outcome != Outcome::pass) return false;
+        primary |= m.last->facts.role == Role::primary;
+    }
+    return primary;
+}
+
+} // namespace
+
+void ClusterInvariants::broken(int invariant, const std::string& what) {
+    if (!broken_.insert(invariant).second) return;
+    problems_ += "invariant " + std::to_string(invariant) + " at " + std::to_string(time_.now() / 1s) +
+                 " s: " + what + "\n";
+}
+
+void ClusterInvariants::must_end(int invariant, Duration allowed, const std::string& what) {
+    const auto before = found_before_.find(what);
+    const Moment since = found_[what] = before == found_before_.end() ? time_.now() : before->second;
+    if (time_.now() - since >= allowed) broken(invariant, what);
+}
+
+void ClusterInvariants::check(Nodes nodes) {
+    found_before_ = std::exchange(found_, {});
+    for (std::size_t n = 0; n < nodes.size(); ++n) {
+        const NodeView& node = nodes[n];
+        if (!node.controller) continue;
+        Past& past = pasts_[node.name];
+        if (past.lost_disks != node.lost_disks) past = {node.lost_disks, past.entries};
+        for (std::size_t other = 0; other < nodes.size(); ++other)
+            if (!node.hears[other]) past.not_heard[other] = time_.now();
+        if (past.entries != node.journal.size()) check_terms(node, past);
+        check_journal(node, past);
+        check_overrides(node, past);
+        check_answers(node);
+        for (const NodeView& other : nodes.subspan(n + 1))
+            if (other.controller && other.hears == node.hears) check_equal(node, other);
+    }
+}
+
+void ClusterInvariants::check_journal(const NodeView& node, Past& past) {
+    const bool acts = node.controller->engine().model().cluster.no_quorum == fairway::Cluster::NoQuorum::act;
+    if (past.cut_off < node.awake_since || node.hears.count() > 1) past.cut_off.reset();
+    for (; past.entries < node.journal.size(); ++past.entries) {
+        const Entry& entry = node.journal[past.entries];
+        const Transition& t = entry.what.transition;
+        if (t.change == Change::cut_off) past.cut_off = entry.at;
+        if (t.change == Change::cut_off_over) past.cut_off.reset();
+        const bool by_silence = t.change == Change::member_down && t.reason.find("timeout") != t.reason.npos;
+        if (past.cut_off && by_silence && !acts)
+            broken(2, node.name + " is cut off and takes down " + t.subject);
+    }
+}
+
+void ClusterInvariants::check_terms(const NodeView& node, Past& past) {
+    const std::vector<SharedClaim> claims = node.controller->engine().records().claims;
+    for (const ServiceReport& s : node.controller->report().services) {
+        if (!s.followed) continue;
+        const auto claim = std::ranges::find(claims, s.name, &SharedClaim::service);
+        const std::pair is(claim == claims.end() ? 0 : claim->term, s.followed->epoch.value_or(0));
+        if (is < std::exchange(past.followed[s.name], is))
+            broken(8, node.name + " follows a lower term or epoch of " + s.name);
+    }
+}
+
+void ClusterInvariants::commanded(const NodeView& node, std::span<const Override> before) {
+    const auto after = node.controller->engine().overrides();
+    for (const Override& o : before)
+        if (!std::ranges::count(after, o.instance, &Override::instance))
+            instances_[o.instance].ends = time_.now();
+    for (const Override& o : after)
+        instances_.try_emplace(o.instance, Instance{o.id, time_.now() + (o.expires - node.clock.wall)});
+}
+
+void ClusterInvariants::check_overrides(const NodeView& node, Past& past) {
+    std::set<std::string> has;
+    for (const Override& o : node.controller->engine().overrides()) {
+        if (o.kind == Override::Kind::drill) continue;
+        has.insert(o.instance);
+        if (past.ended.contains(o.instance)) broken(9, o.id + " has returned on " + node.name);
+        // Of two equal orders one is enough.
+        for (const std::string& had : past.overrides)
+            if (had != o.instance && instances_[had].id == o.id) instances_[had].ends = {};
+    }
+    for (const std::string& instance : std::exchange(past.overrides, has)) {
+        if (has.contains(instance)) continue;
+        past.ended.insert(instance);
+        const Instance& gone = instances_[instance];
+        if (time_.now() + 1s < gone.ends) broken(9, gone.id + " is lost on " + node.name);
+    }
+}
+
+void ClusterInvariants::check_answers(const NodeView& node) {
+    const Engine& engine = node.controller->engine();
+    const auto any_dead = std::ranges::any_of(world_.sites(), [](auto& site) { return !site.second.alive; });
+    for (const auto& [title, answers] : node.answers) {
+        const Answer& answer = answers.now();
+        if (answer.plan.undecided) must_end(3, 2s, node.name + " lets the queries for " + title + " wait");
+        else if (answer.text == "SERVFAIL" || answer.text == "NODATA")
+            broken(3, node.name + " answers " + answer.text + " for " + title);
+        if (!any_dead || !engine.overrides().empty() || !hears_most_places(node)) continue;
+        const Service& service = engine.model().services[*engine.model().find_titled(title)];
+        if (service.stateful || !service.hooks.empty()) continue; // It may wait for a person.
+        for (const auto& [name, site] : world_.sites())
+            if (!site.alive && answer.text.find(name) != std::string::npos)
+                must_end(5, dead_site_is_left, node.name + " answers the dead " + name + " for " + title);
+    }
+}
+
+void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
+    for (const auto& [title, answers] : a.answers) {
+        const auto other = b.answers.find(title);
+        if (other == b.answers.end() || other->second.now().text == answers.now().text) continue;
+        if (a.yaml != b.yaml || may_differ(a) || may_differ(b)) return;
+        const bool joins = time_.now() - std::max(a.awake_since, b.awake_since) < 5s;
+        must_end(joins ? 14 : 4, 2s, a.name + " and " + b.name + " answer " + title + " in two ways");
+    }
+}
+
+void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& service,
+                                    const HookRequest& request) {
+    const NodeView& node = nodes[on];
+    if (!node.controller) return broken(6, node.name + " begins a hook while it stands still");
+    const std::string what =
+        std::string(to_string(request.step)) + " of " + request.switch_id + " on " + node.name;
+    const Model& model = node.controller->engine().model();
+    if (model.cluster.etcd && !request.alone) {
+        if (const std::string bad = runbook_.collisions(); !bad.empty()) broken(6, bad);
+        if (time_.now() - node.wrote_to_etcd > right_lasts) broken(7, what + " begins without the etcd");
+    }
+    const auto running = node.controller->report().services[*model.find_titled(service.title())].running;
+    const bool by_itself = !running || running->operator_name.empty();
+    if (!by_itself || (request.step != Hook::Step::fence && request.step != Hook::Step::promote)) return;
+    if (!world_.database(request.from).takes_writes()) return;
+    for (std::size_t n = 0; n < nodes.size(); ++n)
+        if (time_.now() - pasts_[node.name].not_heard[n] > news_arrive && nodes[n].controller &&
+            sees_primary_well(nodes[n], request.from))
+            broken(13, what + " begins although " + nodes[n].name + " sees the primary well");
+}
+
+} // namespace fairway::sim
