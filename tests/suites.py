@@ -65,7 +65,7 @@ def say(text):
 
 def add(suite, program, passed, failed, seconds, why=""):
     rows.append((suite, program, passed, failed, seconds, why))
-    mark = "ok    " if not failed else "FAILED"
+    mark = "FAILED" if failed else "ok    " if passed else "SKIP  "
     say(f"  {mark} {suite:12} {program:32} {passed:4} passed {failed:3} failed {seconds:6.1f} s" + (f"  ({why})" if why else ""))
 
 
@@ -209,6 +209,8 @@ def judge(result, suite):
     if result["result"] != "OK":
         why = f"{result['result'].lower()}, status {result.get('returncode')}"
         failed = max(failed, 1)
+    elif passed + failed == 0 and (reason := re.search(r"^not tried: .*", text, re.M)):
+        why = reason[0]
     elif passed + failed == 0:
         passed = 1  # a program that counts nothing is one case
     add(suite, short(result["name"]), passed, failed, result["duration"], why)
@@ -312,9 +314,11 @@ def main():
     for suite in dict.fromkeys(r[0] for r in rows):
         mine = [r for r in rows if r[0] == suite]
         print(f"{suite:14} {len(mine):8} {sum(r[2] for r in mine):7} {sum(r[3] for r in mine):7} {sum(r[4] for r in mine):8.1f}")
-    for suite, program, _, bad, _, why in rows:
+    for suite, program, good, bad, _, why in rows:
         if bad:
             print(f"failed: {suite} {program}: {bad} {why}")
+        elif not good:
+            print(f"skipped: {suite} {program}: {why}")
     print(f"{passed} passed, {failed} failed", flush=True)
     return 1 if failed or not passed else 0
 
