@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """API servers of Kubernetes that fail: none of it takes an address away, and a person is told what it is.
 
-The server is a mock (lab/kubernetes_mock.py), and the first story asks Debian's kubectl whether it is a good one.
+The server is a mock (lab/kubernetes_mock.py), and the first stories ask Debian's kubectl and python3-kubernetes whether it is a good one.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import shutil
 import subprocess
+import sys
 import time
 import typing
 
@@ -85,6 +86,36 @@ def _(world: World) -> None:
             check("new" in watch.stdout.readline(), "a watch tells what is new")
         finally:
             watch.kill()
+
+
+@story("python3-kubernetes gets, lists and watches it, and understands its refusals", stop=True)
+def _(world: World) -> None:
+    sys.path.sort(key=lambda place: place.endswith("integration"))  # kubernetes.py beside this file is not the library
+    from kubernetes import client, watch
+    east = world.east
+    settings = client.Configuration(host=east.url)
+    settings.ssl_ca_cert, settings.proxy = str(east.home / "ca.pem"), None
+    core, networking = client.CoreV1Api(client.ApiClient(settings)), client.NetworkingV1Api(client.ApiClient(settings))
+    equal(networking.read_namespaced_ingress("web", "shop").status.load_balancer.ingress[0].ip, world.addresses[0], "get")
+    for name in "abc":
+        east.has("services", f"shop/{name}", "192.0.2.1")
+    first = core.list_service_for_all_namespaces(limit=2)
+    last = core.list_service_for_all_namespaces(limit=2, _continue=first.metadata._continue)
+    equal([[s.metadata.name for s in page.items] for page in (first, last)], [["a", "b"], ["c"]], "pages")
+
+    def events() -> typing.Iterator[dict[str, typing.Any]]:
+        return watch.Watch().stream(core.list_service_for_all_namespaces, resource_version=last.metadata.resource_version, timeout_seconds=20)
+    east.has("services", "shop/d")
+    east.has("services", "shop/a", "192.0.2.2")
+    east.delete("services", "shop/b")
+    equal([(e["type"], e["object"].metadata.name) for _, e in zip(range(3), events())], [("ADDED", "d"), ("MODIFIED", "a"), ("DELETED", "b")], "events")
+    for fault, status in {"401": 401, "403": 403, "500": 500, "410": 410, "gone": 410}.items():
+        east.fail(fault)
+        try:
+            check(False, f"{fault}: the client has read {list(events())}")
+        except client.ApiException as refusal:
+            equal(refusal.status, status, fault)
+    east.fail("")
 
 
 @story("two clusters that have one object of a name are two endpoints", stop=True)

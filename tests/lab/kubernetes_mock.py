@@ -1,7 +1,7 @@
 """An API server that fails on demand, for what a real one cannot be made to do: a history that is too old, half a line, garbage.
 
-It lists in pages, watches and gets services and ingresses. tests/integration/kubernetes_faults.py shows Debian's kubectl that it is
-one before Fairway sees it.
+It lists in pages, watches and gets services and ingresses. tests/integration/kubernetes_faults.py shows Debian's kubectl and
+python3-kubernetes that it is one before Fairway sees it.
 """
 
 from __future__ import annotations
@@ -40,14 +40,22 @@ class Faulty:
         self.asked: list[tuple[float, str]] = []
         self.server = http.server.ThreadingHTTPServer((address, port), self.handler())
         self.server.daemon_threads = True
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(home / "server.pem", home / "server.key")
-        self.server.socket = tls.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
+        self.refused: set[str] = set()  # kinds, in the plural, that are answered with 401
+        self.clients: set[str] = set()  # the names in the certificates that were shown
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.tls.load_cert_chain(home / "server.pem", home / "server.key")
+        self.tls.load_verify_locations(home / "ca.pem")
+        self.tls.verify_mode = ssl.CERT_OPTIONAL
+        self.server.socket = self.tls.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     @property
+    def url(self) -> str:
+        return f"https://{self.address}:{self.port}"
+
+    @property
     def yaml(self) -> str:
-        return f'{{server: "https://{self.address}:{self.port}", ca: {self.home}/ca.pem, token_file: {self.home}/token}}'
+        return f'{{server: "{self.url}", ca: {self.home}/ca.pem, token_file: {self.home}/token}}'
 
     # ---- what it has
 
@@ -114,13 +122,16 @@ class Faulty:
                 self.answer(status_of(code, message), code)
 
             def do_GET(self) -> None:
-                mock.asked.append((time.monotonic(), self.path))
+                mock.asked.append((time.monotonic(), self.requestline.split()[1]))  # `path` hides a doubled slash
+                mock.clients.update(name for _, name in (self.connection.getpeercert() or {}).get("subjectAltName", ()))
                 url = urllib.parse.urlsplit(self.path)
                 query = dict(urllib.parse.parse_qsl(url.query))
                 if mock.fault == "silence":
                     while mock.fault == "silence":
                         time.sleep(0.05)
                     self.close_connection = True
+                elif url.path.rpartition("/")[2] in mock.refused:
+                    self.refuse(401, "Unauthorized")
                 elif mock.fault == "garbage":
                     self.answer(b"<html>Welcome to nginx!</html>\n" * 3)
                 elif mock.fault in ("401", "403", "500") or (mock.fault == "410" and query.get("watch")):
