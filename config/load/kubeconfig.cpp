@@ -36,6 +36,14 @@ class Reader {
         return found && found->is_scalar() ? found->text : "";
     }
 
+    /// Programs that write kubeconfigs leave `null` or "" at the keys that they do not use.
+    static const Node* given(const Node& n, std::string_view key) {
+        const Node* found = n.find(key);
+        const bool empty =
+            !found || found->kind == Node::Kind::null || (found->is_scalar() && found->text.empty());
+        return empty ? nullptr : found;
+    }
+
     /// Of a list of {name: NAME, KEY: {...}} what stands at KEY.
     const Node* named(const Node& root, std::string_view list, std::string_view key,
                       const std::string& name) {
@@ -54,8 +62,10 @@ class Reader {
 
     /// KEY-data has it in base64, KEY names a file, which is relative to this one.
     bool pem(const Node& n, const std::string& key, Pem& out) {
-        if (const Node* data = n.find(key + "-data")) {
-            const auto octets = from_base64(data->text);
+        if (const Node* data = given(n, key + "-data")) {
+            std::string digits = data->text; // base64(1) breaks its lines
+            std::erase_if(digits, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
+            const auto octets = from_base64(digits);
             if (!octets || octets->find("-----BEGIN") == octets->npos)
                 return fault(*data, "`" + key + "-data` must be a PEM file in base64");
             out.text = *octets;
@@ -77,7 +87,7 @@ class Reader {
         if (!out.server.starts_with("https://"))
             return fault(cluster, "`server` must be https://HOST:PORT, since a token is sent there");
         for (const std::string_view key : {"insecure-skip-tls-verify", "proxy-url"})
-            if (const Node* n = cluster.find(key); n && n->text != "false" && !n->text.empty())
+            if (const Node* n = given(cluster, key); n && n->text != "false")
                 return fault(*n, "`" + std::string(key) + "` is not supported" +
                                      (key == "proxy-url" ? "" : ". Give `certificate-authority` instead"));
         return pem(cluster, "certificate-authority", out.ca);
@@ -86,7 +96,7 @@ class Reader {
     bool who(const Node& user, KubernetesCluster& out) {
         constexpr std::array<std::string_view, 4> others{"exec", "auth-provider", "username", "password"};
         for (const std::string_view key : others)
-            if (const Node* n = user.find(key))
+            if (const Node* n = given(user, key))
                 return fault(
                     *n, "`" + std::string(key) +
                             "` is not supported. Make a token for a service account, and name its file as "
@@ -114,7 +124,7 @@ bool read_kubeconfig(const std::string& file, const std::string& context, const 
     Diagnostics wrong; // what is wrong with it leaves out this cluster, and nothing else
     const auto root = parse_yaml(*text, file, wrong);
     for (const Diagnostic& d : wrong.all()) problems.fault(d.place, d.message);
-    KubernetesCluster read{.name = out.name};
+    KubernetesCluster read = out;
     if (!root || !wrong.ok() || !Reader(file, problems).read(*root, context, read)) return false;
     out = std::move(read);
     return true;

@@ -20,6 +20,7 @@ Call::Call(const KubernetesCluster& cluster, Feed& feed) : cluster_(cluster), fe
 Call::~Call() {
     curl_easy_cleanup(easy_);
     curl_slist_free_all(headers_);
+    curl_slist_free_all(connect_to_);
 }
 
 std::string Call::token(std::string& why) const {
@@ -38,16 +39,34 @@ void Call::set_pem(CURL* easy, CURLoption file, CURLoption blob, const Pem& pem)
     curl_easy_setopt(easy, blob, &octets);
 }
 
+/// libcurl expects the certificate to have the host of the URL. So with `tls-server-name` the URL has that
+/// name, and the connection is led to the server.
+void Call::set_url() {
+    std::string url = cluster_.server.substr(0, cluster_.server.find_last_not_of('/') + 1) + feed_.path();
+    if (!cluster_.server_name.empty()) {
+        const std::size_t begin = std::string_view("https://").size();
+        const std::size_t length = url.find_first_of(":/", url[begin] == '[' ? url.find(']') : begin) - begin;
+        const std::string route = "::" + url.substr(begin, length) + ":"; // the port stays
+        curl_slist_free_all(std::exchange(connect_to_, curl_slist_append(nullptr, route.c_str())));
+        curl_easy_setopt(easy_, CURLOPT_CONNECT_TO, connect_to_);
+        const std::string& name = cluster_.server_name;
+        url.replace(begin, length, name.find(':') == name.npos ? name : "[" + name + "]");
+    }
+    curl_easy_setopt(easy_, CURLOPT_URL, url.c_str());
+}
+
 bool Call::begin(Instant now) {
     feed_.begun(now);
     std::string why;
     const std::string secret = token(why);
     if (!easy_) why = "libcurl cannot be started";
     if (!why.empty()) return feed_.ended({.problem = why}, now), false;
-    curl_easy_reset(easy_); // its connections stay
+    curl_easy_reset(easy_);
     const auto set = [&](CURLoption option, auto value) { curl_easy_setopt(easy_, option, value); };
-    const std::string url = cluster_.server + feed_.path();
-    set(CURLOPT_URL, url.c_str());
+    set_url();
+    // A connection or a session that is used again would show a client certificate that has been replaced.
+    set(CURLOPT_FORBID_REUSE, 1L);
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     set(CURLOPT_PROTOCOLS_STR, "https");
     set(CURLOPT_HTTP_VERSION,
         static_cast<long>(CURL_HTTP_VERSION_1_1)); // a watch has a connection of its own
@@ -62,6 +81,8 @@ bool Call::begin(Instant now) {
         set(CURLOPT_XOAUTH2_BEARER, secret.c_str());
     }
     set_pem(easy_, CURLOPT_CAINFO, CURLOPT_CAINFO_BLOB, cluster_.ca);
+    if (cluster_.ca) set(CURLOPT_CAPATH, static_cast<const char*>(nullptr)); // and not the system's as well
+    set(CURLOPT_CA_CACHE_TIMEOUT, 0L);                                       // the file may be replaced
     set_pem(easy_, CURLOPT_SSLCERT, CURLOPT_SSLCERT_BLOB, cluster_.cert);
     set_pem(easy_, CURLOPT_SSLKEY, CURLOPT_SSLKEY_BLOB, cluster_.key);
     set(CURLOPT_CONNECTTIMEOUT, 10L);

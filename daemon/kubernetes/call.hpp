@@ -30,6 +30,7 @@ class Call {
   private:
     static std::size_t take(char* from, std::size_t size, std::size_t n, void* self);
     static void set_pem(CURL* easy, CURLoption file, CURLoption blob, const Pem& pem);
+    void set_url();
     bool take(std::string_view part);
     bool take_lines();
     std::string token(std::string& why) const;
@@ -38,7 +39,7 @@ class Call {
     const KubernetesCluster& cluster_;
     Feed& feed_;
     CURL* easy_ = curl_easy_init();
-    curl_slist* headers_ = nullptr;
+    curl_slist *headers_ = nullptr, *connect_to_ = nullptr;
     bool running_ = false, watches_ = false;
     Instant begun_{};
     std::string text_; ///< of a watch what has no line end yet; else the whole answer
