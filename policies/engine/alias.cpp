@@ -64,6 +64,38 @@ bool passes(const IpAddress& address, const Endpoint& e, const EndpointState& st
     return i < state.assessment.healthy.size() && state.assessment.healthy[i];
 }
 
+using Aliases = std::map<AliasKey, AliasState>;
+
+/// The state of this endpoint before a reload. An object that takes the place of another one inherits its
+/// addresses, which are answered until one of its own has passed.
+AliasState* state_before(Aliases& before, const AliasKey& key, bool object) {
+    const auto at = before.lower_bound({key.service, key.datacenter, {}});
+    if (at == before.end() || at->first.service != key.service || at->first.datacenter != key.datacenter)
+        return nullptr;
+    return at->first.name == key.name || (object && at->second.alias.object) ? &at->second : nullptr;
+}
+
+/// What the host names have that are followed already. They are told again only after their TTL, and many
+/// objects share the name of one load balancer.
+std::map<std::string, std::vector<IpAddress>> known_hosts(const Aliases& aliases) {
+    std::map<std::string, std::vector<IpAddress>> known;
+    for (const auto& [key, a] : aliases) {
+        if (!a.alias.object && !a.alias.found.empty()) known.try_emplace(key.name, a.alias.found);
+        for (const auto& [host, has] : a.hosts)
+            if (!has.empty()) known.try_emplace(host, has);
+    }
+    return known;
+}
+
+/// Of a family that failed, what was known still holds.
+void renew(std::vector<IpAddress>& known, const NameObservation& seen) {
+    if (seen.addresses.empty()) return;
+    std::erase_if(known, [&](const IpAddress& a) {
+        return (a.family == Family::v4 ? seen.v4 : seen.v6) || std::ranges::count(seen.addresses, a) > 0;
+    });
+    known.insert(known.end(), seen.addresses.begin(), seen.addresses.end());
+}
+
 } // namespace
 
 void Engine::State::adopt_aliases(const Restored& restored, Now now) {
@@ -75,7 +107,7 @@ void Engine::State::adopt_aliases(const Restored& restored, Now now) {
             if (!endpoint.borrows()) continue;
             AliasKey key{service.title(), configured->datacenter_of(service, e).name, endpoint.source()};
             AliasState a{{.resolved = now.mono, .object = endpoint.object.has_value()}};
-            if (auto known = before.find(key); known != before.end()) a = std::move(known->second);
+            if (AliasState* known = state_before(before, key, a.alias.object)) a = std::move(*known);
             a.service = s;
             a.endpoint = e;
             aliases.emplace(std::move(key), std::move(a));
@@ -103,8 +135,7 @@ std::optional<NameObservation> AliasState::all(const std::string& name, const Na
         for (const std::string& host : seen.hosts) named[host] = hosts[host];
         hosts = std::move(named);
     } else {
-        const auto host = hosts.find(seen.name);
-        if (!seen.addresses.empty()) host->second = seen.addresses;
+        renew(hosts[seen.name], seen);
         whole.addresses = own;
     }
     for (const auto& [host, has] : hosts) {
@@ -138,9 +169,15 @@ void Engine::State::note(const AliasKey& key, AliasState& a, const NameObservati
 void Engine::State::note(std::span<const NameObservation> seen, Effects& out, Now now) {
     std::multimap<std::string_view, const NameObservation*> named;
     for (const NameObservation& n : seen) named.emplace(n.name, &n);
+    std::map<std::string, std::vector<IpAddress>> known;
+    if (std::ranges::any_of(seen, [](const NameObservation& n) { return !n.hosts.empty(); }))
+        known = known_hosts(aliases);
     for (auto& [key, a] : aliases) {
         const auto tell = [&, &key = key, &a = a](const std::string& name) {
-            for (auto [n, end] = named.equal_range(name); n != end; ++n) note(key, a, *n->second, out, now);
+            for (auto [n, end] = named.equal_range(name); n != end; ++n) {
+                for (const std::string& host : n->second->hosts) a.hosts.try_emplace(host, known[host]);
+                note(key, a, *n->second, out, now);
+            }
         };
         tell(key.name);
         std::vector<std::string> hosts; // which what is told of the object may change

@@ -168,3 +168,40 @@ TEST_CASE("two clusters that have one object of a name do not touch each other's
     CHECK(s.answers("www") == "west");
     CHECK(s.west() == Addresses{"10.2.0.1"});
 }
+
+TEST_CASE("an object whose host name is followed already does not wait for the end of its TTL") {
+    ClusterDrill s(weighted, "east: {kubernetes: ingress/shop/web}\n");
+    s.world().names["lb.cloud.test"] = {.addresses = {*IpAddress::parse("10.2.0.1")}, .ttl = 1h};
+    s.cluster_says({.name = "ingress shop/web in east", .hosts = {"lb.cloud.test"}});
+    s.runs(1min);
+    s.cluster_says({.name = web, .hosts = {"lb.cloud.test"}});
+    s.runs(1min);
+    CHECK(s.west() == Addresses{"10.2.0.1"});
+}
+
+TEST_CASE("an object that is told again keeps the family of its host name that cannot be resolved") {
+    ClusterDrill s;
+    auto& name = s.world().names["lb.cloud.test"];
+    name.addresses = {*IpAddress::parse("10.2.0.1"), *IpAddress::parse("fd00:2::1")};
+    s.cluster_says({.name = web, .hosts = {"lb.cloud.test"}});
+    s.runs(1min);
+    name.v6_fails = true;
+    s.runs(1min);
+    REQUIRE(s.west().size() == 2);
+    s.cluster_says({.name = web, .hosts = {"lb.cloud.test"}}); // as after each reload
+    s.runs(1min);
+    CHECK(s.west().size() == 2);
+}
+
+TEST_CASE("an endpoint that is given another object keeps its address until the new one has passed") {
+    ClusterDrill s;
+    s.has({"10.2.0.1"});
+    s.runs(1min);
+    s.reload(sites_with(2, {"www", weighted},
+                        "east: {addresses: [10.1.0.1]}\nwest: {kubernetes: gateway/shop/web}\n", clusters));
+    s.runs(10s);
+    CHECK(s.west() == Addresses{"10.2.0.1"});
+    s.has({"10.2.0.9"}, "gateway shop/web in west");
+    s.runs(2s);
+    CHECK(s.west() == Addresses{"10.2.0.9"});
+}
