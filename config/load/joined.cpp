@@ -1,85 +1,35 @@
 #include "config/load/joined.hpp"
 
+#include "config/load/joined_services.hpp"
 #include "config/load/mapping.hpp"
 #include "config/load/yaml.hpp"
 
 #include <algorithm>
 #include <optional>
+#include <span>
+#include <utility>
 
 namespace fairway::load {
 namespace {
 
 /// More that are wrong at once are a mistake of the rule, and finding each would take long.
-constexpr int most_refused = 16;
+constexpr std::size_t most_refused = 256;
+constexpr std::string_view name_letters = "abcdefghijklmnopqrstuvwxyz0123456789-_.*";
 
-using Text = std::shared_ptr<const std::string>;
+/// Those who join one service.
+using Party = std::vector<Join>;
 
-Node scalar(std::string text, const Text& from) {
-    Node n;
-    n.kind = Node::Kind::scalar;
-    n.text = std::move(text);
-    n.file = from;
-    return n;
-}
-
-Node mapping(const Text& from) {
-    Node n;
-    n.kind = Node::Kind::mapping;
-    n.file = from;
-    return n;
-}
-
-Node* member(Node& of, std::string_view key) {
-    const auto found =
-        std::ranges::find_if(of.members, [&](const Node::Member& m) { return m.key.text == key; });
-    return found == of.members.end() ? nullptr : &found->value;
-}
-
-Node& member_or_new(Node& of, const std::string& key, const Text& from) {
-    if (Node* found = member(of, key)) return *found;
-    of.kind = Node::Kind::mapping;
-    of.members.push_back({scalar(key, from), mapping(from)});
-    return of.members.back().value;
+/// Anybody in a cluster can write these words, and none of them may spoil the file for the others.
+std::string harmless(std::string text) {
+    std::ranges::replace_if(
+        text,
+        [](char c) { return c != ',' && c != '/' && c != ' ' && name_letters.find(c) == name_letters.npos; },
+        '?');
+    return text;
 }
 
 std::string taken(const std::string& datacenter, const std::string& place) {
     return "it has an endpoint in " + datacenter + " already, at " + place;
-}
-
-/// A copy of the document that services are added to. It knows where each stands: looking through thousands
-/// of them for each would take long.
-struct Extended {
-    explicit Extended(const Node& from) : document(from) {
-        const Node* services = document.find("services");
-        for (std::size_t i = 0; services && i < services->members.size(); ++i)
-            places.emplace(services->members[i].key.text, i);
-    }
-    /// Why the object is no endpoint of its service; empty: it is from now on.
-    std::string join(const Join& j, const JoinRules& rules);
-
-    Node document;
-    std::map<std::string, std::size_t> places;
-};
-
-std::string Extended::join(const Join& j, const JoinRules& rules) {
-    if (std::string why = rules.refusal(j); !why.empty()) return why;
-    const auto from = std::make_shared<const std::string>(j.object.to_string());
-    Node& services = member_or_new(document, "services", from);
-    const auto [place, fresh] = places.try_emplace(j.service, services.members.size());
-    if (fresh) {
-        services.kind = Node::Kind::mapping;
-        services.members.push_back({scalar(j.service, from), mapping(from)});
-        Node& added = services.members.back().value;
-        added.members.push_back({scalar("use", from), scalar(rules.template_for(j), from)});
-        added.members.push_back({scalar("kubernetes", from), scalar("join", from)});
-    }
-    Node& endpoints = member_or_new(services.members[place->second].value, "endpoints", from);
-    if (const Node* other = member(endpoints, j.object.cluster))
-        return taken(j.object.cluster, other->place().to_string());
-    Node& endpoint = member_or_new(endpoints, j.object.cluster, from);
-    endpoint.members.push_back({scalar("kubernetes", from), scalar(j.object.path(), from)});
-    endpoint.members.push_back({scalar("weight", from), scalar(std::to_string(j.weight), from)});
-    return {};
 }
 
 void ignored(const Join& j, const std::string& why, Diagnostics& problems) {
@@ -89,18 +39,83 @@ void ignored(const Join& j, const std::string& why, Diagnostics& problems) {
                          " is ignored: " + why);
 }
 
+/// Whether the configuration still listens to the source of this object.
+bool is_heard(const KubernetesObject& o, const Node& document) {
+    const Node* cluster = document.find("kubernetes")->find(o.cluster);
+    if (!cluster) return false;
+    return o.kind == KubernetesObject::Kind::record || cluster->find("kubeconfig") || cluster->find("server");
+}
+
+/// Those who may join, by service. Of several in one datacenter the first counts.
+std::vector<Party> admitted(const std::vector<Join>& joins, const Node& document, const JoinRules& rules,
+                            Diagnostics& problems) {
+    std::map<std::string, std::map<std::string, Join>> by_service;
+    for (const Join& j : joins) {
+        std::string why =
+            is_heard(j.object, document) ? rules.refusal(j) : "its cluster is no longer watched";
+        if (why.empty())
+            if (const auto [first, fresh] = by_service[j.service].try_emplace(j.object.cluster, j); !fresh)
+                why = taken(j.object.cluster, first->second.object.to_string());
+        if (!why.empty()) ignored(j, why, problems);
+    }
+    std::vector<Party> parties;
+    for (auto& [service, by_datacenter] : by_service) {
+        parties.emplace_back();
+        for (auto& [datacenter, j] : by_datacenter) parties.back().push_back(std::move(j));
+    }
+    return parties;
+}
+
+/// Finds by halving who makes the configuration wrong, and keeps all the others.
+struct Sieve {
+    const Node& document;
+    const JoinRules& rules;
+    const Attempt& attempt;
+    Diagnostics& problems;
+    std::vector<Party> kept{};
+    std::size_t refused = 0;
+
+    Node with(std::span<const Party> parties, Diagnostics& told) const {
+        JoinedServices all(document);
+        for (const Party& p : parties) all.add(p, rules.template_for(p.front()), told);
+        return std::move(all).finish();
+    }
+
+    std::string fault(std::span<const Party> parties) const {
+        Diagnostics unheard;
+        return attempt(with(parties, unheard));
+    }
+
+    /// `together`: each is tried beside those that are kept. That takes longer, and finds those that collide.
+    void sift(std::span<const Party> parties, bool together) {
+        std::vector<Party> tried = together ? kept : std::vector<Party>();
+        tried.insert(tried.end(), parties.begin(), parties.end());
+        const std::string why = fault(tried);
+        if (why.empty()) {
+            kept.insert(kept.end(), parties.begin(), parties.end());
+        } else if (parties.size() > 1 && refused < most_refused) {
+            sift(parties.first(parties.size() / 2), together);
+            sift(parties.subspan(parties.size() / 2), together);
+        } else {
+            ++refused;
+            for (const Party& p : parties)
+                for (const Join& j : p)
+                    ignored(j, parties.size() == 1 ? why : "too many others are wrong", problems);
+        }
+    }
+};
+
 } // namespace
 
 std::string joins_file(const std::string& state_directory) { return state_directory + "/kubernetes.yaml"; }
 
-std::string joins_text(std::vector<Join> all) {
-    std::ranges::sort(all);
+std::string joins_text(const std::vector<Join>& all) {
     std::string text =
         "# Format 1. Which objects of Kubernetes clusters have joined services. fairwayd writes this file.\n";
     for (const Join& j : all)
-        text += "- {cluster: \"" + j.object.cluster + "\", object: \"" + j.object.path() + "\", service: \"" +
-                j.service + "\", weight: " + std::to_string(j.weight) +
-                (j.space.empty() ? "" : ", namespace: \"" + j.space + "\"") + "}\n";
+        text += "- {cluster: \"" + j.object.cluster + "\", object: \"" + harmless(j.object.path()) +
+                "\", service: \"" + harmless(j.service) + "\", weight: " + std::to_string(j.weight) +
+                (j.space.empty() ? "" : ", namespace: \"" + harmless(j.space) + "\"") + "}\n";
     return text;
 }
 
@@ -131,8 +146,8 @@ JoinRules::JoinRules(const Node& document, Diagnostics& problems) {
         wrong(*list, *find_key("kubernetes.services"), problems);
         return;
     }
-    read_rules(*list, document.find("templates"), problems);
-    if (const Node* services = document.find("services")) read_services(*services);
+    read_rules(*list, document, problems);
+    if (const Node* services = document.find("services")) read_services(*services, document);
     for (const Node::Member& m : kubernetes->members)
         if (m.key.text != "services" && std::ranges::any_of(rules_, [&](const Rule& r) {
                 return r.clusters.empty() || std::ranges::find(r.clusters, m.key.text) != r.clusters.end();
@@ -140,7 +155,8 @@ JoinRules::JoinRules(const Node& document, Diagnostics& problems) {
             clusters_.push_back(m.key.text);
 }
 
-void JoinRules::read_rules(const Node& list, const Node* templates, Diagnostics& problems) {
+void JoinRules::read_rules(const Node& list, const Node& document, Diagnostics& problems) {
+    const Node* templates = document.find("templates");
     for (const Node& item : list.items) {
         const Mapping m(item, "kubernetes.services.[]", problems);
         Rule r;
@@ -148,19 +164,23 @@ void JoinRules::read_rules(const Node& list, const Node* templates, Diagnostics&
         m.read("namespaces", r.namespaces);
         m.read("names", r.names);
         m.read("template", r.use);
+        for (std::string& name : r.names) name = service_name(name);
+        for (const std::string& cluster : r.clusters)
+            if (!document.find("kubernetes")->find(cluster))
+                problems.warning(m.place_of("clusters"), "`kubernetes` has no cluster in " + cluster);
         if (m.has("template") && !(templates && templates->is_mapping() && templates->find(r.use)))
             problems.error(m.get("template")->place(), "there is no template `" + r.use + "`");
         rules_.push_back(std::move(r));
     }
 }
 
-void JoinRules::read_services(const Node& services) {
+void JoinRules::read_services(const Node& services, const Node& document) {
     for (const Node::Member& s : services.members) {
-        if (std::ranges::none_of(rules_, [&](const Rule& r) { return r.covers(s.key.text); })) continue;
-        Own& own = own_[s.key.text];
-        const Node* joins = s.value.find("kubernetes");
-        own.open = joins && joins->text == "join";
-        if (const Node* endpoints = s.value.find("endpoints"))
+        const std::string name = service_name(s.key.text);
+        if (std::ranges::none_of(rules_, [&](const Rule& r) { return r.covers(name); })) continue;
+        Own& own = own_[name];
+        own.open = is_open(document, s.value);
+        if (const Node* endpoints = service_key(document, s.value, "endpoints"))
             for (const Node::Member& e : endpoints->members)
                 own.endpoints[e.key.text] = e.value.place().to_string();
     }
@@ -175,21 +195,30 @@ bool JoinRules::Rule::covers(const std::string& service) const {
     });
 }
 
-bool JoinRules::Rule::allows(const Join& j) const {
+bool JoinRules::Rule::allows(const Join& j, const std::string& space) const {
     const auto in = [](const std::vector<std::string>& list, const std::string& word) {
         return list.empty() || std::ranges::find(list, word) != list.end();
     };
-    const bool record = j.object.kind == KubernetesObject::Kind::record;
-    return in(clusters, j.object.cluster) && in(namespaces, record ? j.space : j.object.space) &&
-           covers(j.service);
+    return in(clusters, j.object.cluster) && in(namespaces, space) && covers(j.service);
 }
 
+/// The records of one name may come from several namespaces. Each needs a rule, and the first of these
+/// counts.
 const JoinRules::Rule* JoinRules::rule_for(const Join& j) const {
-    const auto rule = std::ranges::find_if(rules_, [&](const Rule& r) { return r.allows(j); });
-    return rule == rules_.end() ? nullptr : &*rule;
+    const std::string spaces =
+        (j.object.kind == KubernetesObject::Kind::record ? j.space : j.object.space) + ",";
+    auto first = rules_.end();
+    for (std::size_t at = 0, end = 0; (end = spaces.find(',', at)) != spaces.npos; at = end + 1) {
+        const std::string space = spaces.substr(at, end - at);
+        const auto rule = std::ranges::find_if(rules_, [&](const Rule& r) { return r.allows(j, space); });
+        if (rule == rules_.end()) return nullptr;
+        first = std::min(first, rule);
+    }
+    return &*first;
 }
 
 std::string JoinRules::refusal(const Join& j) const {
+    if (j.service.find_first_not_of(name_letters) != j.service.npos) return "it must be a single host name";
     if (!rule_for(j)) return "no rule of `kubernetes.services` allows it";
     const auto own = own_.find(j.service);
     if (own == own_.end()) return {};
@@ -204,38 +233,14 @@ const std::string& JoinRules::template_for(const Join& j) const { return rule_fo
 Node with_joined(const Node& document, const std::vector<Join>& joins, const Attempt& attempt,
                  Diagnostics& problems) {
     const JoinRules rules(document, problems);
-    if (joins.empty() || !problems.ok()) return document;
-    std::map<std::string, std::vector<Join>> by_service;
-    for (const Join& j : joins) by_service[j.service].push_back(j);
-    std::vector<std::vector<Join>> groups;
-    for (auto& [service, all] : by_service) groups.push_back(std::move(all));
-
-    /// With the first of them; only the last time it is told what is ignored.
-    const auto with = [&](std::size_t first, Diagnostics* tell) {
-        Extended all(document);
-        for (std::size_t g = 0; g < first; ++g)
-            for (const Join& j : groups[g])
-                if (const std::string why = all.join(j, rules); !why.empty() && tell) ignored(j, why, *tell);
-        return std::move(all.document);
-    };
-    for (int refused = 0; !groups.empty() && !attempt(with(groups.size(), nullptr)).empty(); ++refused) {
-        if (!attempt(document).empty()) return document; // it is wrong without them
-        std::size_t good = 0, bad = groups.size();       // the first that makes it wrong is the last of `bad`
-        while (bad - good > 1) {
-            const std::size_t middle = (good + bad) / 2;
-            (attempt(with(middle, nullptr)).empty() ? good : bad) = middle;
-        }
-        const auto culprit = groups.begin() + static_cast<std::ptrdiff_t>(bad) - 1;
-        const std::string why = attempt(with(bad, nullptr));
-        for (const Join& j : *culprit) ignored(j, why, problems);
-        groups.erase(culprit);
-        if (refused + 1 == most_refused) {
-            for (const auto& group : groups)
-                for (const Join& j : group) ignored(j, "too many others are wrong", problems);
-            groups.clear();
-        }
+    if (!problems.ok()) return document;
+    Sieve sieve{document, rules, attempt, problems, admitted(joins, document, rules, problems)};
+    for (const bool together : {false, true}) {
+        if (sieve.kept.empty() || sieve.fault(sieve.kept).empty()) break;
+        const std::vector<Party> all = std::exchange(sieve.kept, {});
+        if (sieve.fault({}).empty()) sieve.sift(all, together); // else it is wrong without them
     }
-    return with(groups.size(), &problems);
+    return sieve.with(sieve.kept, problems);
 }
 
 } // namespace fairway::load

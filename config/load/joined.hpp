@@ -21,12 +21,13 @@ struct Join {
     KubernetesObject object;
     std::string service;
     unsigned weight = 1; ///< 0: it is drained
-    std::string space{}; ///< of a record: the namespace of what it is about, if that is known
+    std::string space{}; ///< of a record: the namespaces of what it is about, between commas
     auto operator<=>(const Join&) const = default;
 };
 
 std::string joins_file(const std::string& state_directory);
-std::string joins_text(std::vector<Join> all);
+/// The order is kept: of several that ask for one service in one datacenter the first is its endpoint.
+std::string joins_text(const std::vector<Join>& all);
 std::vector<Join> joins_in(const std::string& text); ///< without what cannot be read
 
 /// Who may join what, as the files say it. A value: any thread.
@@ -48,14 +49,14 @@ class JoinRules {
         std::vector<std::string> clusters, namespaces, names;
         std::string use;
         bool covers(const std::string& service) const;
-        bool allows(const Join& j) const;
+        bool allows(const Join& j, const std::string& space) const;
     };
     struct Own { ///< a service that the files have
         bool open = false;
         std::map<std::string, std::string> endpoints; ///< by datacenter: where it stands
     };
-    void read_rules(const Node& list, const Node* templates, Diagnostics& problems);
-    void read_services(const Node& services);
+    void read_rules(const Node& list, const Node& document, Diagnostics& problems);
+    void read_services(const Node& services, const Node& document);
     const Rule* rule_for(const Join& j) const;
 
     std::vector<std::string> clusters_;

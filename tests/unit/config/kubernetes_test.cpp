@@ -105,8 +105,10 @@ struct Joined {
     ModelPtr model;
     Diagnostics problems;
 
-    explicit Joined(const std::vector<Join>& joins) {
+    /// `changes`: texts of the configuration, and what stands in their place.
+    explicit Joined(const std::vector<Join>& joins, const std::map<std::string, std::string>& changes = {}) {
         std::string yaml = joining;
+        for (const auto& [from, to] : changes) yaml.replace(yaml.find(from), from.size(), to);
         yaml.replace(yaml.find("STATE"), 5, files.path("state"));
         files.write("state/kubernetes.yaml", joins_text(joins));
         files.write("east.json", kubeconfig);
@@ -224,4 +226,89 @@ TEST_CASE("who has joined is read as it was written") {
     const std::vector<Join> all{asks("b.example.com", "west", "mail"), asks("a.example.com"),
                                 record("*.c.example.com")};
     CHECK(joins_in(joins_text(all)) == all);
+}
+
+TEST_CASE("a cluster may have both a kubeconfig and an ExternalDNS") {
+    const Loaded l(with("{east: {kubeconfig: east.json, external_dns_token_file: east.json}}"),
+                   {{"east.json", kubeconfig}});
+    REQUIRE(l.model);
+    CHECK_FALSE(l.model->kubernetes[0].external_dns_token_file.empty());
+}
+
+TEST_CASE("a service outlives a cluster that leaves or is drained, whatever its policy names") {
+    struct Row {
+        std::string policy;
+        std::map<std::string, unsigned> joined;
+        std::string endpoints;
+    };
+    const std::string order = "{type: active_passive, order: [west, east]}";
+    const std::string weights = "{type: weighted, weights: {east: 70, west: 30}}";
+    const std::string geo = "{type: geo, branches: [{when: {networks: [10.0.0.0/8]}, policy: {type: "
+                            "active_passive, order: [west]}}, {policy: " +
+                            order + "}]}";
+    for (const Row& row :
+         {Row{order, {{"east", 1}}, "east=1 "}, Row{geo, {{"east", 1}}, "east=1 "},
+          Row{weights, {{"east", 1}, {"west", 1}}, "east=70 west=30 "},
+          Row{weights, {{"east", 0}, {"west", 1}}, "west=30 "}, Row{weights, {{"east", 0}}, "east=70 "},
+          Row{"weighted", {{"east", 0}, {"west", 1}}, "east=0 west=1 "},
+          Row{"weighted", {{"east", 0}, {"west", 0}}, "east=1 west=1 "},
+          Row{"{type: active_passive, order: [wets, east]}", {{"east", 1}}, ""}}) {
+        std::vector<Join> joins;
+        for (const auto& [cluster, weight] : row.joined)
+            joins.emplace_back(asks("new.gtm.example.com", cluster)).weight = weight;
+        const Joined j(
+            joins, {{"clusters: [east], ", ""}, {"web: {policy: weighted", "web: {policy: " + row.policy}});
+        CAPTURE(row.policy);
+        CAPTURE(j.problems.to_string());
+        CHECK(j.endpoints("new") == row.endpoints);
+    }
+}
+
+TEST_CASE("a service of the file may name a datacenter that has not joined") {
+    const Joined j({},
+                   {{"    {policy: weighted", "    {policy: {type: active_passive, order: [east, west]}"}});
+    CHECK(j.endpoints("www") == "west=1 ");
+}
+
+TEST_CASE("a cluster that is no longer watched takes only its own endpoints away") {
+    for (const std::string west : {"", "west: {external_dns_token_file: east.json}"}) {
+        const Joined j({asks("new.gtm.example.com"), asks("new.gtm.example.com", "west")},
+                       {{"clusters: [east], ", ""}, {"west: {kubeconfig: east.json}", west}});
+        CHECK(j.endpoints("new") == "east=3 ");
+    }
+}
+
+TEST_CASE("many wrong annotations and odd letters harm no other service") {
+    std::vector<Join> joins{asks("good.gtm.example.com")};
+    SUBCASE("names outside of the zones") {
+        for (int n = 0; n < 20; ++n) joins.push_back(asks("n" + std::to_string(n) + ".example.com"));
+    }
+    SUBCASE("a quotation mark") { joins.push_back(record("odd.gtm.example.com", "a\"b")); }
+    CHECK(Joined(joins, {{"*.gtm.example.com", "*.example.com"}}).endpoints("good") == "east=3 ");
+}
+
+TEST_CASE("names of rules and services are compared as DNS compares them") {
+    const Joined j({asks("www.gtm.example.com")}, {{"*.gtm.example.com", "*.GTM.example.com."},
+                                                   {"www.gtm.example.com", "WWW.gtm.example.com."}});
+    CHECK(j.endpoints("www") == "west=1 east=3 ");
+}
+
+TEST_CASE("the endpoints of a template stay beside those that join") {
+    const std::string own = "web: {endpoints: {west: {addresses: [192.0.2.1]}}, policy";
+    CHECK(Joined({asks("new.gtm.example.com")}, {{"web: {policy", own}}).endpoints("new") ==
+          "west=1 east=3 ");
+    CHECK(Joined({asks("new.gtm.example.com", "west")}, {{"web: {policy", own}, {"clusters: [east], ", ""}})
+              .endpoints("new") == "west=3 ");
+}
+
+TEST_CASE("records of one name may come from several namespaces, if each is allowed") {
+    const Joined j({record("a.gtm.example.com", "mail,shop"), record("b.gtm.example.com", "other,shop")},
+                   {{"[shop]", "[shop, mail]"}});
+    CHECK(j.endpoints("a") == "east=2 ");
+    CHECK(j.endpoints("b") == "");
+}
+
+TEST_CASE("a rule for a cluster that does not exist is a notice") {
+    CHECK(Joined({}, {{"[east]", "[eats]"}}).problems.to_string().find("no cluster in eats") !=
+          std::string::npos);
 }

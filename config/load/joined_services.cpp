@@ -1,0 +1,172 @@
+#include "config/load/joined_services.hpp"
+
+#include "config/load/idna.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace fairway::load {
+namespace {
+
+/// Messages name the object where they would name a file.
+Node node_of(const Join& j, Node::Kind kind, std::string text = {}) {
+    Node n;
+    n.kind = kind;
+    n.text = std::move(text);
+    n.file = std::make_shared<const std::string>(j.object.to_string());
+    return n;
+}
+
+Node word_of(const Join& j, std::string text) { return node_of(j, Node::Kind::scalar, std::move(text)); }
+
+Node* value_at(Node& of, std::string_view key) {
+    const auto found =
+        std::ranges::find_if(of.members, [&](const Node::Member& m) { return m.key.text == key; });
+    return found == of.members.end() ? nullptr : &found->value;
+}
+
+Node& put_member(Node& of, std::string key, Node value) {
+    Node name{.kind = Node::Kind::scalar, .line = value.line, .column = value.column, .file = value.file};
+    name.text = std::move(key);
+    of.kind = Node::Kind::mapping;
+    of.members.push_back({std::move(name), std::move(value)});
+    return of.members.back().value;
+}
+
+/// The service's own value of this key. That of its template is copied, because other services share it.
+Node* own_value(const Node& document, Node& service, const std::string& key) {
+    if (Node* own = value_at(service, key)) return own;
+    const Node* shared = service_key(document, service, key);
+    return shared ? &put_member(service, key, *shared) : nullptr;
+}
+
+std::set<std::string> keys_at(const Node* mapping) {
+    std::set<std::string> keys;
+    if (mapping)
+        for (const Node::Member& m : mapping->members) keys.insert(m.key.text);
+    return keys;
+}
+
+bool gives_weights(const Node* policy) {
+    if (!policy) return false;
+    const Node* branches = policy->find("branches");
+    const auto gives = [](const Node& branch) { return gives_weights(branch.find("policy")); };
+    return policy->find("weights") || (branches && std::ranges::any_of(branches->items, gives));
+}
+
+/// Takes the `absent` datacenters out of a policy, and the branches that have no others. False: it has
+/// nothing left to answer.
+bool narrow(Node& policy, const std::set<std::string>& absent) {
+    if (Node* order = value_at(policy, "order"); order && !order->items.empty()) {
+        std::erase_if(order->items, [&](const Node& n) { return absent.contains(n.text); });
+        return !order->items.empty();
+    }
+    if (Node* weights = value_at(policy, "weights"); weights && !weights->members.empty()) {
+        std::erase_if(weights->members, [&](const Node::Member& m) { return absent.contains(m.key.text); });
+        return std::ranges::any_of(weights->members,
+                                   [](const Node::Member& m) { return m.value.text != "0"; });
+    }
+    Node* branches = value_at(policy, "branches");
+    if (!branches) return true;
+    for (Node& branch : std::exchange(branches->items, {}))
+        if (Node* inner = value_at(branch, "policy"); !inner || narrow(*inner, absent))
+            branches->items.push_back(std::move(branch));
+    return !branches->items.empty();
+}
+
+/// A word that is no datacenter at all stays in the policy, and is reported as the mistake that it is.
+std::set<std::string> all_but(const Node& document, const std::set<std::string>& present) {
+    auto absent = keys_at(document.find("datacenters"));
+    for (const std::string& datacenter : present) absent.erase(datacenter);
+    return absent;
+}
+
+} // namespace
+
+std::string service_name(const std::string& written) {
+    std::string why;
+    const auto name = parse_host(written, why);
+    return name && !name->is_root() ? name->to_string() : written;
+}
+
+const Node* service_key(const Node& document, const Node& service, std::string_view key) {
+    if (const Node* own = service.find(key)) return own;
+    const Node *use = service.find("use"), *templates = document.find("templates");
+    const Node* common = use && templates ? templates->find(use->text) : nullptr;
+    return common ? common->find(key) : nullptr;
+}
+
+bool is_open(const Node& document, const Node& service) {
+    const Node* said = service_key(document, service, "kubernetes");
+    return said && said->text == "join";
+}
+
+JoinedServices::JoinedServices(Node document) : document_(std::move(document)) {
+    const Node* services = document_.find("services");
+    for (std::size_t i = 0; services && i < services->members.size(); ++i)
+        places_.emplace(service_name(services->members[i].key.text), i);
+}
+
+Node& JoinedServices::service_of(const Join& j, const std::string& use) {
+    Node* services = value_at(document_, "services");
+    if (!services) services = &put_member(document_, "services", node_of(j, Node::Kind::mapping));
+    const auto [place, fresh] = places_.try_emplace(j.service, services->members.size());
+    if (!fresh) return services->members[place->second].value;
+    Node& added = put_member(*services, j.service, node_of(j, Node::Kind::mapping));
+    put_member(added, "use", word_of(j, use));
+    put_member(added, "kubernetes", word_of(j, "join"));
+    return added;
+}
+
+/// Whether the policy has something to answer without the endpoints that are drained.
+bool JoinedServices::answers(const Node& service, const std::vector<Join>& joins) const {
+    std::set<std::string> present;
+    for (const Join& j : joins)
+        if (j.weight > 0) present.insert(j.object.cluster);
+    for (const Node::Member& e : service.find("endpoints")->members)
+        if (const Node* weight = e.value.find("weight"); !weight || weight->text != "0")
+            present.insert(e.key.text);
+    const Node* policy = service_key(document_, service, "policy");
+    Node narrowed = policy ? *policy : Node();
+    return !present.empty() && narrow(narrowed, all_but(document_, present));
+}
+
+void JoinedServices::add(std::vector<Join> joins, const std::string& use, Diagnostics& problems) {
+    Node& service = service_of(joins.front(), use);
+    Node* endpoints = own_value(document_, service, "endpoints");
+    if (!endpoints)
+        endpoints = &put_member(service, "endpoints", node_of(joins.front(), Node::Kind::mapping));
+    const bool may_drain = answers(service, joins);
+    const bool weighed = gives_weights(service_key(document_, service, "policy"));
+    for (Join& j : joins) {
+        if (j.weight == 0 && !may_drain) {
+            problems.warning({j.object.to_string()}, "it is not drained, because " + j.service +
+                                                         " would have nothing left to answer");
+            j.weight = 1;
+        }
+        // In a service that is in no file it takes the place of the template's endpoint.
+        std::erase_if(endpoints->members,
+                      [&](const Node::Member& e) { return e.key.text == j.object.cluster; });
+        if (weighed && j.weight == 0) continue; // beside `weights` an endpoint cannot have a weight
+        Node& endpoint = put_member(*endpoints, j.object.cluster, node_of(j, Node::Kind::mapping));
+        put_member(endpoint, "kubernetes", word_of(j, j.object.path()));
+        if (!weighed) put_member(endpoint, "weight", word_of(j, std::to_string(j.weight)));
+    }
+}
+
+Node JoinedServices::finish() && {
+    Node* services = value_at(document_, "services");
+    if (!services) return std::move(document_);
+    for (Node::Member& s : services->members) {
+        Node* policy = is_open(document_, s.value) ? own_value(document_, s.value, "policy") : nullptr;
+        if (!policy) continue;
+        Node narrowed = *policy;
+        if (narrow(narrowed, all_but(document_, keys_at(service_key(document_, s.value, "endpoints")))))
+            *policy = std::move(narrowed);
+    }
+    return std::move(document_);
+}
+
+} // namespace fairway::load
