@@ -5,7 +5,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <stdexcept>
 
@@ -68,13 +67,11 @@ std::string property(const Json& all, std::string_view name) {
     return {};
 }
 
-/// Annotations external-dns.alpha.kubernetes.io/webhook-NAME come as webhook/NAME
+/// Annotations external-dns.kubernetes.io/webhook-NAME come as webhook/NAME
 /// (source/annotations/provider_specific.go, ProviderSpecificAnnotations).
 unsigned weight(const Json& properties) {
-    unsigned weight = 1;
-    const std::string said = property(properties, "webhook/weight");
-    std::from_chars(said.data(), said.data() + said.size(), weight);
-    return property(properties, "webhook/drain") == "true" ? 0 : weight;
+    return policies::weight_asked(property(properties, "webhook/weight"),
+                                  property(properties, "webhook/drain"));
 }
 
 /// The label says KIND/NAMESPACE/NAME (endpoint/labels.go, ResourceLabelKey).

@@ -1,10 +1,11 @@
 #include "daemon/json/kubernetes_words.hpp"
 
+#include "config/load/joined_services.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace fairway::daemon::kubernetes {
 
@@ -42,18 +43,15 @@ void add(ClusterObject& o, const std::string& said) {
     else if (Name::parse(said)) o.hosts.push_back(said);
 }
 
-/// What a team says of its object. A name that is none asks for nothing.
+/// What a team says of its object. A name that is none is kept, so that the loader can say what is wrong.
 void read_wish(ClusterObject& o, const Json& annotations) {
-    std::string name = text(annotations, "fairway.io/service");
-    std::ranges::transform(name, name.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
-    if (name.ends_with('.')) name.pop_back();
-    const bool plain = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == name.npos;
-    if (name.empty() || !plain || !Name::parse(name)) return;
-    o.service = std::move(name);
-    const std::string weight = text(annotations, "fairway.io/weight");
-    std::from_chars(weight.data(), weight.data() + weight.size(), o.weight);
-    if (text(annotations, "fairway.io/drain") == "true") o.weight = 0;
+    constexpr std::size_t longest = 1024; // more than any name, in any script
+    std::string name = text(annotations, "fairway.io/service").substr(0, longest);
+    name.erase(name.find_last_not_of(" \t\r\n") + 1).erase(0, name.find_first_not_of(" \t\r\n"));
+    if (name.empty()) return;
+    o.service = load::service_name(name);
+    o.weight =
+        policies::weight_asked(text(annotations, "fairway.io/weight"), text(annotations, "fairway.io/drain"));
 }
 
 /// Services and ingresses: status.loadBalancer.ingress (core/v1 LoadBalancerStatus); gateways:
@@ -63,10 +61,13 @@ ClusterObject object(const Json& j, KubernetesObject::Kind kind, const std::stri
     ClusterObject o{.id = {kind, text(meta, "namespace"), text(meta, "name"), cluster}};
     o.deleted = !at(meta, "deletionTimestamp").is_null();
     for (const Json& balancer : at(at(status, "loadBalancer"), "ingress")) {
-        add(o, text(balancer, "ip"));
-        add(o, text(balancer, "hostname"));
+        const std::string ip = text(balancer, "ip"); // a name beside it may lead back to our own answer
+        add(o, ip.empty() ? text(balancer, "hostname") : ip);
     }
-    for (const Json& address : at(status, "addresses")) add(o, text(address, "value"));
+    for (const Json& address : at(status, "addresses")) // other types mean something to their controller only
+        if (const std::string type = text(address, "type");
+            type.empty() || type == "IPAddress" || type == "Hostname")
+            add(o, text(address, "value"));
     read_wish(o, at(meta, "annotations"));
     std::ranges::sort(o.addresses);
     std::ranges::sort(o.hosts);

@@ -54,7 +54,10 @@ bool Feed::line(std::string_view json, Instant now) {
     if (!e || e->type == Type::error) {
         broken_off_ = true;
         start_anew(); // whatever else it said is not known
-        fail(e ? e->message : "its watch says what is no event", now, ++anew_);
+        fail(!e                   ? "its watch says what is no event"
+             : e->message.empty() ? "its watch ends with an error"
+                                  : e->message,
+             now, ++anew_);
         return false;
     }
     version_ = e->version;
@@ -77,7 +80,9 @@ void Feed::ended(const Answer& a, Instant now) {
     const std::string said = kubernetes::problem(a.body);
     const std::string status = "HTTP " + std::to_string(a.status) + (said.empty() ? "" : ": " + said);
     refused_ = a.status == 401 ? refused_ + 1 : 0;
-    if (a.status == gone) start_anew();
+    // A server that was away may return from a backup. It grants a watch from a version that it has not
+    // reached yet, and says nothing on it.
+    if (a.status == gone || failures_ > 0) start_anew();
     fail(a.status == 0 || a.status == 200 ? a.problem : status, now,
          a.status == gone ? ++anew_ : ++failures_);
 }
@@ -88,7 +93,7 @@ void Feed::page(const std::string& json, Instant now) {
         start_anew();
         return fail("it answers what is no list of objects", now, ++failures_);
     }
-    failures_ = refused_ = 0;
+    refused_ = 0;
     pages_.insert(pages_.end(), std::make_move_iterator(page->objects.begin()),
                   std::make_move_iterator(page->objects.end()));
     more_ = std::move(page->more);

@@ -71,7 +71,7 @@ class Feed {
     bool listed_ = false, broken_off_ = false, unknown_ = false;
     std::size_t heard_ = 0;
 
-    unsigned failures_ = 0; ///< in a row
+    unsigned failures_ = 0; ///< since a watch was well
     unsigned anew_ = 0;     ///< how often it has begun again since a watch was well
     unsigned refused_ = 0;  ///< 401 in a row: waiting helps nobody
     std::optional<Instant> failing_since_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace fairway::policies {
 
@@ -13,6 +14,26 @@ bool fits(const DnsRecord& r, const std::string& target) {
     const auto address = IpAddress::parse(target);
     if (r.type == "CNAME") return !address && !target.empty() && Name::parse(target);
     return address && address->family == (r.type == "A" ? Family::v4 : Family::v6);
+}
+
+/// Of the records of one name.
+ClusterObject object_of(const std::vector<const DnsRecord*>& records, const std::string& cluster) {
+    ClusterObject o{.id = {KubernetesObject::Kind::record, {}, records.front()->name, cluster}};
+    o.service = o.id.name;
+    o.weight = std::ranges::max(records, {}, &DnsRecord::weight)->weight;
+    std::set<std::string> spaces;
+    for (const DnsRecord* r : records) {
+        spaces.insert(r->space);
+        if (r->weight == 0 && o.weight > 0) continue;
+        for (const std::string& target : r->targets)
+            if (const auto address = IpAddress::parse(target)) o.addresses.push_back(*address);
+            else o.hosts.push_back(target);
+    }
+    for (const std::string& space : spaces) o.space += space + ",";
+    o.space.pop_back();
+    std::ranges::sort(o.addresses);
+    std::ranges::sort(o.hosts);
+    return o;
 }
 
 } // namespace
@@ -28,29 +49,12 @@ std::string unfit(const DnsRecord& r) {
 }
 
 std::vector<ClusterObject> objects_of(const std::vector<DnsRecord>& records, const std::string& cluster) {
-    std::map<std::string, ClusterObject> all;
-    for (const DnsRecord& r : records) {
-        if (!unfit(r).empty()) continue;
-        const auto [at, fresh] = all.try_emplace(r.name);
-        ClusterObject& o = at->second;
-        if (fresh) {
-            o.id = {KubernetesObject::Kind::record, {}, r.name, cluster};
-            o.space = r.space;
-            o.service = r.name;
-            o.weight = r.weight;
-        }
-        if (o.space != r.space) o.space.clear(); // a rule for one namespace does not cover two
-        o.weight = std::max(o.weight, r.weight);
-        for (const std::string& target : r.targets)
-            if (const auto address = IpAddress::parse(target)) o.addresses.push_back(*address);
-            else o.hosts.push_back(target);
-    }
+    std::map<std::string, std::vector<const DnsRecord*>> named;
+    for (const DnsRecord& r : records)
+        if (unfit(r).empty()) named[r.name].push_back(&r);
     std::vector<ClusterObject> objects;
-    for (auto& [name, o] : all) {
-        std::ranges::sort(o.addresses);
-        std::ranges::sort(o.hosts);
-        objects.push_back(std::move(o));
-    }
+    objects.reserve(named.size());
+    for (const auto& [name, all] : named) objects.push_back(object_of(all, cluster));
     return objects;
 }
 

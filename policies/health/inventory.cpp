@@ -1,10 +1,23 @@
 #include "policies/health/inventory.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <set>
 #include <utility>
 
 namespace fairway::policies {
+
+unsigned weight_asked(std::string_view weight, std::string_view drain) {
+    constexpr unsigned heaviest = 1'000'000; // the limit of an endpoint's `weight`
+    if (drain == "true" || drain == "True" || drain == "TRUE") return 0;
+    weight = weight.substr(0, weight.find_last_not_of(" \n") + 1);
+    if (weight.empty()) return 1;
+    weight.remove_prefix(weight.find_first_not_of(' '));
+    if (weight.find_first_not_of("0123456789") != weight.npos) return 1;
+    unsigned asked = heaviest; // stays if the number is too large to be read
+    std::from_chars(weight.data(), weight.data() + weight.size(), asked);
+    return std::min(asked, heaviest);
+}
 
 Inventory::Inventory(std::vector<ClusterObject> known) {
     for (ClusterObject& o : known) put(std::move(o));

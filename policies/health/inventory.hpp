@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace fairway::policies {
@@ -22,9 +23,12 @@ struct ClusterObject {
     bool deleted = false;           ///< it is being deleted: its load balancer goes before it does
     std::string service{};          ///< that it asks to be an endpoint of; empty: none
     unsigned weight = 1;            ///< there
-    std::string space{};            ///< of a record: the namespace of what it is about, if that is known
+    std::string space{};            ///< of a record: the namespaces of what it is about, between commas
     bool operator==(const ClusterObject&) const = default;
 };
+
+/// What the annotations for weight and drain ask for. A weight that is no whole number counts as none.
+unsigned weight_asked(std::string_view weight, std::string_view drain);
 
 class Inventory {
   public:

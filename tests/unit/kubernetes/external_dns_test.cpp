@@ -152,7 +152,7 @@ TEST_CASE("a name with addresses or hosts is an object, whatever its records are
     CHECK(objects[0].space == "shop");
     CHECK(objects[1].hosts == std::vector<std::string>{"lb.example.net", "lb2.example.net"});
     CHECK(objects[1].weight == 0);
-    CHECK(objects[1].space.empty());
+    CHECK(objects[1].space == "mail,shop");
     CHECK(KubernetesObject::parse(objects[1].id.path())->name == "b.example.com");
 }
 
@@ -224,4 +224,11 @@ TEST_CASE("a file that cannot be read takes nothing away") {
     }
     f.has(3);
     CHECK(f.feed.trouble().empty());
+}
+
+TEST_CASE("of several records of one name a drained one gives no address") {
+    const auto objects = policies::objects_of(
+        {{"a.example.com", "A", "shop", {"192.0.2.1"}, 0}, {"a.example.com", "A", "shop", {"192.0.2.2"}, 1}},
+        "east");
+    CHECK(objects.at(0).addresses == std::vector{*IpAddress::parse("192.0.2.2")});
 }

@@ -188,3 +188,62 @@ TEST_CASE("an object that is being deleted has no address left to answer") {
                      "deletionTimestamp":"2026-01-01T00:00:00Z"},"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}})"));
     CHECK(a.address("web") == "");
 }
+
+TEST_CASE("a server that was away is listed anew, because it may have returned from a backup") {
+    Asked a;
+    a.lists();
+    a.answers({0, "", "Connection reset"});
+    CHECK(a.feed.watches()); // a single broken connection costs no list
+    a.answers({0, "", "Couldn't connect to server"});
+    CHECK(a.feed.path() == list);
+}
+
+TEST_CASE("a server that lists and refuses to watch is asked with growing pauses") {
+    Asked a;
+    for (int i = 0; i < 8; ++i) {
+        if (!a.feed.watches()) a.lists();
+        a.answers({403, "", ""});
+    }
+    CHECK(a.feed.due() - a.now == Feed::longest_pause);
+    CHECK(a.feed.trouble(a.now) == "HTTP 403");
+}
+
+TEST_CASE("an error without a message is an alarm, too") {
+    Asked a;
+    a.lists();
+    a.says(event("ERROR", R"({"code":500})"));
+    CHECK(a.feed.trouble(a.now + Feed::patience) != "");
+}
+
+TEST_CASE("annotations are read as people write them, and a slip drains nothing") {
+    struct Row {
+        std::string service, weight, drain;
+        unsigned read;
+    };
+    const std::string name = "www.example.com";
+    for (const Row& row :
+         {Row{" WWW.example.com.\\n", " 7\\n", "false", 7}, Row{name, "0.5", "", 1}, Row{name, "-3", "", 1},
+          Row{name, "0", "", 0}, Row{name, "5000000", "", 1'000'000}, Row{name, "3", "True", 0}}) {
+        CAPTURE(row.weight);
+        Asked a;
+        a.lists(R"({"metadata":{"namespace":"shop","name":"web","annotations":{"fairway.io/service":")" +
+                row.service + R"(","fairway.io/weight":")" + row.weight + R"(","fairway.io/drain":")" +
+                row.drain + R"("}}})");
+        const auto* o = a.feed.inventory().find({KubernetesObject::Kind::ingress, "shop", "web", "east"});
+        REQUIRE(o);
+        CHECK(o->service == name);
+        CHECK(o->weight == row.read);
+    }
+}
+
+TEST_CASE("a name beside an address is not resolved, and neither is what a controller calls an address") {
+    for (const std::string status :
+         {R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.1","hostname":"www.example.com"}]}})",
+          R"({"addresses":[{"value":"192.0.2.1"},{"type":"NamedAddress","value":"front"}]})"}) {
+        Asked a;
+        a.lists(R"({"metadata":{"namespace":"shop","name":"web"},"status":)" + status + "}");
+        REQUIRE(a.address("web") == "192.0.2.1");
+        CHECK(
+            a.feed.inventory().find({KubernetesObject::Kind::ingress, "shop", "web", "east"})->hosts.empty());
+    }
+}
