@@ -130,8 +130,10 @@ class ClusterWatch::Thread {
     void tell_joins(Kind kind, const policies::Inventory& inventory, ClusterNews& news) const {
         if (!joining_) return;
         news.listed.insert(kind);
-        for (const ClusterObject* o : inventory.asking())
+        for (const ClusterObject* o : inventory.asking()) {
             news.joins.push_back({o->id, o->service, o->weight, o->space});
+            if (o->addresses.empty() && o->hosts.empty()) news.pending.insert(o->id);
+        }
     }
 
     Line& line_of(CURL* easy) {
@@ -170,13 +172,15 @@ class ClusterWatch::Thread {
             report_on(Kind::record, records_.inventory(), records_.listed(), records_.listed(), news);
         }
         for (Line& l : lines_) {
+            if (!joining_ && !wants(l.kind)) continue; // its trouble is nobody's any more
             const bool needed = !l.feed.unknown() || wants(l.kind);
             if (const std::string why = l.feed.trouble(clock_now().mono);
                 needed && !why.empty() && news.trouble.empty())
                 news.trouble = why;
             report_on(l.kind, l.feed.inventory(), l.feed.listed(), l.feed.listed() || l.feed.unknown(), news);
         }
-        const auto state = std::tuple(news.trouble, news.missing, news.known, news.joins, news.listed);
+        const auto state =
+            std::tuple(news.trouble, news.missing, news.known, news.joins, news.listed, news.pending);
         if (news.objects.empty() && state == state_) return;
         state_ = state;
         sink_(std::move(news));
@@ -220,7 +224,7 @@ class ClusterWatch::Thread {
     RecordFeed records_;
     std::map<KubernetesObject, ClusterObject> told_;
     std::tuple<std::string, std::vector<KubernetesObject>, std::size_t, std::vector<load::Join>,
-               std::set<Kind>>
+               std::set<Kind>, Wanted>
         state_;
     std::size_t heard_ = 0;
     Instant report_at_{}; ///< when what has changed is told next

@@ -29,6 +29,7 @@ struct ClusterNews {
     std::size_t known = 0;
     std::vector<load::Join> joins{}; ///< all of the kinds in `listed`
     std::set<KubernetesObject::Kind> listed{};
+    std::set<KubernetesObject> pending{}; ///< those of `joins` that have no address
 };
 
 class ClusterWatch {

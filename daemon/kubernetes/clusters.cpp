@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace fairway::daemon {
@@ -29,8 +30,8 @@ ClusterWatch::Wanted wanted_of(const Model& model, const std::string& cluster) {
 
 /// What a list may miss: of a deleted one nothing is left to lose.
 std::vector<ClusterObject> known_of(const ClusterWatch::Wanted& wanted,
-                                    const std::vector<AliasRecord>& records,
-                                    const std::vector<load::Join>& joins) {
+                                    const std::vector<AliasRecord>& records, std::vector<load::Join> joins) {
+    std::ranges::sort(joins);
     std::map<std::string_view, const AliasRecord*> named;
     for (const AliasRecord& r : records) named.try_emplace(r.name, &r);
     std::vector<ClusterObject> known;
@@ -38,7 +39,7 @@ std::vector<ClusterObject> known_of(const ClusterWatch::Wanted& wanted,
         const auto r = named.find(id.to_string());
         if (r == named.end() || r->second->deleted) continue;
         known.push_back({.id = id, .addresses = r->second->addresses, .hosts = {}});
-        const auto j = std::ranges::lower_bound(joins, id, {}, &load::Join::object); // they are sorted
+        const auto j = std::ranges::lower_bound(joins, id, {}, &load::Join::object);
         if (j == joins.end() || j->object != id) continue;
         known.back().service = j->service;
         known.back().weight = j->weight;
@@ -46,6 +47,26 @@ std::vector<ClusterObject> known_of(const ClusterWatch::Wanted& wanted,
     }
     return known;
 }
+
+/// What an object has to offer as an endpoint; the best comes first.
+enum class Claim { address, released_address, none };
+
+/// Several objects of a cluster may ask for one service, and the loader takes the first. That is the one with
+/// the best claim, and of equals the one that was added first, so that a newcomer moves nobody.
+class Ranking {
+  public:
+    void add(const load::Join& j, Claim claim) {
+        all_.emplace(std::tuple(j.service, j.object.cluster, claim), j);
+    }
+    std::vector<load::Join> in_order() const {
+        std::vector<load::Join> joins;
+        for (const auto& [rank, j] : all_) joins.push_back(j);
+        return joins;
+    }
+
+  private:
+    std::multimap<std::tuple<std::string, std::string, Claim>, load::Join> all_;
+};
 
 std::string names_of(const std::vector<KubernetesObject>& missing) {
     constexpr std::size_t most = 3;
@@ -82,12 +103,12 @@ KubernetesClusters::KubernetesClusters(Loop& loop, const std::string& state_dire
       records_(state_directory, callbacks_.shared),
       joins_file_(load::joins_file(state_directory)) {
     joins_ = load::joins_in(read_text_file(joins_file_).text);
-    std::ranges::sort(joins_);
 }
 
 void KubernetesClusters::configure(const Model& model, const std::vector<AliasRecord>& known,
                                    const load::JoinRules& joining) {
     joining_ = std::make_shared<const load::JoinRules>(joining);
+    configured_ = model.kubernetes;
     const bool heard = std::ranges::any_of(
         model.kubernetes, [](const KubernetesCluster& c) { return !c.external_dns_token_file.empty(); });
     records_.share(heard && model.cluster.etcd);
@@ -120,6 +141,7 @@ void KubernetesClusters::hear(ClusterNews news) {
     const auto found = followed_.find(news.cluster);
     if (found == followed_.end()) return;
     for (NameObservation& seen : news.objects) seen.at = loop_.now().mono;
+    hold_back(news);
     if (!news.objects.empty()) callbacks_.seen(std::exchange(news.objects, {}));
     callbacks_.alarm(news.cluster, trouble_text(news));
     found->second.last = std::move(news);
@@ -127,36 +149,73 @@ void KubernetesClusters::hear(ClusterNews news) {
     review();
 }
 
-/// Whether it has told all of this kind; nobody tells records where no ExternalDNS may.
-bool KubernetesClusters::tells(const Followed& f, KubernetesObject::Kind kind) {
-    const bool closed = f.watch->cluster().external_dns_token_file.empty();
-    return f.last.listed.contains(kind) || (kind == KubernetesObject::Kind::record && closed);
+/// A deletion drains a datacenter. Where another object is ready to take the place, the loader is given time
+/// to make it the endpoint first, so that nobody is moved.
+void KubernetesClusters::hold_back(ClusterNews& news) {
+    for (const NameObservation& seen : news.objects)
+        if (!seen.deleted) held_.erase(seen.name);
+    if (std::ranges::none_of(news.objects, &NameObservation::deleted)) return;
+    std::set<std::string> offered, replaced;
+    for (const load::Join& j : news.joins)
+        if (!news.pending.contains(j.object) && joining_->refusal(j).empty()) offered.insert(j.service);
+    for (const load::Join& j : joins_)
+        if (offered.contains(j.service)) replaced.insert(j.object.to_string());
+    for (const NameObservation& seen : news.objects)
+        if (seen.deleted && replaced.contains(seen.name)) held_.try_emplace(seen.name, seen);
+    std::erase_if(news.objects, [&](const NameObservation& seen) { return held_.contains(seen.name); });
+}
+
+/// Joining may wait for a person, and the files may name the deleted object, too.
+void KubernetesClusters::tell_held() {
+    constexpr Duration loaded_within = 5s;
+    std::vector<NameObservation> due;
+    for (const auto& [name, seen] : held_)
+        if (loop_.now().mono >= seen.at + loaded_within) due.push_back(seen);
+    for (const NameObservation& seen : due) held_.erase(seen.name);
+    if (!due.empty()) callbacks_.seen(due);
+}
+
+/// Whether all objects of this kind and cluster have been told. A source that has left the configuration has
+/// none.
+bool KubernetesClusters::all_told(const KubernetesObject& like) const {
+    if (!configured_) return false;
+    const auto c = std::ranges::find(*configured_, like.cluster, &KubernetesCluster::name);
+    const bool record = like.kind == KubernetesObject::Kind::record;
+    if (c == configured_->end() || (record ? c->external_dns_token_file.empty() : !c->watched)) return true;
+    const auto f = followed_.find(like.cluster);
+    return f != followed_.end() && f->second.last.listed.contains(like.kind);
 }
 
 /// Of a cluster that has not told all, those that were known. Who is deleted stays as long as it is answered.
 std::vector<load::Join> KubernetesClusters::joins_now() const {
-    std::vector<load::Join> now;
-    for (const auto& [name, f] : followed_) now.insert(now.end(), f.last.joins.begin(), f.last.joins.end());
-    std::ranges::sort(now);
-    std::vector<load::Join> gone;
-    std::ranges::copy_if(joins_, std::back_inserter(gone), [&](const load::Join& j) {
-        const auto at = std::ranges::lower_bound(now, j.object, {}, &load::Join::object);
-        return at == now.end() || at->object != j.object;
-    });
-    std::set<std::string> answered; // deleted ones that are
-    if (!gone.empty())
-        for (const AliasRecord& r : callbacks_.aliases())
-            if (r.deleted) answered.insert(r.name);
-    for (load::Join& j : gone) {
-        const auto cluster = followed_.find(j.object.cluster);
-        const bool told = cluster != followed_.end() && tells(cluster->second, j.object.kind);
-        if (!told || answered.contains(j.object.to_string())) now.push_back(std::move(j));
+    std::map<KubernetesObject, const load::Join*> asking;
+    for (const auto& [name, f] : followed_)
+        for (const load::Join& j : f.last.joins) asking.emplace(j.object, &j);
+    if (asking.empty() && joins_.empty()) return {};
+    std::map<std::string, bool> answered; // and whether it is deleted
+    for (const AliasRecord& r : callbacks_.aliases()) answered[r.name] |= r.deleted;
+
+    Ranking all;
+    const auto asks = [&](const load::Join& j) {
+        const bool pending = followed_.at(j.object.cluster).last.pending.contains(j.object);
+        all.add(j, !pending || answered.contains(j.object.to_string()) ? Claim::address : Claim::none);
+    };
+    for (const load::Join& j : joins_) {
+        const auto still = asking.find(j.object);
+        if (still != asking.end()) {
+            if (still->second->service == j.service) asks(*asking.extract(still).mapped());
+            continue;
+        }
+        const auto has = answered.find(j.object.to_string());
+        if (has != answered.end() && has->second) all.add(j, Claim::released_address);
+        else if (!all_told(j.object)) all.add(j, has != answered.end() ? Claim::address : Claim::none);
     }
-    std::ranges::sort(now);
-    return now;
+    for (const auto& [object, j] : asking) asks(*j);
+    return all.in_order();
 }
 
 void KubernetesClusters::review() {
+    tell_held();
     std::vector<load::Join> now = joins_now();
     if (now == joins_) return;
     // The loader reads that file: services would lose their endpoints if it were cut off. The state store

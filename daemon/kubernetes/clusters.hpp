@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -56,16 +57,20 @@ class KubernetesClusters {
         bool heard = false; ///< anything
     };
     void hear(ClusterNews news);
-    static bool tells(const Followed& f, KubernetesObject::Kind kind);
+    void hold_back(ClusterNews& news);
+    void tell_held();
+    bool all_told(const KubernetesObject& like) const;
     std::vector<load::Join> joins_now() const;
 
     Loop& loop_;
     const Callbacks callbacks_;
+    std::optional<std::vector<KubernetesCluster>> configured_; ///< nothing before the first configuration
     std::map<std::string, Followed> followed_;
     std::shared_ptr<const load::JoinRules> joining_ = std::make_shared<const load::JoinRules>();
     DnsRecords records_;
     const std::string joins_file_;
-    std::vector<load::Join> joins_; ///< as they are written there; sorted
+    std::vector<load::Join> joins_;               ///< as they are written there
+    std::map<std::string, NameObservation> held_; ///< deletions that the decision has not been told yet
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

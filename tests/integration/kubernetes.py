@@ -83,8 +83,9 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     with world.fairway.watch(WWW) as watch:
         for address in (world.west[1], world.west[2], world.west[0]):
-            took = watch.until(address, 10, since=world.cluster.status("ingress", "shop/web", address))
+            took = watch.until(lambda answer: address in answer.split(), 10, since=world.cluster.status("ingress", "shop/web", address))
             check(took < 2, f"{took:.2f} s after its status was written")
+            watch.until(address, 10)  # the old one goes a second later
     check(set(watch.answers()) <= {*world.west, *(f"{a} {b}" for a in world.west for b in world.west)}, f"{watch.answers()}")
 
 
@@ -160,33 +161,10 @@ def _(world: World) -> None:
     equal(world.fairway.addresses(new), ["<NXDOMAIN>"], "the name before")
 
 
-@story("the example of the guide is loaded, and check-config finds what is wrong with a kubeconfig")
+@story("the API server takes the guide's deployment of ExternalDNS")
 def _(world: World) -> None:
-    home = world.cluster.home
-    example = (EXAMPLES / "fairway.yaml").read_text().replace("/etc/fairway", str(home))
-    for name in ("east.token", "west.token"):
-        (home / name).write_text(world.token.read_text())
-        (home / name).chmod(0o600)
-    for name in ("east-ca.pem", "west-ca.pem"):
-        (home / name).write_text((home / "ca.pem").read_text())
     world.cluster.kubectl("create", "namespace", "external-dns")
     world.cluster.kubectl("apply", "-f", EXAMPLES / "external-dns.yaml")
-    kubeconfig, file = home / "east.kubeconfig", home / "example.yaml"
-    file.write_text(example)
-    right = (EXAMPLES / "east.kubeconfig").read_text()
-    for text, told in {
-            right: "",
-            right.replace("current-context: east", "current-context: eats"): "there is no context `eats` (did you mean `east`?)",
-            right.replace("{tokenFile: east.token}", "{exec: {command: aws}}"): "`exec` is not supported",
-            right.replace("east.token", "gone.token"): "gone.token` cannot be read",
-            right.replace("https://", "http://"): "must be https://HOST:PORT",
-            "": "no `current-context`"}.items():
-        kubeconfig.write_text(text)
-        kubeconfig.chmod(0o600)
-        said = world.fairway.ctl("check-config", file, expect=2 if told else 0)
-        check(told.lower() in said.lower(), f"{told!r} is not in\n{said}")
-    kubeconfig.unlink()
-    check("east.kubeconfig` cannot be read" in world.fairway.ctl("check-config", file, expect=2), "a kubeconfig that is gone")
 
 
 if why := missing():

@@ -8,6 +8,7 @@ integration = {
   'external_dns': 300,
   'external_dns_shared': 240,
   'kubernetes_joins': 240,
+  'kubernetes_daily': 120,
   'latency': 120,
   'delegation': 120,
   'mysql': 240,
