@@ -2,6 +2,7 @@
 
 #include "config/system/text_file.hpp"
 #include "daemon/base/clock.hpp"
+#include "daemon/base/lines.hpp"
 
 #include <utility>
 
@@ -119,15 +120,8 @@ std::size_t Call::take(char* from, std::size_t size, std::size_t n, void* self) 
 bool Call::take(std::string_view part) {
     if (text_.size() + part.size() > largest_page) return false;
     text_ += part;
-    return !watches_ || status() != 200 || take_lines();
-}
-
-bool Call::take_lines() {
-    std::size_t at = 0;
-    for (std::size_t end; (end = text_.find('\n', at)) != text_.npos; at = end + 1)
-        if (!feed_.line(std::string_view(text_).substr(at, end - at), clock_now().mono)) return false;
-    text_.erase(0, at);
-    return true;
+    const auto take_line = [this](std::string_view line) { return feed_.line(line, clock_now().mono); };
+    return !watches_ || status() != 200 || take_lines(text_, part.size(), take_line);
 }
 
 bool Call::review(Instant now) {

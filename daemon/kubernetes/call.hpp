@@ -32,7 +32,6 @@ class Call {
     static void set_pem(CURL* easy, CURLoption file, CURLoption blob, const Pem& pem);
     void set_url();
     bool take(std::string_view part);
-    bool take_lines();
     std::string token(std::string& why) const;
     long status() const;
 
