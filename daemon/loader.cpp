@@ -185,7 +185,9 @@ std::future<CommandResult> Loader::between(std::function<CommandResult()> deed) 
 }
 
 void Loader::join() {
+    if (join_waits_.exchange(true)) return; // That load reads this change as well.
     put(std::packaged_task<CommandResult()>([this] {
+        join_waits_ = false;
         CommandResult done;
         try {
             done = join_now();

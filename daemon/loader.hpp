@@ -18,6 +18,7 @@
 #include "policies/choose/latency_book.hpp"
 #include "policies/command.hpp"
 
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <filesystem>
@@ -115,6 +116,7 @@ class Loader {
     std::condition_variable work_;
     std::deque<std::packaged_task<policies::CommandResult()>> tasks_;
     bool stop_ = false;
+    std::atomic<bool> join_waits_ = false;
     std::thread thread_;
 };
 
