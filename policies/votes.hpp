@@ -62,7 +62,7 @@ struct SharedHold {
     Duration left{};
 };
 
-/// Which primary a person has accepted (L13.5), and where it is followed. The higher term counts.
+/// The primary that a service follows (L27). policies/service/shared_claim.hpp says which of two counts.
 struct SharedClaim {
     std::string service, datacenter, system, counted_by;
     std::optional<std::uint64_t> epoch{};

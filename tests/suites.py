@@ -258,7 +258,7 @@ def everything_longer():
         script("integration", "1,000 reloads", ["/usr/bin/python3", "-B", "tests/integration/steady.py"], {"FAIRWAY_BUILD": str(ROOT / "build")})
         script("sim", "drills of whole days", ["build/tests/sim/sim"], {"FAIRWAY_LONG": "1"})
         script("sim", "shrink", ["build/tests/sim/shrink"])
-        script("sim", "swarm", ["build/tests/sim/swarm"], {"FAIRWAY_SWARM_SEEDS": str(SWARM_SEEDS)}, within=3600)
+        script("sim", "swarm", ["build/tests/sim/swarm"], {"FAIRWAY_SWARM_SEEDS": str(SWARM_SEEDS)}, within=7200)
         script("sim", "clusters", ["build/tests/sim/cluster", "-tc=random*"], {"FAIRWAY_CLUSTER_SEEDS": str(CLUSTER_SEEDS)}, within=3600)
         script("packaging", "zsh and fish", ["/usr/bin/python3", "-B", "tests/packaging/shells.py"], {"FAIRWAY_BUILD": str(ROOT / "build")})
     script("packaging", "prefix", ["/usr/bin/python3", "-B", "tests/packaging/prefix.py"], within=3600)

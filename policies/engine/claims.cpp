@@ -30,12 +30,13 @@ bool has_probed_since(const ServiceState& s, const ServiceContext& c, Instant si
 }
 
 /// The record is about a database that the service had in an earlier configuration.
-bool is_of_another_database(const SharedClaim& claim, const ServiceContext& c) {
-    bool same = false, other = false;
-    each_probed_database(c, [&](const MemberState& m) {
-        const std::string& system = m.health.last.facts.system;
-        if (!system.empty()) (system == claim.system ? same : other) = true;
-    });
+bool is_of_another_database(const SharedClaim& claim, const ServiceState& s, const ServiceContext& c) {
+    bool same = false, other = s.followed && s.followed->system != claim.system;
+    for (EndpointIndex e = 0; e < c.bound.size(); ++e)
+        c.each_stateful(e, [&](const MemberState& m) {
+            const std::string& system = m.health.claim.system;
+            if (!system.empty()) (system == claim.system ? same : other) = true;
+        });
     return other && !same;
 }
 
@@ -79,7 +80,7 @@ void Engine::State::review_claims(Effects& out, Now now) {
 
 void Engine::State::follow_told(ServiceState& s, const SharedClaim& claim, Effects& out, Now now) {
     const auto to = model->endpoint_in(model->services[s.index], claim.datacenter);
-    if (!to || is_of_another_database(claim, context(s.index, now))) return;
+    if (!to || frozen_here(s.index, now) || is_of_another_database(claim, s, context(s.index, now))) return;
     if (s.followed && !supersedes(claim, shared_claim_of(s, *model))) return;
     const std::string from = s.followed ? shared_claim_of(s, *model).datacenter : "";
     s.term = std::max(s.term, claim.term);

@@ -46,9 +46,9 @@ void Engine::State::follow_clock(Effects& out, Now now) {
 
 void Engine::State::await_clock(std::chrono::milliseconds absence, Now now) {
     const bool unsure = std::ranges::any_of(overrides, &Override::unsure);
-    if (absence < long_absence && absence > -long_absence && !unsure) return;
     for (Override& o : overrides)
         o.unsure |= votes && (o.expires <= now.wall || absence >= endings_kept || absence <= -long_absence);
+    if (absence < long_absence && absence > -long_absence && !unsure) return;
     clock_proved = now.mono + clock_is_set_within;
     said_before = overrides;
     for (Override& o : overrides)

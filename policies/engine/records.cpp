@@ -185,6 +185,12 @@ void Engine::State::thaw_for(const Override& o, Now now) {
     }
 }
 
+/// The other nodes do not know of a freeze with --this-node, so their moves wait for its end.
+bool Engine::State::frozen_here(ServiceIndex s, Now now) const {
+    const Override* freeze = services[s].frozen ? freezing_override(context(s, now)) : nullptr;
+    return freeze && freeze->this_node;
+}
+
 /// A move on another node counts under a freeze as well, for the service and for its group.
 void Engine::State::thaw_once(ServiceIndex moved) {
     if (!services[moved].frozen) return;
@@ -261,14 +267,17 @@ void Engine::State::take_latch(NodeIndex from, const SharedLatch& latch, Effects
     const auto to =
         service.endpoint_in(model->find_datacenter(latch.datacenter).value_or(~DatacenterIndex{0}));
     const bool at_work = s.running && s.hook_running;
-    if (!p || p->follow_primary || !to || at_work || leader_of(*index) != *index) return;
+    if (!p || p->follow_primary || !to || at_work || frozen_here(*index, now) || leader_of(*index) != *index)
+        return;
     const auto rank = [&](std::optional<EndpointIndex> e) {
         return e ? std::ranges::find(p->order, *e) - p->order.begin()
                  : static_cast<std::ptrdiff_t>(p->order.size());
     };
     const bool tie = latch.moves == s.moves;
     if (tie && (s.running || s.active == to)) return;
-    if (latch.moves < s.moves || (tie && rank(to) >= rank(s.active))) {
+    // Before the first move, a node that has chosen without hearing anybody yields to the others.
+    const bool wins_tie = s.moves == 0 ? s.active && votes.informed : rank(to) >= rank(s.active);
+    if (latch.moves < s.moves || (tie && wins_tie)) {
         if (!s.active || (tie && s.moves > 0)) return;
         // A place without a move is not told by itself. Once it has won a tie, it counts as the first move.
         s.moves = std::max<decltype(s.moves)>(s.moves, 1);

@@ -192,6 +192,7 @@ struct Engine::State {
     void take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now);
     bool drop_unsure(std::span<const Override> theirs, Effects& out, Now now);
     void thaw_for(const Override& o, Now now);
+    bool frozen_here(ServiceIndex s, Now now) const;
     void thaw_once(ServiceIndex moved);
     bool take_override(const Override& o, Effects& out, Now now);
     void review_rests(Effects& out, Now now);

@@ -44,7 +44,7 @@ void take_primary(Turn& t, Followed next) {
     t.s.followed = std::move(next);
     if (!t.c.votes) return;
     SharedClaim is = shared_claim_of(t.s, t.c.model);
-    if (before && !supersedes(is, *before)) is.term = t.s.term = next_term(t.s.term, t.c.votes->self());
+    if (before && needs_new_term(*before, is)) is.term = t.s.term = next_term(t.s.term, t.c.votes->self());
     t.out.votes.claims.push_back(std::move(is));
 }
 

@@ -30,6 +30,8 @@ std::string member_text(const MemberState& m) {
                std::string(to_string(last.reason)) + (last.detail.empty() ? "" : ", " + last.detail);
     if (last.outcome != Outcome::fail) {
         const Run& works = m.health.works;
+        if (works.verdict == Readiness::ready && m.health.verdict() == Readiness::unready)
+            return text + " passes for this name server, but fails for others";
         const CheckTiming& wanted = m.spec.check->timing;
         return text + " passes, but not for long enough yet: " + std::to_string(works.passes) + " of " +
                std::to_string(wanted.rise) + " times, for " + brief(last.ended - works.begin) + " of " +

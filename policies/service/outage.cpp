@@ -169,7 +169,13 @@ NodeSet disputing(const ServiceContext& c, const MemberState& m) {
 Outage with_votes(Outage o, const ServiceContext& c, EndpointIndex e) {
     if (!c.votes || o.kind == Outage::Kind::none) return o;
     NodeSet others = 0;
-    c.each_member(e, [&](const MemberState& m) { others |= disputing(c, m); });
+    const auto ask = [&](const MemberState& m) { others |= disputing(c, m); };
+    c.each_member(e, ask);
+    if (c.service.group && c.binding)
+        for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
+            const ServiceContext its = context_of(c, other);
+            if (const auto there = its.endpoint_in(c.datacenter(e))) its.each_member(*there, ask);
+        }
     o.disputed = others != 0;
     if (o.kind == Outage::Kind::site_gone || !o.person.empty()) return o;
     if (o.disputed) o.person = c.votes->names(others) + " still reached what fails in " + c.datacenter(e);
@@ -384,7 +390,7 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
         if (std::string why = mistyped(c, e, o.kind); !why.empty()) o.person = std::move(why);
         return o;
     };
-    if (site_gone(c, e)) return judged(gone(c, e));
+    if (site_gone(c, e)) return judged(with_votes(gone(c, e), c, e));
     const bool application = application_fails(c, e);
     Outage o{.kind = application ? Outage::Kind::application_down : Outage::Kind::database_down,
              .starts = since + c.service.no_primary_hold,
@@ -399,6 +405,11 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
                    " is silent, and nothing there has said that it fails. So this name server may be "
                    "shut out itself";
     return judged(with_votes(std::move(o), c, e));
+}
+
+Outage outage_of_group(const ServiceContext& c, EndpointIndex e) {
+    if (!c.votes || outage_of_active(c, e, c.now.mono).kind == Outage::Kind::none) return {};
+    return with_votes({.kind = Outage::Kind::application_down}, c, e);
 }
 
 std::string mistyped(const ServiceContext& c, EndpointIndex e, SwitchCause cause) {

@@ -17,6 +17,14 @@ bool supersedes(const SharedClaim& later, const SharedClaim& earlier) {
            later.epoch > earlier.epoch;
 }
 
+bool needs_new_term(const SharedClaim& from, const SharedClaim& to) {
+    if (from.system != to.system) return true;
+    // Sentinels come and go, and a node that was away knows other ones. So their epochs order no move, and a
+    // new Sentinel alone is no news that could outbid one.
+    if (from.datacenter != to.datacenter) return !to.counted_by.empty() || !supersedes(to, from);
+    return supersedes(from, to);
+}
+
 std::uint64_t next_term(std::uint64_t term, NodeIndex self) {
     constexpr std::uint64_t nodes = Cluster::most_nodes;
     return (term / nodes + 1) * nodes + self;

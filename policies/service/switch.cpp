@@ -124,8 +124,12 @@ class Stage {
         if (!d_.running) take_over();
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
-        if (needs_reason() && !cause_holds(*d_.running, s_, c_, claims_)) // not known yet
-            return probe_source();
+        if (needs_reason() && !cause_holds(*d_.running, s_, c_, claims_)) { // not known yet
+            if (!d_.running->fence_begun) return probe_source();
+            // The first try may have stopped the primary, so a person is asked in the end.
+            const Instant asks = c_.now.at(d_.running->step_since) + c_.service.no_primary_hold;
+            if (!d_.running->approved && c_.now.mono < asks) return due(asks), probe_source();
+        }
         advance_runbook();
     }
 
@@ -293,8 +297,10 @@ class Stage {
         const bool free = needs_a_person(s_, c_, SwitchCause::site_down, *to).empty();
         if (free && c_.service.hooks.empty()) return; // the latch moves it
         // Where the runbook touches data, what can come back by itself has the time to do so (L15).
-        const Outage o = fails ? outage_of_active(c_, *s_.active, active.since) : Outage{};
+        const Outage o =
+            fails ? outage_of_active(c_, *s_.active, active.since) : outage_of_group(c_, *s_.active);
         const bool asks = !o.person.empty() || !free;
+        if (c_.votes && free && asks && c_.now.mono < o.asks) return due(o.asks); // The others may catch up.
         if (o.kind != Outage::Kind::none && !asks && c_.now.mono < o.starts) return due(o.starts);
         begin(SwitchCause::site_down, *to,
               c_.datacenter(*s_.active) + " is down: " + unfit_reason(s_, c_, *s_.active), o.person);

@@ -28,7 +28,7 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
 }
 
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
-    const SwitchStep next = running.by_records ? running.resume : running.step;
+    const SwitchStep next = running.step == SwitchStep::awaiting_approval ? running.resume : running.step;
     return c.votes && running.fence_begun && !s.hook_running && next == SwitchStep::fence;
 }
 
@@ -101,6 +101,8 @@ std::optional<bool> cause_holds(const Switch& running, const ServiceState& s, co
     case SwitchCause::application_down: return application_stays_down(running, s, c, claims);
     case SwitchCause::site_down: break;
     }
+    if (c.votes && s.active && by_itself(running) && outage_of_active(c, *s.active, c.now.mono).disputed)
+        return false;
     return site_stays_down(s);
 }
 
@@ -132,6 +134,9 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
         // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
         if (running.data_judged && !lag_exceeds(c, *to)) view.guard.reset();
     }
+    if (view.repeats_fence && !view.guard && !cause_holds(running, s, c, claims))
+        view.guard = "the fence of " + running.from +
+                     " was interrupted, and it is not known whether it is still needed";
     const auto left = seat(s, c);
     view.source_well =
         left && s.endpoints[*left].readiness != Readiness::unready && !group_fails(s.endpoints[*left]);

@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """Three name servers that share an etcd of three members: the runbook on one of them at a time, and records that all have."""
 
+import json
 import pathlib
 import re
 import time
 
 from cluster_world import NODES, Cluster
 from world import WWW, check, equal, story, tell, wait_until
-from lab.etcd import Etcd
+from lab.etcd import Etcd, EtcdMember
 from lab.hook_log import HookLog
 
 SERVICES = """
@@ -105,6 +106,25 @@ def _(world):
     world.web["eu"].start()
     world.wait_whole()
     world.all_answer(WWW, ["east"])
+
+
+@story("each name server watches the records, also when its member of the etcd has died")
+def _(world: World) -> None:
+    def watches(member: EtcdMember) -> float:
+        return member.metric("etcd_debugging_mvcc_watcher_total")
+    wait_until("three watches", lambda: sum(map(watches, world.etcd.members)) == 3, 20, every=0.3)
+    *others, busiest = sorted(world.etcd.members, key=watches)
+    busiest.process.kill()
+    wait_until("three watches on the other members", lambda: sum(map(watches, others)) == 3, 30, every=0.3)
+
+    def events() -> float:
+        return sum(member.metric("etcd_debugging_mvcc_events_total") for member in others)
+    before = events()
+    wait_until("the etcd has a leader", world.etcd.leader, 20)
+    others[0].put("/fairway/prod/1/record/latch/" + WWW, json.dumps({"service": WWW, "datacenter": "west", "moves": 100}))
+    world.all_answer(WWW, ["west"])
+    check(events() >= before + 3, "the etcd has told all three")
+    busiest.start()
 
 
 @story("name servers that start again without a disk of their own find the drain in the etcd")

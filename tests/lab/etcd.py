@@ -39,6 +39,10 @@ class EtcdMember:
     def status(self):
         return self.post("/v3/maintenance/status")
 
+    def metric(self, name: str) -> float:
+        with urllib.request.urlopen(f"http://{self.address}:{self.port}/metrics", timeout=5) as reply:
+            return next(float(line.split()[1]) for line in reply.read().decode().splitlines() if line.startswith(name + " "))
+
     def leads(self):
         status = self.status()
         return bool(status.get("leader")) and status["leader"] == status["header"]["member_id"]

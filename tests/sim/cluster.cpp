@@ -170,7 +170,9 @@ std::vector<NodeView> ClusterStory::views() const {
         view.clock = n->process->loop.now();
         view.wrote_to_etcd = n->process->shared.written;
         for (std::size_t other = 0; other < nodes_.size(); ++other)
-            view.hears[other] = n->process->peers.hears(nodes_[other]->name);
+            view.hears[other] =
+                nodes_[other] == n || (n->process->peers.hears(nodes_[other]->name) &&
+                                       net_->stands(static_cast<NodeIndex>(other), n->model->cluster.self));
     }
     return all;
 }

@@ -83,7 +83,7 @@ void ClusterInvariants::check_journal(const NodeView& node, Past& past) {
         const Entry& entry = node.journal[past.entries];
         const Transition& t = entry.what.transition;
         if (t.change == Change::cut_off) past.cut_off = entry.at;
-        if (t.change == Change::cut_off_over) past.cut_off.reset();
+        if (t.change == Change::cut_off_over || t.change == Change::node_heard) past.cut_off.reset();
         const bool by_silence = t.change == Change::member_down && t.reason.find("timeout") != t.reason.npos;
         if (past.cut_off && by_silence && !acts)
             broken(2, node.name + " is cut off and takes down " + t.subject);

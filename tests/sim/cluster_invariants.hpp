@@ -24,7 +24,7 @@ struct NodeView {
     const daemon::Controller* controller = nullptr;
     Now clock{};
     Moment wrote_to_etcd{};
-    /// The set includes the node itself.
+    /// The set includes the node itself, and nobody whose line has just been cut.
     std::bitset<fairway::Cluster::most_nodes> hears{};
 };
 

@@ -186,6 +186,8 @@ TEST_CASE("L27: a service that began at its second site is there on a node that 
     s.target_works(application_east);
     s.runs(1min);
     s.start_node("ns3");
+    SUBCASE("it hears the others at once") {}
+    SUBCASE("it has chosen alone") { s.cut_streams(), s.runs(10s), s.mend_streams(); }
     s.runs(5s);
     CHECK(all_answer(s, "batch") == "west");
 }
@@ -308,4 +310,61 @@ TEST_CASE("L22: a node that wakes brings back no site that died while it stood s
     s.runs(1min);
     CHECK(s.count("ns2", Change::plan_changed, left) == 0);
     CHECK(all_answer(s, "shop") == "eu+west");
+}
+
+TEST_CASE("L27: a clock that is a little ahead at a start ends no drain on the others") {
+    ClusterStory s{sites(3, {{"shop", weighted}}), trio};
+    s.runs(20s);
+    drain_east(s, 30min);
+    s.kill_node("ns3");
+    s.step_clock("ns3", 45min);
+    s.start_node("ns3");
+    s.runs(5s);
+    CHECK(all_answer(s, "shop") == "eu+west");
+}
+
+TEST_CASE("L27: a freeze of one node holds there while the others move") {
+    ClusterStory s{sites(3, {{"batch", stays}}), trio};
+    s.runs(20s);
+    const SetOverride freeze{
+        .reason = "test", .lasts = 30s, .kind = Override::Kind::freeze, .this_node = true};
+    REQUIRE(s.command("ns3", freeze).accepted);
+    s.target(application_east, saying::refused());
+    s.runs(20s);
+    CHECK(all_answer(s, "batch") == "ns1: west ns2: west ns3: east ");
+    s.runs(15s);
+    CHECK(all_answer(s, "batch") == "west");
+}
+
+TEST_CASE("L28: a service without `follow` is not fenced either once a node reaches its database again") {
+    const std::string keys =
+        stays + "stateful: db\nfailover: automatic\n" +
+        replaced(hooks, "{fence", "{prepare: {exec: [/srv/prepare], timeout: 90s}, fence");
+    ClusterStory s{sites(3, {{"shop", keys}}), trio, with_etcd};
+    s.runbook().programs[fairway::Hook::Step::prepare].takes = 80s;
+    s.runs(30s);
+    s.target(db_east, saying::refused());
+    s.runs(70s);
+    s.target_works(db_east);
+    for (const char* n : {"ns2", "ns3"}) s.target_for(n, db_east, saying::refused());
+    s.runs(90s);
+    CHECK(s.runbook().text() == "prepare west");
+}
+
+TEST_CASE("L28: a person is asked about an interrupted fence whose reason cannot be judged any more") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), trio, with_etcd};
+    s.runs(30s);
+    const auto begin = s.kill("east");
+    while (s.runbook().runs().empty() && s.now() < begin + 20s) s.runs(100ms);
+    s.runs(200ms);
+    s.kill_node("ns2");
+    s.target(db_east, saying::nothing());
+    s.revive("east");
+    s.runs(70s);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "fence east");
+    CHECK(s.alarm("ns3", "approval").find("was interrupted") != std::string::npos);
+    REQUIRE(s.approve("ns1", s.runbook().runs().front().id).accepted);
+    s.runs(20s);
+    CHECK(all_answer(s, "shop") == "west");
 }

@@ -153,10 +153,40 @@ TEST_CASE("L27: the etcd's record of a database that is gone misleads no new clu
     ClusterStory s{
         sites(3, {{"shop", follow}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd};
     s.runs(30s);
+    s.world().database("east").another_system("41"); // Accepting it begins a term that the new cluster lacks.
+    s.runs(10s);
+    REQUIRE(s.command("ns1", fairway::policies::Failover{"shop.gtm.example.com", "east", true}).accepted);
+    s.runs(5s);
+    for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.report(n).services[0].followed->system == "41");
     for (const char* n : {"ns1", "ns2", "ns3"}) s.kill_node(n), s.lose_disk(n), s.start_node(n);
     s.world().database("east").steps_down();
     s.world().database("west").promote();
     for (const char* site : {"east", "west", "eu"}) s.world().database(site).another_system("42");
     s.runs(30s);
+    for (const std::string& database : {db_east, db_west, db_eu}) s.target(database, saying::about_us());
+    s.runs(30s);
+    for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.answers(n, "shop") == "west");
+}
+
+TEST_CASE("L27: a node that returns with new Sentinels and the old primary does not outbid a failover") {
+    ClusterStory s{sites(3, {{"shop", follow}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}};
+    const auto counted_by = [&](const std::string& name, const std::string& who) {
+        Target& target = s.world().target(name);
+        target.script = [&target, who] {
+            Sight sight{.facts = {.role = target.database->role()}};
+            sight.facts.epoch = target.database->timeline();
+            sight.facts.counted_by = who;
+            return sight;
+        };
+    };
+    for (const std::string& name : {db_east, db_west, db_eu}) counted_by(name, "old");
+    s.runs(30s);
+    s.kill("east");
+    s.runs(15s);
+    s.world().database("west").promote();
+    s.runs(1min);
+    counted_by(db_east, "new");
+    s.revive("east");
+    s.runs(20s);
     for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.answers(n, "shop") == "west");
 }
