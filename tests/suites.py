@@ -35,6 +35,8 @@ MUTATIONS = 1_000_000                   # packets under --all
 CORPUS = "400,3000,60000"               # strange zones, plain zones and questions that NSD and Knot answer, too, under --all
 SWARM_SEEDS = 5000                      # random worlds under --all, in a release build: more than 11,000 simulated hours
 CLUSTER_SEEDS = 2500                     # random clusters of each of two kinds, likewise: more than 5,000 simulated hours
+# The time limit of a test only ends one that hangs. Machines differ by this factor, and a slow one is no failure.
+SLOWER = 3
 CORES = os.cpu_count() or 1
 
 # Lines in stack traces, no more (-g1), and no optimizer between g++'s undefined-behaviour checks: with -O1 -g a file takes
@@ -166,7 +168,7 @@ def test(directory, suites, names=(), label=None, arguments=()):
         return
     log = ROOT / directory / "meson-logs" / f"testlog-{label}.json"
     log.unlink(missing_ok=True)
-    command = ["meson", "test", "-C", directory, "--no-rebuild", *(f"--suite={suite}" for suite in suites),
+    command = ["meson", "test", "-C", directory, "--no-rebuild", f"--timeout-multiplier={SLOWER}", *(f"--suite={suite}" for suite in suites),
                "--num-processes", str(CORES + ("unit" in suites)), "--logbase", f"testlog-{label}", *(f"--test-args={shlex.quote(a)}" for a in arguments), *names]
     process = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                env={**os.environ, **SANITIZER_OPTIONS, "FAIRWAY_BUILD": str(ROOT / directory)})
