@@ -217,9 +217,9 @@ def _(world):
     world.large.reload()
     print(f"    after {time.monotonic() - begin:.1f} s", flush=True)
 
-    def seen():  # a busy machine may give no status in time
-        return sum(bool(m["last"]) for m in world.large.status().get("members", []))
-    wait_until("all have been looked at", lambda: seen() == 4000, 60)
+    def seen() -> int:  # Under sanitizers a status of this size may take longer than the daemon allows.
+        return world.read("/metrics", fairway=world.large, timeout=120)[2].count("\nfairway_member_probe_seconds{")
+    wait_until("all have been looked at", lambda: seen() == 4000, 240, every=2)
 
 
 @story("60 readers of 2,000 services are answered, or told to come again, and take little memory")

@@ -44,6 +44,7 @@ class World:
         self.fairway = Fairwayd(lab, HEAD + QUICK + CHECKS + shop(HOOKS), scripts=SCRIPTS, **words(self.east, self.west))
         self.fairway.start(env=self.env())
         wait_until("both databases are seen", lambda: self.roles() == {"east": "primary", "west": "standby"}, 30)
+        wait_until("the lag of the standby is known", lambda: self.fairway.endpoint(SHOP, "west")["lag_ms"] is not None, 30)
 
     def env(self, **more):
         return {"FAIRWAY_POSTGRESQL": str(self.configuration), **more}
@@ -89,6 +90,7 @@ def _(world):
     check("already" in world.succeeds("rejoin.sh", "", "east", "east", "west"), "a standby already")
     wait_until("fairwayd sees the standby", lambda: world.roles() == {"east": "standby", "west": "primary"}, 30)
     wait_until("east may take over", lambda: world.fairway.endpoint(SHOP, "east")["fit"], 30)
+    wait_until("its lag is known", lambda: world.fairway.endpoint(SHOP, "east")["lag_ms"] is not None, 30)
 
 
 @story("fairwayctl failback: failback.sh returns it, loses nothing, and leaves a standby", stop=True)
