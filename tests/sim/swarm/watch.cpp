@@ -57,6 +57,7 @@ Watch::Truth Watch::seen(const Service& service, EndpointIndex e) const {
     Observation seen;
     world.see(server, story_.now(), seen, world.own);
     server.says = said;
+    truth.restarts = said && said->reason == Reason::starting;
     bool answers = seen.outcome == Outcome::pass;
     if (!service.follows_primary()) truth.works &= answers;
     truth.primary = answers && seen.facts.role == Role::primary;
@@ -97,7 +98,9 @@ void Watch::see_truth() {
             known.primary = now.primary;
             known.epoch = now.epoch;
             if (!now.answers) known.last_gone = story_.now();
-            if (is_well(known) && deciding_for_itself()) known.last_well = story_.now();
+            if (now.restarts) known.last_restarting = story_.now();
+            const bool seen_serving = story_.now() - known.last_restarting > surely_known;
+            if (is_well(known) && seen_serving && deciding_for_itself()) known.last_well = story_.now();
         }
 }
 

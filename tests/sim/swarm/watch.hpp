@@ -34,7 +34,9 @@ class Watch {
         Moment since{}, primary_since{}, last_primary = -1h;
         /// Something in the site answers, whatever it says.
         bool answers = false;
-        Moment last_gone = -1h, last_well = -1h;
+        /// The database itself says that it serves nobody, which counts towards `no_primary_hold`.
+        bool restarts = false;
+        Moment last_gone = -1h, last_well = -1h, last_restarting = -1h;
     };
     using Key = std::pair<std::string, std::string>; ///< service, site
 
