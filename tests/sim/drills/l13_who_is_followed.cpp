@@ -85,7 +85,7 @@ TEST_CASE("L13: an interface of our own that is gone leaves the claim unconfirme
     s.runs(1min);
     const auto begun = s.now();
     s.world().own.interface = false;
-    s.runs(24h);
+    s.runs(a_quiet_day());
     s.world().own.interface = true;
     s.runs(1min);
     CHECK(s.answers("shop") == "east");

@@ -57,7 +57,7 @@ TEST_CASE(
         const auto begun = s.target(db_east, saying::refused());
         s.runs(3s);
         s.target(db_east, saying::about_us(Reason::not_admitted));
-        s.runs(24h);
+        s.runs(a_quiet_day());
         nothing_moved(s, begun);
         CHECK(s.count(Change::no_primary_critical, begun) == 0); // "promote one" would make two
         CHECK_FALSE(s.alarm("no_primary"));

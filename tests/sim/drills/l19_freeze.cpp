@@ -39,7 +39,7 @@ TEST_CASE("L19: under a freeze nothing changes an answer: deaths, a new primary,
 }
 
 TEST_CASE("L19: a freeze of one service leaves the others alone, and ends by itself") {
-    Drill s{sites(2, {{"www", weighted}, {"api", weighted}})};
+    Drill s{sites(2, {{"www", weighted}, {"api", weighted}}) + "defaults: {check: {interval: 30s}}\n"};
     s.runs(1min);
     REQUIRE(s.sets(Kind::freeze, "www", "").accepted);
     s.kill("east");

@@ -59,7 +59,7 @@ TEST_CASE("L19: under follow, force-up speaks for the application, never for the
 }
 
 TEST_CASE("L19: maintenance ends by itself, and a restart forgets none") {
-    Drill s{sites(2, {{"www", weighted}})};
+    Drill s{sites(2, {{"www", weighted}}) + "defaults: {check: {interval: 30s}}\n"};
     s.runs(1min);
     REQUIRE(s.sets(Kind::maintenance, "", "east").accepted);
     s.runs(1s);
