@@ -1,7 +1,6 @@
 #include "tests/sim/prober.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace fairway::sim {
 
@@ -136,18 +135,15 @@ void SimProber::result(Look& look, Observation& seen) {
     sink_({&seen, 1});
 }
 
-// Nearly all are due about one interval ahead, behind nearly all others: their place is near the end.
 void SimProber::schedule(Look& look, Moment due) {
-    const auto passes = [&](Line::iterator other) { return other == look.place || other->when > due; };
-    auto behind = line_.end();
-    while (behind != line_.begin() && passes(std::prev(behind))) --behind;
-    look.place->when = due;
-    line_.splice(behind, line_, look.place);
+    auto entry = line_.extract(look.place);
+    entry.key() = due;
+    look.place = line_.insert(std::move(entry));
 }
 
 void SimProber::arm() {
     if (line_.empty()) return timer_.reset();
-    auto due = line_.front().when;
+    auto due = line_.begin()->first;
     if (timer_ && armed_for_ == due) return;
     armed_for_ = due;
     timer_ = loop_.at(loop_.instant(due), [this] { run(); });
@@ -156,7 +152,7 @@ void SimProber::arm() {
 void SimProber::run() {
     auto spent = std::move(timer_); // alive until we are done: it is what called us
     while (!line_.empty()) {
-        auto [when, look] = line_.front();
+        auto [when, look] = *line_.begin();
         if (when > now() && !loop_.leap(when)) break;
         attend(*look);
     }

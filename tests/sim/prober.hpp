@@ -9,7 +9,6 @@
 #include "tests/sim/random.hpp"
 #include "tests/sim/world.hpp"
 
-#include <list>
 #include <map>
 
 namespace fairway::sim {
@@ -32,11 +31,7 @@ class SimProber : public probes::Prober {
 
   private:
     struct Look;
-    struct Due {
-        Moment when{}; ///< to be attended to
-        Look* look = nullptr;
-    };
-    using Line = std::list<Due>;
+    using Line = std::multimap<Moment, Look*>;
     struct Look {
         MemberId member = 0;
         ProbeSpec spec;
