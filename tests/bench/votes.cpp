@@ -1,5 +1,5 @@
 // What a cluster costs each node: bytes to the others in peace and when a site is lost, memory, and processor
-// time beside that of the same nodes when nothing connects them. Sixteen nodes, 2,000 services in ten
+// time beside that of the same nodes without `cluster:`, in pairs. Sixteen nodes, 2,000 services in ten
 // datacenters with a check each (20,000 checks), in virtual time.
 //
 //     tests/bench/votes [SERVICES]
@@ -7,6 +7,7 @@
 #include "policies/health/votes.hpp"
 #include "tests/sim/cluster.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -16,7 +17,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr int datacenters = 10, nodes = 16;
+constexpr int datacenters = 10, nodes = 16, pairs = 7, window_seconds = 10;
 
 std::string configuration(int services) {
     std::string text = "checks: {web: {type: http, port: 8080, path: /healthz}}\ndatacenters:\n";
@@ -38,8 +39,8 @@ double processor() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; 
 /// Percent of a core that each node takes, in peace.
 double share(ClusterStory& s) {
     const double before = processor();
-    s.runs(30s);
-    return (processor() - before) / 30 / nodes * 100;
+    s.runs(window_seconds * 1s);
+    return (processor() - before) / window_seconds / nodes * 100;
 }
 
 } // namespace
@@ -51,10 +52,20 @@ int main(int argc, char** argv) {
         all.push_back({"n" + std::to_string(10 + n), "d" + std::to_string(n % datacenters)});
     ClusterStory s(configuration(services), all);
     s.without_invariants();
+    ClusterStory alone(configuration(services), all);
+    alone.without_cluster();
     s.runs(30s);
+    alone.runs(30s);
     const auto at_rest = s.net().bytes;
-    const double together = share(s);
-    const double a_second = static_cast<double>(s.net().bytes - at_rest) / nodes / 30;
+    std::vector<double> more, ratios;
+    for (int pair = 0; pair < pairs; ++pair) {
+        const double with = share(s), without = share(alone);
+        more.push_back(with - without);
+        ratios.push_back(with / without);
+    }
+    std::ranges::sort(more);
+    std::ranges::sort(ratios);
+    const double a_second = static_cast<double>(s.net().bytes - at_rest) / nodes / (pairs * window_seconds);
     const auto before = s.net().bytes;
     s.kill("d3");
     s.runs(20s);
@@ -66,11 +77,8 @@ int main(int argc, char** argv) {
                 "MB of votes\n",
                 nodes, services * datacenters, a_second / 1e3, burst / 1e6,
                 static_cast<double>(memory) / 1e6);
-    s.revive("d3");
-    s.cut_streams();
-    s.runs(60s);
-    const double alone = share(s);
-    std::printf("deciding takes %.2f %% of a core for each, and %.2f %% without any stream\n", together,
-                alone);
+    std::printf(
+        "each takes %.2f %% of a core more than without a cluster (%.2f to %.2f), or %.2f times as much\n",
+        more[pairs / 2], more.front(), more.back(), ratios[pairs / 2]);
     return 0;
 }

@@ -81,7 +81,9 @@ struct ClusterStory::Node {
                 if (kept && n.model->cluster.etcd) records.changed();
                 peers.tell(std::move(m));
             };
-            out.members = [this](auto all) { peers.members(all); };
+            out.members = [this](auto all) {
+                if (cluster) peers.members(all);
+            };
             controller.emplace(loop, reports, store, right, std::move(out), n.model, n.disk.restored());
             shared.cut = n.no_etcd;
             hooks.begins = [&](const Service& service, const HookRequest& request) {
@@ -89,7 +91,7 @@ struct ClusterStory::Node {
                     story.invariants_->hook_begins(story.views(), n.model->cluster.self, service, request);
             };
             controller->start();
-            peers.start();
+            if (cluster) peers.start();
             if (n.model->cluster.etcd) records.start();
         }
         SimLoop loop;
@@ -152,6 +154,12 @@ ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, c
 ClusterStory::~ClusterStory() {
     if (const std::string broken = take_problems(); !broken.empty()) FAIL_CHECK(broken, journal());
     for (auto& n : nodes_) n->process.reset();
+}
+
+void ClusterStory::without_cluster() {
+    without_invariants();
+    cluster_yaml_.clear();
+    for (std::size_t n = 0; n < nodes_.size(); ++n) nodes_[n]->model = model_of(stands_[n], nodes_[n]->yaml);
 }
 
 ModelPtr ClusterStory::model_of(const Stands& s, const std::string& yaml) const {

@@ -41,6 +41,8 @@ class ClusterStory {
     void runs(Duration d);
     /// A benchmark does not pay for the invariants.
     void without_invariants() { invariants_.reset(); }
+    /// Takes `cluster:` out of the configurations before the nodes start. A benchmark compares with that.
+    void without_cluster();
     Moment now() const { return time_.now(); }
 
     // ---- what happens; each returns the moment
