@@ -34,6 +34,9 @@ void Database::open(int flags, const std::string& name) {
 
 Database::Database(const std::filesystem::path& file, std::string_view synchronous) : file_(file) {
     open(SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
+    // SQLite falls back to reading without an error, and that connection never writes (sqlite.org/c3ref/open.html).
+    if (sqlite3_db_readonly(db_.get(), "main") == 1)
+        throw SqliteError(file.string() + ": cannot open for writing: the file or its disk is readonly", false);
     run("PRAGMA journal_mode=WAL");
     run("PRAGMA synchronous=" + std::string(synchronous));
     check(*this, file);
