@@ -276,7 +276,7 @@ def _(world):
         equal(fairway.metric("fairway_alarm", id="store", severity="critical"), 1, "the metric")
         check("msg=store-failed" in fairway.log(), "the log says so")
         said = fairway.try_ctl("undrain", "--service", WWW, "--datacenter", "east")
-        check(said.returncode == 0 and "a restart may forget it" in said.stderr, f"a command is carried out, and says what it is worth: {said}")
+        check(said.returncode == 0 and "A restart may forget it" in said.stderr, f"a command is carried out, and says what it is worth: {said}")
         wait_until("and it is answered", lambda: {*fairway.addresses(WWW)} == {world.east.address}, 10, every=0)
         said = fairway.ctl("upgrade", expect=1)
         check("readonly" in said and "goes on" in said, f"nobody takes over what is not on disk: {said}")

@@ -67,7 +67,7 @@ class MySQL:
         return result.stdout.splitlines()
 
     def try_sql(self, text):
-        return subprocess.run([installed("mysql-server", "mysqld") / "mysql", "--no-defaults", "-h", self.address, "-P", str(self.port), "-ulab",
+        return subprocess.run([installed("mysql-client", "mysql") / "mysql", "--no-defaults", "-h", self.address, "-P", str(self.port), "-ulab",
                                "-plab", "--connect-timeout=3", "-NB", "-e", text], capture_output=True, text=True, timeout=60)
 
     def _answers(self):

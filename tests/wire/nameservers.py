@@ -21,6 +21,7 @@ NSD = """
 server:
   ip-address: {address}@{port}
   username: ""
+  rrl-ratelimit: 0
   zonesdir: "{home}"
   database: ""
   pidfile: "{home}/nsd.pid"
