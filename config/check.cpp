@@ -84,7 +84,7 @@ void add_facts(KeyText& key, const std::vector<FactRule>& rules) {
 
 void add_kind(KeyText& key, const HttpCheck& c) {
     const auto& [tls, http2, reuse, method, path, headers, status, redirects, body, body_regex, json,
-                 body_window, host, sni, tls_settings, facts] = c;
+                 body_window, host, sni, tls_settings, facts, names_status] = c; // key_of() writes the last
     key.add("http2", std::uint64_t{http2});
     key.add("reuse", std::uint64_t{reuse});
     key.add("method", method);
@@ -456,6 +456,10 @@ std::string key_of(const ProbeSpec& probe) {
     if (is_told_datacenter(kind)) key.add("datacenter", datacenter);
     if (std::holds_alternative<PushCheck>(kind)) key.add("check", name); // reports name it
     if (stateful && depends_on_tier(kind)) key.add("tier", "stateful");
+    // Other statuses than the default are in the key already.
+    if (const auto* http = std::get_if<HttpCheck>(&kind);
+        http && stateful && http->names_status && http->status == HttpCheck().status)
+        key.add("status", "named");
     return key.take();
 }
 

@@ -53,6 +53,7 @@ struct HttpCheck {
     std::string sni;                                      ///< empty: the Host without its port
     TlsSettings tls_settings;
     std::vector<FactRule> facts{}; ///< taken from the body of a passing answer
+    bool names_status = false;     ///< `status` is configured: any other status fails, also of a database
     bool operator==(const HttpCheck&) const = default;
 };
 

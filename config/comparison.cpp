@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::array<std::string_view, 6> signs{"==", "!=", "<", "<=", ">", ">="};
 
-std::string_view trimmed(std::string_view text) {
+std::string_view unpadded(std::string_view text) {
     while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
     while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
     return text;
@@ -27,14 +27,14 @@ std::optional<double> parse_number(std::string_view text) {
 
 std::optional<Comparison> Comparison::parse(std::string_view text) {
     Comparison c;
-    text = trimmed(text);
+    text = unpadded(text);
     std::size_t longest = 0; // "<=" is not "<"
     for (std::size_t i = 0; i < signs.size(); ++i) {
         if (!text.starts_with(signs[i]) || signs[i].size() <= longest) continue;
         longest = signs[i].size();
         c.op = static_cast<Op>(i);
     }
-    c.value = trimmed(text.substr(longest));
+    c.value = unpadded(text.substr(longest));
     const bool orders = c.op != Op::equal && c.op != Op::unequal;
     if (c.value.empty() || (orders && !parse_number(c.value))) return std::nullopt;
     return c;

@@ -12,7 +12,7 @@ namespace {
 
 /// For control to begin to take a configuration over, which a busy machine may keep it from. Once it has
 /// begun its end is waited for: then the configuration is the new one. Only the loader waits.
-constexpr auto patience = 60s;
+constexpr auto adoption_patience = 60s;
 /// Signatures are renewed when at least a day is left of them, so an hour is soon enough.
 constexpr auto look_at_signatures_every = 1h;
 
@@ -57,7 +57,7 @@ bool Adoption::reload(const Loaded& loaded) {
             prove_good();
             return true;
         },
-        patience, ControlThread::until_done);
+        adoption_patience, ControlThread::until_done);
     return done.has_value();
 }
 
@@ -71,7 +71,7 @@ bool Adoption::joined(const Loaded& loaded, const std::string& why) {
             take_over(loaded);
             return true;
         },
-        patience, ControlThread::until_done);
+        adoption_patience, ControlThread::until_done);
     return done.value_or(false);
 }
 
@@ -84,7 +84,7 @@ bool Adoption::learned(const Loaded& loaded) {
             parts_.controller.reload(loaded.model);
             return true;
         },
-        patience, ControlThread::until_done);
+        adoption_patience, ControlThread::until_done);
     return done.has_value();
 }
 
@@ -96,7 +96,7 @@ bool Adoption::signatures(const Loaded& loaded) {
             parts_.zones.served(loaded.serials);
             return true;
         },
-        patience, ControlThread::until_done);
+        adoption_patience, ControlThread::until_done);
     return done.has_value();
 }
 

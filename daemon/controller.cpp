@@ -247,7 +247,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     /// Stores, then lets go of what rests on that; all other plans wait for nothing.
     void carry_out(Effects e, const StateStore::Done& stored = {}) {
         if (!writes(e) && stored) stored("");
-        if (e.empty()) return arm(); // nearly every look
+        if (e.empty() && !publisher.has_new_names()) return arm(); // nearly every look
         std::set<std::string> latched;
         for (ServiceIndex s : e.latched) latched.insert(engine.model().services[s].title());
         std::vector<LoggedTransition> now, later;

@@ -89,9 +89,10 @@ struct Daemon::State {
         : given(std::move(inherited)),
           restored(std::move(opened.restored)),
           set_aside(std::move(opened.set_aside)),
+          unknown(std::move(opened.unknown)),
+          unknown_until(opened.unknown_until),
           model(loaded.model),
           last_id(opened.last_id),
-          metrics(opened.state && opened.state->has_old_metrics()),
           front(
               loaded, first_answers(loaded, restored), restored.generation,
               [this](const dns::Server::Notice& n) { address(n); }, given.sockets),
@@ -149,7 +150,8 @@ struct Daemon::State {
 
     Inherited given;
     const Restored restored;
-    const std::vector<std::string> set_aside;
+    const std::vector<std::string> set_aside, unknown;
+    const WallTime unknown_until;
     const ModelPtr model; ///< the first: its settings stay
     const std::uint64_t last_id;
     Log log{model->log.format};
@@ -370,8 +372,10 @@ struct Daemon::State {
     // ---- start and stop
 
     void start(const Loaded& first) {
-        for (const auto& what : set_aside)
-            controller.announce(Change::state_set_aside, Severity::critical, what);
+        for (const auto* list : {&set_aside, &unknown})
+            for (const auto& what : *list)
+                controller.announce(Change::state_set_aside, Severity::critical, what);
+        alarms.unknown_state(unknown, unknown_until);
         if (front.snapshot()->fixed->signing) alarms.signs(restored.alive);
         adoption.start(first);
         if (given.from) carried.expect();

@@ -16,16 +16,16 @@ using policies::Severity;
 
 namespace {
 
-constexpr std::string_view root = "/v1/external-dns/";
+constexpr std::string_view webhook_root = "/v1/external-dns/";
 
 std::string_view datacenter_of(std::string_view path) {
-    path.remove_prefix(std::min(root.size(), path.size()));
+    path.remove_prefix(std::min(webhook_root.size(), path.size()));
     return path.substr(0, path.find('/'));
 }
 
 /// "records", "adjustendpoints"; nothing behind the datacenter where ExternalDNS says hello.
 std::string_view behind_datacenter(std::string_view path) {
-    path.remove_prefix(std::min(root.size() + datacenter_of(path).size() + 1, path.size()));
+    path.remove_prefix(std::min(webhook_root.size() + datacenter_of(path).size() + 1, path.size()));
     return path;
 }
 

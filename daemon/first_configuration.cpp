@@ -1,5 +1,6 @@
 #include "daemon/first_configuration.hpp"
 
+#include "config/load/load.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/text_file.hpp"
 #include "config/sentence.hpp"
@@ -107,6 +108,36 @@ void tell_faults(Loaded& loaded, const Diagnostics& problems) {
     add_sentence(loaded.other, "correct the file, then: fairwayctl reload");
 }
 
+/// What `next` would lose of the configuration in `copy`, if that is most of it.
+std::string loss_since(const fs::path& copy, const Model& next) {
+    if (copy.empty()) return {};
+    const load::FileAccess files(copy);
+    Diagnostics problems = of_a_start();
+    const auto before = load::load(next.file, problems);
+    return before ? loss_by(*before, next) : "";
+}
+
+/// The state directory that has earlier configurations; else that of `model`, if there is one. A file that is
+/// cut off may have lost `state.directory`, so a stored refusal counts wherever it is found.
+fs::path directory_of(const fs::path& file, const Model* model) {
+    if (model && !ServedCopies(model->state.directory).held(file).empty()) return model->state.directory;
+    for (const fs::path& d : state_directories(file))
+        if (const ServedCopies copies(d); !copies.held(file).empty() || (!model && !copies.of(file).empty()))
+            return d;
+    return model ? fs::path(model->state.directory) : fs::path();
+}
+
+/// Without a stored refusal a much smaller configuration is served, with a warning.
+void warn_of_loss(const std::vector<fs::path>& copies, const Loaded& loaded) {
+    if (copies.empty() || same(copies.front(), *loaded.files)) return;
+    const std::string loss = loss_since(copies.front(), *loaded.model);
+    if (loss.empty()) return;
+    Diagnostics problems;
+    problems.warning({loaded.model->file},
+                     "this configuration is served, although a reload would have needed --force: " + loss);
+    say(problems, loaded.model.get());
+}
+
 std::string trimmed(std::string value) {
     value = value.substr(0, value.find_first_of(",}#\r"));
     const auto first = value.find_first_not_of(" \t\"'"), last = value.find_last_not_of(" \t\"'");
@@ -147,25 +178,33 @@ std::vector<fs::path> state_directories(const fs::path& file) {
     return all;
 }
 
+std::string stored_refusal(const Model& model) {
+    const std::string loss =
+        loss_since(ServedCopies(directory_of(model.file, &model)).held(model.file), model);
+    return loss.empty() ? loss : loss + ". If that is intended: fairwayctl reload --force";
+}
+
 Loaded first_configuration(const fs::path& file) {
     const load::Reading pipes_too({.any_kind = true}); // a configuration made by another program
     Diagnostics problems = of_a_start();
     Loaded loaded = load_all(file, problems);
     say(problems, loaded.model.get());
     tell_faults(loaded, problems);
-    fs::path directory;
-    if (loaded.model) directory = loaded.model->state.directory;
-    else
-        for (const fs::path& d : state_directories(file))
-            if (directory.empty() && !ServedCopies(d).of(file).empty()) directory = d;
+    const fs::path directory = directory_of(file, loaded.model.get());
     if (directory.empty()) return loaded;
     const unsigned back = Starts(directory).begin(now());
-    std::vector<fs::path> copies = ServedCopies(directory).of(file);
-    if (!loaded.model) {
+    const ServedCopies served(directory);
+    std::vector<fs::path> copies = served.of(file);
+    const std::string refused =
+        loaded.model ? stored_refusal(*loaded.model) : first(problems, Diagnostic::Severity::error);
+    if (!loaded.model || !refused.empty()) {
+        if (const fs::path held = served.held(file); !held.empty()) copies.insert(copies.begin(), held);
         copies.erase(copies.begin(), copies.begin() + std::min<std::ptrdiff_t>(back, std::ssize(copies) - 1));
-        return load_copy(file, copies,
-                         "the configuration is refused: " + first(problems, Diagnostic::Severity::error));
+        Loaded older = load_copy(file, copies, "the configuration is refused: " + refused);
+        return older.model ? older : loaded;
     }
+    served.release();
+    warn_of_loss(copies, loaded);
     std::erase_if(copies, [&](const fs::path& copy) { return same(copy, *loaded.files); });
     const auto further = back % (copies.size() + 1); // after the oldest it is the file's turn again
     if (further == 0) {

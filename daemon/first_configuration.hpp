@@ -10,6 +10,10 @@ namespace fairway::daemon {
 /// Reads `file` and says its problems on stderr. Null model: nothing can be served. Before there are threads.
 Loaded first_configuration(const std::filesystem::path& file);
 
+/// Why a reload has refused this configuration and would still refuse it, with the next step; empty: none
+/// has.
+std::string stored_refusal(const Model& model);
+
 /// After a start with `failed` came to nothing: an older one that listens elsewhere, or keeps its state
 /// elsewhere. Null model: there is none.
 Loaded other_configuration(const Model& failed, const std::string& why);

@@ -97,8 +97,10 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     const bool again = names->fixed->signing || names->fixed->transfers;
     const ModelPtr whole = again ? std::make_shared<const Model>(*model) : nullptr;
     for (auto& zone : model->zones) zone.records = {}; // the name table has them: no need to have them twice
-    return {model, std::move(names), std::move(written), std::move(web), std::move(sources), {},
-            whole, serials,          std::move(joining), files.read()};
+    auto joins = std::make_shared<SourceFiles>();
+    for (const auto& [path, text] : files.generated()) joins->push_back({path, text, {}});
+    return {model,   std::move(names),   std::move(written), std::move(web), std::move(sources), {}, whole,
+            serials, std::move(joining), files.read(),       copy,           std::move(joins)};
 }
 
 std::string needs_restart(const Model& a, const Model& b) {
@@ -202,7 +204,7 @@ CommandResult Loader::join_now() {
     Diagnostics problems;
     Loaded loaded = load_all(first_->file, problems, {}, before(configured_));
     const bool same = loaded.model && loaded.stamps == configured_.stamps;
-    std::string why = same ? loss_by(*configured_.model, *loaded.model) : "";
+    std::string why = same ? guard(*loaded.model) : "";
     if (!same) why = "the files of the configuration have changed since. They join with: fairwayctl reload";
     else if (!why.empty()) why += ". If that is right: fairwayctl reload --force";
     if (!why.empty()) return {callbacks_.joined({}, why), why, {}};
@@ -212,8 +214,26 @@ CommandResult Loader::join_now() {
         loaded.serials = std::move(serials);
     }
     const bool taken = callbacks_.joined(with_learned(loaded, learned_), "");
-    if (taken) configured_ = std::move(loaded);
-    return {taken, {}, {}};
+    if (!taken) return {false, {}, {}};
+    configured_ = std::move(loaded);
+    ServedCopies(first_->state.directory).release();
+    return {true, {}, {}};
+}
+
+/// What `next` would lose of the running configuration, if that is most of it. The refusal is stored, so that
+/// a restart does not load what a reload refuses.
+std::string Loader::guard(const Model& next) {
+    std::string loss = loss_by(*configured_.model, next);
+    if (loss.empty()) return loss;
+    SourceFiles files = configured_.files ? *configured_.files : SourceFiles();
+    if (configured_.joins) files.insert(files.end(), configured_.joins->begin(), configured_.joins->end());
+    try {
+        ServedCopies(first_->state.directory).hold(configured_.copy, files);
+    } catch (const std::exception& e) {
+        loss +=
+            ". A restart would load it, because the refusal cannot be stored (" + std::string(e.what()) + ")";
+    }
+    return loss;
 }
 
 void Loader::learn(policies::Learned learned) {
@@ -260,10 +280,15 @@ bool Loader::compile_again(bool anew) {
 
 void Loader::keep() {
     put(std::packaged_task<CommandResult()>([this] {
-        const auto files = std::exchange(configured_.files, nullptr);
+        const auto files = configured_.files;
+        const ServedCopies copies(first_->state.directory);
         std::string error;
         try {
-            if (files) ServedCopies(first_->state.directory).keep(*files);
+            if (files && !files->empty()) {
+                copies.keep(*files);
+                configured_.files = nullptr;
+                configured_.copy = copies.newest();
+            }
         } catch (const std::exception& e) { error = e.what(); }
         if (files && callbacks_.kept) callbacks_.kept(error);
         return CommandResult{error.empty(), error, {}};
@@ -308,6 +333,11 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     Diagnostics problems;
     Loaded loaded = load_all(first_->file, problems, {}, before(configured_));
     if (!loaded.model) return refusal("the configuration is refused", problems);
+    // The guard comes first: a file that is cut off may lose its listeners, too, and must not advise a
+    // restart.
+    if (forced) ServedCopies(first_->state.directory).release();
+    else if (const auto loss = guard(*loaded.model); !loss.empty())
+        return refusal(loss + ". `fairwayctl reload --force` does it all the same", problems);
     if (const auto key = needs_restart(*first_, *loaded.model); !key.empty())
         return refusal("a change of " + key + " needs a restart", problems);
     problems = load::refusing_programs(problems); // else a switch would find out
@@ -316,8 +346,6 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     if (!problems.ok()) return refusal("checks cannot use their certificates", problems);
     check_remote_files(loaded.model->control, problems); // else a token that was taken out goes on
     if (!problems.ok()) return refusal("remote control cannot use its files", problems);
-    if (const auto loss = loss_by(*configured_.model, *loaded.model); !forced && !loss.empty())
-        return refusal(loss + ". `fairwayctl reload --force` does it all the same", problems);
     if (loaded.serials) {
         auto serials = std::make_shared<Serials>(*loaded.serials);
         serials->save();
@@ -326,6 +354,7 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     CommandResult taken_over = success(*loaded.model, problems);
     if (callbacks_.adopt(with_learned(loaded, learned_))) {
         configured_ = std::move(loaded);
+        ServedCopies(first_->state.directory).release();
         return taken_over;
     }
     return refusal("Fairway was too busy to take it over in time", Diagnostics());

@@ -47,6 +47,8 @@ struct Loaded {
     std::shared_ptr<const Serials> serials{}; ///< of the zones that others take copies of; null: there are none
     load::JoinRules joining{};                ///< which objects of clusters may join services
     std::map<std::string, load::FileStamp> stamps{}; ///< of the files that were read
+    std::filesystem::path copy{}; ///< the folder in served/ that has its files; empty: none does
+    std::shared_ptr<const SourceFiles> joins{}; ///< the objects of clusters that had joined, as a file
 };
 
 /// What a configuration goes on with: signatures that were made, and serial numbers.
@@ -103,6 +105,7 @@ class Loader {
     policies::CommandResult reload_now(const Asker& asker, bool forced);
     policies::CommandResult read_and_hand_over(bool forced);
     policies::CommandResult join_now();
+    std::string guard(const Model& next);
     bool compile_again(bool anew);
     Prospect prospect_of(const Candidate& candidate) const;
 

@@ -166,6 +166,8 @@ int start(const Options& o, const Program& program) {
         takeover->meet();
         Loaded loaded = load_and_tell(o);
         if (!loaded.model) throw std::runtime_error("the configuration is refused. The log has its errors");
+        if (const std::string why = stored_refusal(*loaded.model); !why.empty())
+            throw std::runtime_error("the configuration is refused: " + why);
         return take_over(std::move(loaded), std::move(helper), program, takeover);
     } catch (const std::exception& e) {
         takeover->failed(e.what());

@@ -3,35 +3,23 @@ version_cpp = vcs_tag(command: files('../packaging/version'), input: 'base/versi
   replace_string: '@VERSION@')
 version_dep = declare_dependency(link_with: static_library('version', version_cpp, include_directories: root))
 
-controller_lib = static_library('controller', 'controller.cpp', 'publisher.cpp',
-  dependencies: [policies_dep, async_dep])
-controller_dep = declare_dependency(link_with: controller_lib, dependencies: [policies_dep, async_dep])
-
 # What fairwayctl shares with the daemon.
 remote_files_lib = static_library('remote_files', 'files/remote_files.cpp', 'files/check_certificates.cpp', 'files/tokens.cpp', '../probes/glue/key_pair.cpp',
   dependencies: [config_dep, dependency('openssl', include_type: 'system')])
 remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies: config_dep)
 
-# What a cluster is asked and answers, without asking it.
-feed_lib = static_library('feed', 'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp', 'kubernetes/record_feed.cpp',
+# JSON that fairwayctl and the simulator read or write, too.
+json_lib = static_library('json',
+  'json/value.cpp', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp', 'json/what_if_words.cpp', 'json/explanation.cpp',
+  'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp', 'kubernetes/record_feed.cpp',
   dependencies: [policies_dep, config_load_dep, dependency('nlohmann_json', include_type: 'system')])
-feed_dep = declare_dependency(link_with: feed_lib, dependencies: [policies_dep, config_load_dep])
+json_dep = declare_dependency(link_with: json_lib, dependencies: [policies_dep, config_load_dep])
 
-json_lib = static_library('json', 'json/value.cpp',
-  dependencies: [config_dep, dependency('nlohmann_json', include_type: 'system')])
-json_dep = declare_dependency(link_with: json_lib, dependencies: config_dep)
-
-records_lib = static_library('records', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp',
-  dependencies: [policies_dep, dependency('nlohmann_json', include_type: 'system')])
-records_dep = declare_dependency(link_with: records_lib, dependencies: policies_dep)
-
-peers_lib = static_library('peers', 'cluster/messages.cpp', 'cluster/peers.cpp', 'cluster/runbook_right.cpp', 'cluster/shared_records.cpp', 'cluster/shared_text.cpp',
-  dependencies: [policies_dep, async_dep, records_dep])
-peers_dep = declare_dependency(link_with: peers_lib, dependencies: [policies_dep, async_dep, records_dep])
-
-what_if_lib = static_library('what_if', 'json/what_if_words.cpp', 'json/explanation.cpp',
-  dependencies: [policies_dep, config_load_dep, dependency('nlohmann_json', include_type: 'system')])
-what_if_dep = declare_dependency(link_with: what_if_lib, dependencies: [policies_dep, config_load_dep])
+# The parts of the daemon that the simulator runs.
+controller_lib = static_library('controller', 'controller.cpp', 'publisher.cpp',
+  'cluster/messages.cpp', 'cluster/peers.cpp', 'cluster/runbook_right.cpp', 'cluster/shared_records.cpp', 'cluster/shared_text.cpp',
+  dependencies: [async_dep, json_dep])
+controller_dep = declare_dependency(link_with: controller_lib, dependencies: [async_dep, json_dep])
 
 curl_dep = dependency('libcurl', include_type: 'system')
 systemd_dep = dependency('libsystemd', include_type: 'system', required: false)
@@ -63,9 +51,9 @@ daemon_lib = static_library('daemon', page_assets,
   'operators.cpp', 'incident_log.cpp', 'base/replace_file.cpp', 'store/serials.cpp', 'secondaries.cpp',
   'kubernetes/call.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes/clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
   'kubernetes/dns_records.cpp', 'external_dns.cpp',
-  cpp_pch: '../config/pch/model.hpp', override_options: 'unity_size=16',
+  cpp_pch: '../config/pch/model.hpp',
   cpp_args: systemd_dep.found() ? ['-DHAVE_LIBSYSTEMD'] : [],
-  dependencies: [version_dep, remote_files_dep, controller_dep, peers_dep, what_if_dep, json_dep, records_dep, feed_dep, config_load_dep, probes_dep, dns_dep, curl_dep, systemd_dep, threads_dep,
+  dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, curl_dep, systemd_dep, threads_dep,
     dependency('nlohmann_json', include_type: 'system'),
     dependency('ldns', include_type: 'system'),
     dependency('libmicrohttpd', include_type: 'system'),
@@ -74,7 +62,7 @@ daemon_lib = static_library('daemon', page_assets,
     dependency('spdlog', include_type: 'system'),
     dependency('sqlite3', include_type: 'system')])
 daemon_dep = declare_dependency(link_with: daemon_lib,
-  dependencies: [version_dep, remote_files_dep, controller_dep, peers_dep, json_dep, config_load_dep, probes_dep, dns_dep, threads_dep])
+  dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, threads_dep])
 
 fairwayd = executable('fairwayd', 'main.cpp', dependencies: daemon_dep, install: true, install_dir: get_option('sbindir'))
 

@@ -48,6 +48,14 @@ void OwnAlarms::configuration_copy(const std::string& error) {
     });
 }
 
+void OwnAlarms::unknown_state(std::span<const std::string> sentences, WallTime until) {
+    std::string text;
+    for (const std::string& sentence : sentences) add_sentence(text, sentence);
+    const WallTime now = loop_.now().wall;
+    const Duration lasts = until > now ? Duration(until - now) : Duration(1h);
+    if (!text.empty()) raise_for(lasts, "state_set_aside", Severity::critical, text);
+}
+
 void OwnAlarms::hook_helper(const HookLink::Loss& l) {
     constexpr Duration seen = 10min, for_good = 24h * 365;
     std::string text = as_sentence(l.why.empty() ? "no hook can be run" : l.why);

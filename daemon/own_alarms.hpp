@@ -33,6 +33,8 @@ class OwnAlarms {
     void configuration(const std::string& file, const std::string& why);
     /// The configuration that is served cannot be kept for a later start, and why; or it is kept. Any thread.
     void configuration_copy(const std::string& error);
+    /// A newer version has stored records that this one does not know. `until`: the last of them expires.
+    void unknown_state(std::span<const std::string> sentences, WallTime until);
     /// The process that runs hooks has died, or a new one could not be started.
     void hook_helper(const HookLink::Loss& loss);
     /// A reader asked for the status page by a name that is not ours. Any thread.

@@ -36,6 +36,7 @@ class Publisher {
     void release(Ticket ticket, const policies::Engine& engine);
 
     std::uint64_t generation() const { return generation_; }
+    bool has_new_names() const { return new_names_; } ///< a reload is not published yet
     /// Its first plan waits here: nothing was published of it yet.
     bool awaits_first(ServiceIndex s) const { return held(s) && !out_.contains(s); }
 

@@ -47,7 +47,7 @@ void Secondaries::configure(dns::TransfersPtr transfers, const Serials::All& ver
 
 /// From the address that it knows us by, unless we listen on all there are.
 Descriptor Secondaries::open(const SocketAddress& who) const {
-    Descriptor s(socket(who.ip.family == Family::v6 ? AF_INET6 : AF_INET,
+    Descriptor s(socket(who.ip.family == fairway::Family::v6 ? AF_INET6 : AF_INET,
                         SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const auto own = std::ranges::find_if(
         listen_, [&](const SocketAddress& a) { return a.ip.family == who.ip.family && !a.ip.unspecified(); });

@@ -7,7 +7,9 @@
 namespace fairway::dns {
 namespace {
 
-std::uint8_t lower(std::uint8_t c) { return c >= 'A' && c <= 'Z' ? static_cast<std::uint8_t>(c + 32) : c; }
+std::uint8_t lower_case(std::uint8_t c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<std::uint8_t>(c + 32) : c;
+}
 
 /// Where the names begin, and how many there are.
 struct NamesAt {
@@ -57,7 +59,7 @@ OrderKey::OrderKey(Bytes name) noexcept {
     while (labels) {
         const std::size_t at = starts[--labels];
         for (const auto octet : name.subspan(at + 1, name[at]))
-            octets[size++] = static_cast<char>(octet < 'A' ? octet + 1 : lower(octet));
+            octets[size++] = static_cast<char>(octet < 'A' ? octet + 1 : lower_case(octet));
         octets[size++] = '\0';
     }
 }

@@ -137,6 +137,8 @@ bool read_query(Bytes message, Query& query) noexcept {
     query.rcode = read_question(message, query);
     if (query.flags & flag::opcode) {
         query.rcode = Rcode::notimp;
+        query.flags &=
+            static_cast<std::uint16_t>(~flag::rd); // only QUERY defines the bit (RFC 8906 section 8.1.4)
         query.asks = Query::Asks::names;
     }
     return true;

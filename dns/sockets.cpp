@@ -66,7 +66,8 @@ Opened open_bound(const SocketAddress& address, int type, int reuse, const char*
     const int family = address.ip.family == Family::v4 ? AF_INET : AF_INET6;
     Descriptor socket(::socket(family, type | SOCK_CLOEXEC, 0));
     if (!socket) return failed(address, transport);
-    set(socket.fd(), SOL_SOCKET, reuse, 1);
+    // With SO_REUSEPORT the kernel would choose port 0 among those that other sockets share, too.
+    if (address.port != 0 || reuse != SO_REUSEPORT) set(socket.fd(), SOL_SOCKET, reuse, 1);
     if (family == AF_INET6) set(socket.fd(), IPPROTO_IPV6, IPV6_V6ONLY, 1);
     const RawAddress to = raw(address);
     if (bind(socket.fd(), to.get(), to.size)) return failed(address, transport);

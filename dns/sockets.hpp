@@ -17,7 +17,7 @@ struct Opened {
     std::string problem;
     int error = 0; ///< errno
 };
-Opened open_udp(const SocketAddress& address);
+Opened open_udp(const SocketAddress& address); ///< shares its port with others of the user, unless that is 0
 Opened open_tcp(const SocketAddress& address); ///< bound, not yet listening
 
 /// Sockets bound by somebody else: the process before this one, or the service manager. Whoever wants an

@@ -33,7 +33,7 @@ inline IpAddress address_of(const sockaddr_in6& peer) {
 constexpr timeval idle_wake{1, 0};
 // Who may wait for a service that is not decided yet: more resolvers than ask one worker for a name within a
 // second. Some 1.5 MB, of which nothing is touched where nobody waits.
-constexpr std::size_t seats = 2048;
+constexpr std::size_t waiting_seats = 2048;
 
 } // namespace
 
@@ -45,7 +45,7 @@ struct UdpWorker::Loop {
           limiter(workers, random.next()),
           buffers(new std::uint8_t[batch * buffer_size]),
           queries(new Query[batch]),
-          waiting(seats) {
+          waiting(waiting_seats) {
         for (unsigned i = 0; i < batch; ++i) {
             incoming_data[i] = {&buffers[i * buffer_size], buffer_size};
             msghdr& m = incoming[i].msg_hdr;

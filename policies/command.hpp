@@ -148,6 +148,7 @@ struct MemberRecord {
     };
     std::optional<Named> named{};
     bool proved = true; ///< it has passed once; versions before did not write it
+    bool excused = false; ///< as in MemberHealth
 };
 
 /// What an alias' name had (L3): a restart while it cannot be resolved loses nothing.

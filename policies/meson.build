@@ -20,6 +20,6 @@ policies_lib = static_library('policies',
   'engine/renamed.cpp',
   'engine/claims.cpp',
   'service/shared_claim.cpp',
-  cpp_pch: '../config/pch/model.hpp', override_options: 'unity_size=16',
+  cpp_pch: '../config/pch/model.hpp',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

@@ -105,6 +105,9 @@ struct Observation {
     /// The target answered, and its answer is about our account, host or connection: the last role and the last
     /// verdict stay (L1a).
     bool about_us() const { return outcome == Outcome::unknown && is_evidence(reason); }
+    /// A failure that may concern Fairway alone. It makes the target ineligible, and says nothing about the role
+    /// of a database (L1a).
+    bool inconclusive() const { return outcome == Outcome::fail && perhaps_ours; }
     /// The target is there, whatever it said.
     bool heard() const { return answered() || about_us(); }
 };

@@ -98,7 +98,7 @@ Task<Observation> Monitor::observe() {
 Finding Monitor::timed_out(Reason silence, Instant deadline) const {
     const Duration late = loop_.now().mono - deadline;
     if (late > tolerated_lag) return because(Reason::local_limit, "this node was " + brief(late) + " behind");
-    return because(silence, "no whole answer within " + to_string(check_->timing.timeout));
+    return because(silence, "no whole answer within " + fairway::to_string(check_->timing.timeout));
 }
 
 double Monitor::random_share() { return std::uniform_real_distribution<>(0.0, 1.0)(random_); }

@@ -57,13 +57,13 @@ class WorstOfLate {
     std::atomic<Duration::rep> shown_{0};
 };
 
-struct Watch;
+struct FdWatch;
 
 // Descriptors, in an epoll set of our own that libuv waits for as for one descriptor. libuv's own handles for
 // descriptors cost five calls into the kernel for each wait; these cost two.
 struct Watches {
     struct Place {
-        Watch* watch = nullptr;
+        FdWatch* watch = nullptr;
         std::uint32_t number = 0; // counts its watches: what was seen for an earlier one is not for this
     };
     int set = epoll_create1(EPOLL_CLOEXEC);
@@ -73,8 +73,8 @@ struct Watches {
     ~Watches() { close(set); }
     Watches(const Watches&) = delete;
     Watches& operator=(const Watches&) = delete;
-    void add(int fd, unsigned events, Watch& watch);
-    void remove(int fd, const Watch& watch);
+    void add(int fd, unsigned events, FdWatch& watch);
+    void remove(int fd, const FdWatch& watch);
     void run(Now& now); ///< the callbacks of those that are ready
 };
 
@@ -155,19 +155,19 @@ struct Timer final : Loop::Handle {
     }
 };
 
-struct Watch final : Loop::Handle {
+struct FdWatch final : Loop::Handle {
     UvLoop::Impl& loop;
     const int fd;
-    std::shared_ptr<Loop::IoCallback> f; // it may destroy its Watch
+    std::shared_ptr<Loop::IoCallback> f; // it may destroy its FdWatch
 
-    Watch(UvLoop::Impl& l, int descriptor, unsigned events, Loop::IoCallback cb)
+    FdWatch(UvLoop::Impl& l, int descriptor, unsigned events, Loop::IoCallback cb)
         : loop(l), fd(descriptor), f(std::make_shared<Loop::IoCallback>(std::move(cb))) {
         loop.watches.add(fd, events, *this);
     }
-    ~Watch() override { loop.watches.remove(fd, *this); }
+    ~FdWatch() override { loop.watches.remove(fd, *this); }
 };
 
-void Watches::add(int fd, unsigned events, Watch& watch) {
+void Watches::add(int fd, unsigned events, FdWatch& watch) {
     const auto place = static_cast<std::size_t>(fd);
     if (place >= places.size()) places.resize(place + 1);
     epoll_event e{};
@@ -177,7 +177,7 @@ void Watches::add(int fd, unsigned events, Watch& watch) {
     places[place].watch = &watch;
 }
 
-void Watches::remove(int fd, const Watch& watch) {
+void Watches::remove(int fd, const FdWatch& watch) {
     Place& p = places[static_cast<std::size_t>(fd)];
     if (p.watch != &watch) return; // it could not be added
     p.watch = nullptr;
@@ -268,7 +268,7 @@ Loop::HandlePtr UvLoop::at(Instant when, Callback f) {
 }
 
 Loop::HandlePtr UvLoop::watch(int fd, unsigned events, IoCallback f) {
-    return std::make_unique<Watch>(*impl_, fd, events, std::move(f));
+    return std::make_unique<FdWatch>(*impl_, fd, events, std::move(f));
 }
 
 Loop::HandlePtr UvLoop::on_signal(int number, Callback f) {

@@ -45,10 +45,11 @@ struct Binding {
     std::vector<ServiceNotes> services; ///< as in model.services
     std::vector<ZoneNotes> zones;       ///< as in model.zones
     Place node_name, node_datacenter, node_role;
-    bool node_witness = false;    ///< as `node.role` says, if it has a place
-    bool runbook_said = false;    ///< node.runbook
-    std::vector<Name> zone_names; ///< all there will be, known before the services are read
-    DottedNames dotted;           ///< that may have been meant otherwise
+    bool node_witness = false;               ///< as `node.role` says, if it has a place
+    bool runbook_said = false;               ///< node.runbook
+    std::vector<Name> zone_names;            ///< all there will be, known before the services are read
+    std::set<std::string> private_countries; ///< words of `clients.networks` that are not in ISO 3166-1
+    DottedNames dotted;                      ///< that may have been meant otherwise
 
     std::optional<DatacenterIndex> datacenter(std::string_view name,
                                               const Place& place); ///< reports an unknown one
@@ -69,9 +70,10 @@ void read_services(const Mapping& file, Binding& b);    // services.cpp
 void read_rules(const Mapping& file, Binding& b);       // rules.cpp
 void read_groups(const Mapping& file, Binding& b);      // groups.cpp
 void note_zone_names(const Mapping& file, Binding& b);  // zones.cpp
-void read_zones(const Mapping& file, Binding& b);       // zones.cpp
-void review(Binding& b);                                // review.cpp: what only the whole shows
-void split_families(Binding& b);                        // families.cpp: at last, when all is known
+void note_private_countries(const Mapping& file, Binding& b); // whom.cpp
+void read_zones(const Mapping& file, Binding& b);             // zones.cpp
+void review(Binding& b);                                      // review.cpp: what only the whole shows
+void split_families(Binding& b);                              // families.cpp: at last, when all is known
 
 void read_dns(const Node& n, Binding& b);        // name_server.cpp
 void read_alerts(const Node& n, Binding& b);     // alerts.cpp

@@ -90,6 +90,7 @@ void read_statuses(const Mapping& m, HttpCheck& c) {
     const Node* n = m.get("status");
     if (!n) return;
     c.status.clear();
+    c.names_status = true;
     if (n->is_sequence() && n->items.empty())
         return wrong(*n, *find_key("checks.*.status"), m.problems(),
                      "a status code or a range such as 200-299");

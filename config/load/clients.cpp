@@ -34,7 +34,9 @@ class ClientMap {
         ClientClass& c = classes_[*prefix];
         Coordinates at;
         m.read("region", c.region);
-        if (m.read("country", c.country)) to_country(*m.get("country"), c.country, b_.problems);
+        if (m.read("country", c.country))
+            if (std::string why = to_country(*m.get("country"), c.country); !why.empty())
+                b_.problems.warning(m.get("country")->place(), std::move(why));
         if (m.read("continent", c.continent)) to_continent(*m.get("continent"), c.continent, b_.problems);
         unsigned asn = 0;
         if (m.read("asn", asn)) c.asn = asn;

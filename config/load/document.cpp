@@ -17,6 +17,12 @@ constexpr std::size_t most_files = 4096; // one for each service of the largest 
 /// Never a quotation: a file that is no configuration may hold somebody's secrets.
 std::string kind_of(const Node& root) { return root.is_scalar() ? "a text" : root.describe(); }
 
+/// Tells a file that is commented out from one that a failed deployment has left empty.
+bool has_comment(const std::string& file) {
+    std::string ignored;
+    return read_text(file, ignored).value_or("").find('#') != std::string::npos;
+}
+
 class Assembly {
   public:
     explicit Assembly(Diagnostics& problems) : problems_(problems) {}
@@ -25,6 +31,7 @@ class Assembly {
         if (!enter(file, named_by, depth)) return std::nullopt;
         std::optional<Node> root = read_yaml(file, named_by ? named_by->place() : Place{file}, problems_);
         if (!root) return std::nullopt;
+        if (named_by && root->kind == Node::Kind::null && has_comment(file)) return std::nullopt;
         if (root->kind != Node::Kind::mapping) { // a file that was emptied by mistake is not a wish
             problems_.error(root->file ? root->place() : Place{file},
                             "the configuration must be a mapping of `zones`, `datacenters`, `services` and "

@@ -4,15 +4,23 @@
 #include "config/load/text_file.hpp"
 #include "config/load/yaml.hpp"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 
 namespace fairway::load {
 namespace {
 
-class Reader {
+/// kubectl reads YAML 1.1, which has these spellings (yaml.org/type/bool.html).
+bool is_false(std::string_view word) {
+    constexpr std::array<std::string_view, 11> words{"false", "False", "FALSE", "no", "No", "NO",
+                                                     "off",   "Off",   "OFF",   "n",  "N"};
+    return std::ranges::find(words, word) != words.end();
+}
+
+class KubeconfigReader {
   public:
-    Reader(std::string file, Diagnostics& problems) : file_(std::move(file)), problems_(problems) {}
+    KubeconfigReader(std::string file, Diagnostics& problems) : file_(std::move(file)), problems_(problems) {}
 
     bool read(const Node& root, const std::string& wanted, KubernetesCluster& out) {
         const std::string context = wanted.empty() ? text(root, "current-context") : wanted;
@@ -87,7 +95,7 @@ class Reader {
         if (!out.server.starts_with("https://"))
             return fault(cluster, "`server` must be https://HOST:PORT, since a token is sent there");
         for (const std::string_view key : {"insecure-skip-tls-verify", "proxy-url"})
-            if (const Node* n = given(cluster, key); n && n->text != "false")
+            if (const Node* n = given(cluster, key); n && !is_false(n->text))
                 return fault(*n, "`" + std::string(key) + "` is not supported" +
                                      (key == "proxy-url" ? "" : ". Give `certificate-authority` instead"));
         return pem(cluster, "certificate-authority", out.ca);
@@ -125,7 +133,7 @@ bool read_kubeconfig(const std::string& file, const std::string& context, const 
     const auto root = parse_yaml(*text, file, wrong);
     for (const Diagnostic& d : wrong.all()) problems.fault(d.place, d.message);
     KubernetesCluster read = out;
-    if (!root || !wrong.ok() || !Reader(file, problems).read(*root, context, read)) return false;
+    if (!root || !wrong.ok() || !KubeconfigReader(file, problems).read(*root, context, read)) return false;
     out = std::move(read);
     return true;
 }

@@ -32,11 +32,19 @@ std::vector<std::string> fields_of(std::string_view line, char separator) {
     return fields;
 }
 
-/// What stands between the fields of this file: the first of them that its first line has.
+/// The separator of a file, judged by one line. A tab beside a comma or a semicolon only aligns the columns.
 char separator_of(std::string_view line) {
-    for (const char c : {'\t', ';', ','})
-        if (line.find(c) != line.npos) return c;
-    return ',';
+    constexpr std::string_view blanks = " \t", marks = ",;";
+    for (std::size_t tab = line.find('\t'); tab != line.npos;) {
+        const std::size_t before = line.find_last_not_of(blanks, tab),
+                          after = line.find_first_not_of(blanks, tab);
+        if (after == line.npos) break;
+        if (before != line.npos && marks.find(line[before]) == marks.npos &&
+            marks.find(line[after]) == marks.npos)
+            return '\t';
+        tab = line.find('\t', after);
+    }
+    return line.find(';') != line.npos ? ';' : ',';
 }
 
 /// Blanks and apostrophes that some countries put between groups of three digits.
@@ -73,7 +81,7 @@ std::optional<double> milliseconds(std::string text) {
     return whole && ms >= 0 && ms <= longest_ms ? std::optional(ms) : std::nullopt;
 }
 
-std::string folded(std::string_view word) {
+std::string heading_word(std::string_view word) {
     std::string out;
     for (const char c : word)
         if (c != ' ' && c != '_') out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
@@ -88,7 +96,7 @@ std::optional<Columns> heading(const std::vector<std::string>& fields) {
     Columns columns{};
     for (std::size_t i = 0; i < names.size(); ++i) {
         const auto found =
-            std::find_if(fields.begin(), fields.end(), [&](auto& f) { return folded(f) == names[i]; });
+            std::find_if(fields.begin(), fields.end(), [&](auto& f) { return heading_word(f) == names[i]; });
         if (found == fields.end()) return std::nullopt;
         columns[i] = static_cast<std::size_t>(found - fields.begin());
     }

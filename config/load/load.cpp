@@ -2,10 +2,10 @@
 
 #include "config/load/binding.hpp"
 #include "config/load/document.hpp"
+#include "config/load/files.hpp"
 #include "config/load/joined.hpp"
 #include "config/load/web.hpp"
 #include "config/load/writing.hpp"
-#include "config/system/text_file.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -45,6 +45,7 @@ void bind(const Node& root, Binding& b) {
     read_settings(file, b);
     read_checks(file, b);
     note_zone_names(file, b);
+    note_private_countries(file, b);
     read_services(file, b);
     read_rules(file, b);
     read_groups(file, b);  // after the services, which they name
@@ -73,8 +74,8 @@ std::vector<Join> joins_of(const Node& document) {
     const Node* state = document.find("state");
     const Node* directory = state && state->is_mapping() ? state->find("directory") : nullptr;
     const std::string place = directory ? directory->path().string() : StateSettings().directory;
-    const TextFile file = read_text_file(joins_file(place));
-    return file.ok() ? joins_in(file.text) : std::vector<Join>();
+    const std::string text = FileAccess::generated(joins_file(place));
+    return text.empty() ? std::vector<Join>() : joins_in(text);
 }
 
 } // namespace

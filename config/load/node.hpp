@@ -14,12 +14,15 @@ namespace fairway::load {
 
 struct Node {
     enum class Kind { null, scalar, sequence, mapping };
+    /// The final line end of a scalar, which is not part of `text`. `typed`: a \n in quotes. `added`: the one
+    /// that
+    /// `|` and `>` append.
+    enum class LineEnd { none, typed, added };
     struct Member;
 
     Kind kind = Kind::null;
     bool quoted = false; ///< "true" in quotes is a text and not a yes
-    bool line_end =
-        false; ///< a line end behind the text was dropped, which `text: |` has without anybody typing it
+    LineEnd line_end = LineEnd::none;
     int line = 0;
     int column = 0;
     std::shared_ptr<const std::string> file; ///< shared by all nodes of one file

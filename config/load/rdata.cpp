@@ -156,7 +156,7 @@ std::string wrong_word(const ldns_rr_descriptor* d, std::string_view data) {
 }
 
 /// Has dots, and none at its end.
-bool is_dotted(std::string_view name) {
+bool has_inner_dot(std::string_view name) {
     bool any = false, last = false;
     for (std::size_t i = 0; i < name.size(); ++i) {
         last = name[i] == '.';
@@ -194,7 +194,7 @@ bool RdataReader::Impl::word(std::string_view word, ldns_rdf_type field, bool ma
         const auto ascii = ascii_name(word, why);
         if (!ascii && unnoticed.empty()) unnoticed = in_ticks(word) + ' ' + why;
         line += ascii.value_or(std::string(word));
-        if (is_dotted(word)) dotted.push_back({word, mailbox});
+        if (has_inner_dot(word)) dotted.push_back({word, mailbox});
     } else if (field == LDNS_RDF_TYPE_LONG_STR && !word.starts_with('"')) {
         line.append("\"").append(word).append("\""); // RFC 8659 section 4.1.1 wants no quotes, ldns does
     } else {

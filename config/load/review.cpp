@@ -244,6 +244,14 @@ void is_heeded(const Service& s, const ServiceNotes& notes, Binding& b) {
         }
 }
 
+/// The TTL does not limit how long a resolver caches a failure (RFC 9520 section 3.2).
+void servfail_is_cached(const Service& s, const ServiceNotes& notes, Binding& b) {
+    if (s.on_all_down.mode != OnAllDown::Mode::servfail) return;
+    b.problems.warning(notes.name, "with `on_all_down: servfail` clients may fail for a minute after the service has "
+                                   "recovered: resolvers cache SERVFAIL regardless of the TTL. `nodata` is cached "
+                                   "only for the SOA minimum");
+}
+
 /// L11: resolvers keep an empty answer for all their clients, so the next site gives the family instead.
 void families_are_everywhere(const Service& s, const ServiceNotes& notes, Binding& b) {
     const bool by_client = std::holds_alternative<Latency>(s.policy) ||
@@ -296,6 +304,7 @@ void services(Binding& b) {
         strong_needs_three(s, b.services[i], b);
         objectives_are_possible(s, b.services[i], b);
         is_heeded(s, b.services[i], b);
+        servfail_is_cached(s, b.services[i], b);
         families_are_everywhere(s, b.services[i], b);
         sites_are_apart(s, b.services[i], b);
         one_runs_the_runbook(s, b.services[i], b);

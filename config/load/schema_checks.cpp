@@ -45,7 +45,7 @@ constexpr Key checks_keys[] = {
     {"checks.*.path", text, "/", "http: the path that is requested."},
     {"checks.*.headers", mapping, "", "http: more headers of the request."},
     {"checks.*.headers.*", text, "", "The value of the header."},
-    {"checks.*.status", list, "200-299", "http: the status codes and ranges that pass."},
+    {"checks.*.status", list, "200-299", "http: the statuses that pass. If set, any other one fails."},
     {"checks.*.status.[]", text, "", "A code, or a range such as 200-299."},
     Key{"checks.*.http_version", word, "1.1",
         "http: the version. With TLS version 2 is negotiated, and without TLS it is used at once."}

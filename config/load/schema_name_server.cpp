@@ -281,7 +281,7 @@ constexpr Key name_server_keys[] = {
     {"zones.*.transfer.allow", list, "", "Networks that may take the zone, too, and are told nothing."},
     {"zones.*.transfer.allow.[]", prefix, "", "A network."},
     {"zones.*.transfer.key", path, "no key",
-     "A file of TSIG keys, as `tsig-keygen` writes it. Without one of them nobody gets the zone."},
+     "A file of TSIG keys, as for `tsig-keygen`, `keymgr -t` or `dig -y`. A transfer requires one of them."},
 
     {"datacenters", mapping, "", "The places that users can be sent to."},
     {"datacenters.*", mapping, "", "A datacenter."},

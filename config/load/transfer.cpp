@@ -3,6 +3,7 @@
 #include "config/load/base64.hpp"
 #include "config/load/secret_file.hpp"
 #include "config/load/text_file.hpp"
+#include "config/load/yaml.hpp"
 
 #include <array>
 #include <optional>
@@ -67,23 +68,81 @@ std::optional<TransferKey::Algorithm> parse_algorithm(std::string_view word) {
     return std::nullopt;
 }
 
-/// What stands between the braces. What is wrong; empty: nothing.
+// Each function returns what is wrong, or an empty text.
+
+std::string set_algorithm(TransferKey& key, std::string_view word) {
+    const auto algorithm = parse_algorithm(word);
+    if (!algorithm) return "`algorithm` must be hmac-sha224, hmac-sha256, hmac-sha384 or hmac-sha512";
+    key.algorithm = *algorithm;
+    return {};
+}
+
+std::string set_secret(TransferKey& key, std::string_view base64) {
+    const auto secret = from_base64(base64);
+    if (!secret || secret->size() > longest_secret)
+        return "the secret (not shown here) is no base64, or not all of it is there";
+    key.secret.assign(secret->begin(), secret->end());
+    return key.secret.empty() ? "the key has no secret" : "";
+}
+
+std::string set_name(TransferKey& key, std::string_view word) {
+    const auto name = Name::parse(word);
+    if (!name || name->is_root()) return "the key has no name";
+    key.name = *name;
+    return {};
+}
+
+/// What stands between the braces.
 std::string read_key(Words& words, TransferKey& key) {
     for (std::string_view word = words.next(); word != "}"; word = words.next()) {
         const std::string_view value = word.empty() ? word : words.next();
-        if (word == "algorithm") {
-            const auto algorithm = parse_algorithm(value);
-            if (!algorithm) return "`algorithm` must be hmac-sha224, hmac-sha256, hmac-sha384 or hmac-sha512";
-            key.algorithm = *algorithm;
-        } else if (word == "secret") {
-            const auto secret = from_base64(value);
-            if (!secret || secret->size() > longest_secret)
-                return "the secret (not shown here) is no base64, or not all of it is there";
-            key.secret.assign(secret->begin(), secret->end());
-        } else return "a key has `algorithm` and `secret` between its braces, and nothing else";
+        if (word != "algorithm" && word != "secret")
+            return "a key has `algorithm` and `secret` between its braces, and nothing else";
+        if (std::string why = word == "secret" ? set_secret(key, value) : set_algorithm(key, value);
+            !why.empty())
+            return why;
         if (!words.expect(";")) return "there is no semicolon at the end of `" + std::string(word) + "`";
     }
     return key.secret.empty() ? "the key has no secret" : "";
+}
+
+/// A `key` statement of BIND, after its first word.
+std::string read_statement(Words& words, TransferKey& key) {
+    if (std::string why = set_name(key, words.next()); !why.empty()) return why;
+    if (!words.expect("{")) return "there is no `{` after the name of the key";
+    if (std::string why = read_key(words, key); !why.empty()) return why;
+    return words.expect(";") ? "" : "there is no semicolon after the closing brace";
+}
+
+/// [ALGORITHM:]NAME:SECRET, the argument of `dig -y`. The default algorithm is that of kdig.
+std::string read_triple(std::string_view word, TransferKey& key) {
+    const std::size_t first = word.find(':'), last = word.rfind(':');
+    const std::size_t name = first == last ? 0 : first + 1;
+    std::string why = set_algorithm(key, first == last ? "hmac-sha256" : word.substr(0, first));
+    if (why.empty()) why = set_name(key, word.substr(name, last - name));
+    return why.empty() ? set_secret(key, word.substr(last + 1)) : why;
+}
+
+/// The `key` section of knot.conf(5), as `keymgr -t` prints it.
+TransferKeyFile parse_knot_keys(std::string_view text) {
+    Diagnostics unseen; // they might quote the secret
+    const auto root = parse_yaml(std::string(text), "", unseen);
+    const Node* list = root && unseen.ok() ? root->find("key") : nullptr;
+    if (!list || list->items.empty())
+        return {.error = "this (not shown here) is no key as `keymgr -t` writes it",
+                .line = unseen.ok() ? 1 : unseen.all().front().place.line};
+    TransferKeyFile file;
+    for (const Node& item : list->items) {
+        const auto field = [&](std::string_view name) {
+            return item.find(name) ? item.find(name)->text : "";
+        };
+        TransferKey& key = file.keys.emplace_back();
+        std::string why = set_name(key, field("id"));
+        if (why.empty() && item.find("algorithm")) why = set_algorithm(key, field("algorithm"));
+        if (why.empty()) why = set_secret(key, field("secret"));
+        if (!why.empty()) return {.error = std::move(why), .line = item.line};
+    }
+    return file;
 }
 
 std::vector<TransferKey> read_keys(const Node& n, const std::string& path, Diagnostics& problems) {
@@ -113,25 +172,19 @@ void read_secondaries(const Mapping& m, TransferSettings& out) {
 } // namespace
 
 TransferKeyFile parse_transfer_keys(std::string_view text) {
+    if (Words(text).next() == "key:") return parse_knot_keys(text);
     TransferKeyFile file;
     Words words(text);
-    const auto wrong = [&](std::string why) {
-        file.keys.clear();
-        file.error = std::move(why), file.line = words.line();
-        return file;
-    };
     for (std::string_view word = words.next(); !word.empty(); word = words.next()) {
-        if (word != "key") return wrong("this (not shown here) is no key as `tsig-keygen` writes it");
-        TransferKey key;
-        const auto name = Name::parse(words.next());
-        if (!name || name->is_root()) return wrong("the key has no name");
-        key.name = *name;
-        if (!words.expect("{")) return wrong("there is no `{` after the name of the key");
-        if (std::string why = read_key(words, key); !why.empty()) return wrong(std::move(why));
-        file.keys.push_back(std::move(key));
-        if (!words.expect(";")) return wrong("there is no semicolon after the closing brace");
+        TransferKey& key = file.keys.emplace_back();
+        std::string why = "this (not shown here) is no key as `tsig-keygen` or `keymgr -t` write it, or as "
+                          "`dig -y` takes it";
+        if (word == "key") why = read_statement(words, key);
+        else if (word.find(':') != word.npos && !word.ends_with(':')) why = read_triple(word, key);
+        if (!why.empty()) return {.error = std::move(why), .line = words.line()};
     }
-    if (file.keys.empty()) return wrong("there is no key in it. `tsig-keygen NAME` makes one");
+    if (file.keys.empty())
+        return {.error = "there is no key in it. `tsig-keygen NAME` makes one", .line = words.line()};
     return file;
 }
 

@@ -21,7 +21,7 @@ struct TransferKeyFile {
     int line = 0;      ///< where, counted from 1
 };
 
-/// As BIND's tsig-keygen writes it, and dig and nsupdate read it; with comments of any kind.
+/// As BIND's tsig-keygen or Knot's `keymgr -t` write it, or as `dig -y` takes it; with comments.
 TransferKeyFile parse_transfer_keys(std::string_view text);
 
 /// At a start a key file that cannot be used closes the zone for transfers, and the zone is served.

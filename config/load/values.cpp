@@ -62,10 +62,16 @@ std::optional<double> share(const Node& n) {
     return d;
 }
 
-/// What is handed on as it was written: to a server, or to a program.
-bool takes_line_end(const Key& key) {
-    return key.path == "checks.*.send" || key.path == "checks.*.command.[]" ||
-           key.path == "services.*.hooks.*.exec.[]";
+/// Text that is passed to a server or a program keeps any final line end. Text that is searched for keeps one
+/// that was typed. Elsewhere a line end has no meaning.
+bool keeps_line_end(const Node& n, const Key& key) {
+    const auto among = [&](std::initializer_list<std::string_view> paths) {
+        return std::ranges::find(paths, key.path) != paths.end();
+    };
+    if (n.line_end == Node::LineEnd::none) return false;
+    if (among({"checks.*.send", "checks.*.command.[]", "services.*.hooks.*.exec.[]"})) return true;
+    return n.line_end == Node::LineEnd::typed &&
+           among({"checks.*.body", "checks.*.body_regex", "checks.*.expect"});
 }
 
 } // namespace
@@ -128,10 +134,11 @@ bool read_value(const Node& n, const Key& key, Duration& out, Diagnostics& probl
 }
 
 bool read_value(const Node& n, const Key& key, std::string& out, Diagnostics& problems) {
-    if (!n.is_scalar() || n.text.empty() || n.text.find('\0') != n.text.npos)
+    const bool line_end = keeps_line_end(n, key);
+    if (!n.is_scalar() || (n.text.empty() && !line_end) || n.text.find('\0') != n.text.npos)
         return wrong(n, key, problems), false;
     out = key.type == Type::path ? n.path().string() : n.text;
-    if (n.line_end && takes_line_end(key)) out += '\n';
+    if (line_end) out += '\n';
     return true;
 }
 

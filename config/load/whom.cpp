@@ -9,9 +9,8 @@ namespace {
 
 constexpr std::string_view when_path = "services.*.policy.branches.[].when";
 
-using Convert = void (*)(const Node&, std::string&, Diagnostics&);
-
 /// A word, or a list of them, each converted at its own place.
+template<class Convert>
 void read_words(const Mapping& m, std::string_view key, std::vector<std::string>& out, Convert convert) {
     if (!m.read(key, out)) return;
     const Node& n = *m.get(key);
@@ -45,15 +44,11 @@ bool networks_cover(const Whom& earlier, const Whom& later, const Clients& clien
 
 } // namespace
 
-void to_country(const Node& n, std::string& word, Diagnostics& problems) {
-    if (std::string code = country_code(word); !code.empty()) {
-        word = std::move(code);
-        return;
-    }
+std::string to_country(const Node& n, std::string& word) {
+    if (std::string code = country_code(word); !code.empty()) return word = std::move(code), "";
     const std::string near = nearest_country(word);
-    problems.fault(n.place(), "there is no country " + n.describe() +
-                                  (near.empty() ? ". Use a code of ISO 3166-1 such as DE"
-                                                : " (did you mean " + near + "?)"));
+    return "there is no country " + n.describe() +
+           (near.empty() ? ". Use a code of ISO 3166-1 such as DE" : " (did you mean " + near + "?)");
 }
 
 void to_continent(const Node& n, std::string& word, Diagnostics& problems) {
@@ -61,11 +56,20 @@ void to_continent(const Node& n, std::string& word, Diagnostics& problems) {
         word = std::move(code);
         return;
     }
-    problems.fault(
-        n.place(),
-        "`continent` must be AF, AN, AS, EU, NA, OC or SA (Africa, Antarctica, Asia, Europe, North "
-        "America, Oceania, South America), but it is " +
-            n.describe());
+    problems.warning(n.place(), "the continent " + n.describe() +
+                                    " is none of AF, AN, AS, EU, NA, OC and SA (Africa, Antarctica, Asia, "
+                                    "Europe, North America, Oceania, South America). It matches only "
+                                    "`clients.networks` with the same word");
+}
+
+void note_private_countries(const Mapping& file, Binding& b) {
+    const Node* clients = file.get("clients");
+    const Node* networks = clients ? clients->find("networks") : nullptr;
+    if (!networks) return;
+    for (const Node::Member& network : networks->members)
+        if (const Node* country = network.value.find("country");
+            country && country_code(country->text).empty())
+            b.private_countries.insert(country->text);
 }
 
 Whom read_whom(const Node& n, Binding& b) {
@@ -74,7 +78,12 @@ Whom read_whom(const Node& n, Binding& b) {
     std::vector<unsigned> asns;
     std::vector<Prefix> networks;
     m.read("region", whom.regions);
-    read_words(m, "country", whom.countries, to_country);
+    read_words(m, "country", whom.countries, [&](const Node& said, std::string& word, Diagnostics& problems) {
+        std::string why = to_country(said, word);
+        if (why.empty()) return;
+        if (b.private_countries.contains(word)) problems.warning(said.place(), std::move(why));
+        else problems.fault(said.place(), std::move(why)); // no client would ever match
+    });
     read_words(m, "continent", whom.continents, to_continent);
     if (m.read("asn", asns)) whom.asns.assign(asns.begin(), asns.end());
     if (m.read("networks", networks)) {

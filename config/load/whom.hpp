@@ -7,9 +7,10 @@ namespace fairway::load {
 
 Whom read_whom(const Node& n, Binding& b);
 
-/// Countries (or continents) as their codes. One that is none is a fault, and stays as it is: it matches
-/// nobody.
-void to_country(const Node& n, std::string& word, Diagnostics& problems);
+/// Turns a country into its code. A word that is none stays as it is, and the result says what is wrong with
+/// it.
+std::string to_country(const Node& n, std::string& word);
+/// The same for a continent. A private word is a warning.
 void to_continent(const Node& n, std::string& word, Diagnostics& problems);
 
 /// Whether each client of `later` is one of `earlier`, too.

@@ -12,7 +12,7 @@ bool is_plain(const Node& n) {
 }
 
 std::string value_of(const Node& n) {
-    if (!n.is_sequence()) return n.text;
+    if (!n.is_sequence()) return n.line_end == Node::LineEnd::typed ? n.text + "\\n" : n.text;
     std::string text = "[";
     for (const Node& i : n.items) text += (text.size() > 1 ? ", " : "") + value_of(i);
     return text + "]";

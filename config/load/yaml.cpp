@@ -28,12 +28,23 @@ std::size_t count(const Node& n) {
     return total;
 }
 
+/// Whether the scalar at `mark` is written with `|` or `>`; yaml-cpp does not report the style. The mark is at
+/// the anchor if there is one, and does not count a byte-order mark.
+bool is_block(std::string_view source, const YAML::Mark& mark) {
+    constexpr std::string_view bom = "\xef\xbb\xbf", blanks = " \t\r\n";
+    std::size_t at = static_cast<std::size_t>(mark.pos) + (source.starts_with(bom) ? bom.size() : 0);
+    while (at < source.size() && std::string_view("&!#").find(source[at]) != source.npos)
+        at = source.find_first_not_of(blanks, source.find_first_of(source[at] == '#' ? "\n" : blanks, at));
+    return at < source.size() && (source[at] == '|' || source[at] == '>');
+}
+
 /// Builds the tree from the parser's events. A stack of open collections; a mapping's key waits for its
 /// value.
 class Builder : public YAML::EventHandler {
   public:
-    Builder(std::shared_ptr<const std::string> file, Diagnostics& problems, YamlLimits limits)
-        : file_(std::move(file)), problems_(problems), limits_(limits) {}
+    Builder(std::string_view source, std::shared_ptr<const std::string> file, Diagnostics& problems,
+            YamlLimits limits)
+        : source_(source), file_(std::move(file)), problems_(problems), limits_(limits) {}
 
     Node take() { return std::move(root_); }
 
@@ -47,8 +58,10 @@ class Builder : public YAML::EventHandler {
         Node n = make(Node::Kind::scalar, mark);
         n.text = value;
         n.quoted = tag == "!"; // yaml-cpp: "?" is a plain scalar, "!" any quoted one, and those of | and >
-        n.line_end = n.quoted && value.ends_with('\n');
-        if (n.line_end) n.text.pop_back();
+        if (n.quoted && value.ends_with('\n')) {
+            n.line_end = is_block(source_, mark) ? Node::LineEnd::added : Node::LineEnd::typed;
+            n.text.pop_back();
+        }
         if (!n.quoted) look_at_plain(n);
         add(std::move(n), anchor);
     }
@@ -153,6 +166,7 @@ class Builder : public YAML::EventHandler {
         mapping.members = std::move(kept);
     }
 
+    std::string_view source_;
     std::shared_ptr<const std::string> file_;
     Diagnostics& problems_;
     const YamlLimits limits_;
@@ -219,7 +233,7 @@ std::string cause(std::string_view content, const YAML::Mark& mark) {
 void parse(std::istream& in, Builder& builder, const std::string& file, Diagnostics& problems) {
     YAML::Parser parser(in);
     parser.HandleNextDocument(builder);
-    Builder rest(nullptr, problems, {});
+    Builder rest({}, nullptr, problems, {});
     if (parser && parser.HandleNextDocument(rest))
         problems.error({file}, "this file holds more than one YAML document, and a configuration is one");
 }
@@ -242,7 +256,7 @@ std::optional<Node> parse_yaml(std::string text, const std::string& file, Diagno
     if (text.find('\n') == text.npos) // a line end to YAML (1.2, section 5.4), not to the parser
         std::replace(text.begin(), text.end(), '\r', '\n');
     std::istringstream content(text);
-    Builder builder(std::make_shared<const std::string>(file), problems, limits);
+    Builder builder(text, std::make_shared<const std::string>(file), problems, limits);
     try {
         parse(content, builder, file, problems);
         return builder.take();

@@ -91,8 +91,7 @@ class ZoneReader {
         entries(*content);
         open_.pop_back();
         file_ = outer;
-        errors_ = errors_before;
-        return true;
+        return std::exchange(errors_, errors_before) == 0;
     }
 
     void text(std::string_view content) {

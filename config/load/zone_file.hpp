@@ -10,7 +10,7 @@ inline constexpr std::uint32_t default_record_ttl = 3600;
 
 /// Reads `file` and what it includes. Every broken line is reported with its file and line, the first twenty
 /// of each file; `$INCLUDE` is bounded in depth and number, and a file that includes itself is an error.
-/// `named_by` is where the file is named. False if nothing could be read.
+/// `named_by` is where the file is named. False if it could not be read as a whole.
 bool read_zone_file(const std::string& file, const Place& named_by, ZoneBuilder& zone);
 
 /// The same of a text that is in memory; what it includes lies relative to where we are.

@@ -21,11 +21,11 @@ constexpr std::size_t most_octets = std::size_t{32} << 20;
 constexpr Duration watch_lasts = 4min;
 
 /// Called by libcurl at least once a second.
-int give_up(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+int abort_transfer(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
     return static_cast<const std::stop_token*>(stop)->stop_requested();
 }
 
-std::size_t take(char* from, std::size_t size, std::size_t n, void* to) {
+std::size_t take_body(char* from, std::size_t size, std::size_t n, void* to) {
     auto& text = *static_cast<std::string*>(to);
     if (text.size() + size * n > most_octets) return 0;
     text.append(from, size * n);
@@ -115,10 +115,10 @@ class Etcd::Line {
         set(CURLOPT_TIMEOUT_MS, static_cast<long>(patience / 1ms));
         set(CURLOPT_NOSIGNAL, 1L);
         set(CURLOPT_NOPROXY, "*");
-        set(CURLOPT_WRITEFUNCTION, &take);
+        set(CURLOPT_WRITEFUNCTION, &take_body);
         set(CURLOPT_WRITEDATA, &answer);
         set(CURLOPT_NOPROGRESS, 0L);
-        set(CURLOPT_XFERINFOFUNCTION, &give_up);
+        set(CURLOPT_XFERINFOFUNCTION, &abort_transfer);
         set(CURLOPT_XFERINFODATA, &stop);
         set(CURLOPT_SSL_CTX_FUNCTION, &ignore_dates);
         if (!access_.ca_file.empty()) set(CURLOPT_CAINFO, access_.ca_file.c_str());

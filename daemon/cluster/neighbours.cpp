@@ -5,7 +5,7 @@
 namespace fairway::daemon {
 
 namespace {
-constexpr auto certificate_ends_soon = std::chrono::days(30);
+constexpr auto node_certificate_warning = std::chrono::days(30);
 }
 
 Neighbours::Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given,
@@ -81,7 +81,7 @@ void Neighbours::members(std::span<const policies::Member> all) {
 
 void Neighbours::review(WallTime now) {
     const auto ends = parts_ ? parts_->streams.certificate_ends() : std::nullopt;
-    const bool soon = ends && *ends - now < certificate_ends_soon;
+    const bool soon = ends && *ends - now < node_certificate_warning;
     callbacks_.alarm("cluster_certificate",
                      !soon ? ""
                            : "the certificate of this name server " +

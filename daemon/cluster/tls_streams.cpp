@@ -33,8 +33,9 @@ std::string openssl_text() {
     return text ? text : "TLS";
 }
 
-SocketAddress any(Family family, std::uint16_t port) {
-    return *SocketAddress::parse((family == Family::v4 ? "0.0.0.0:" : "[::]:") + std::to_string(port));
+SocketAddress wildcard(fairway::Family family, std::uint16_t port) {
+    return *SocketAddress::parse((family == fairway::Family::v4 ? "0.0.0.0:" : "[::]:") +
+                                 std::to_string(port));
 }
 
 /// A connection that is lost without a word is found out by heartbeats; this lets the kernel forget it as
@@ -94,7 +95,8 @@ TlsStreams::TlsStreams(Loop& loop, const Cluster& cluster, dns::GivenSockets* gi
     const std::uint16_t port = cluster.nodes[cluster.self].port;
     const bool everywhere = cluster.listen.empty();
     const std::vector<SocketAddress> where =
-        everywhere ? std::vector{any(Family::v4, port), any(Family::v6, port)} : cluster.listen;
+        everywhere ? std::vector{wildcard(fairway::Family::v4, port), wildcard(fairway::Family::v6, port)}
+                   : cluster.listen;
     std::string why;
     for (const SocketAddress& address : where) {
         try {

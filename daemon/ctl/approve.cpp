@@ -53,7 +53,8 @@ int approve_of_service(Context& c) {
 int run_approve(Context& c) {
     const std::string id = c.text("id");
     if (id.find(':') == id.npos) return approve_of_service(c);
-    const bool asks = !c.flag("dry-run") && !c.flag("yes") && !c.json && c.terminal.converses();
+    const bool asks = !c.flag("dry-run") && !c.flag("yes") && !c.json && c.terminal.converses() &&
+                      c.terminal.shows_output(); // a script keeps the output, and nobody would see the question
     return asks ? approve_shown(c, id) : approve(c, id, c.flag("dry-run"));
 }
 
@@ -67,7 +68,7 @@ Command approve() {
         {{positional, "id", "The id that status shows. On a terminal the name of the service is enough.",
           true},
          {flag, "dry-run", "Show what could be lost and what would be done, and approve nothing."},
-         {flag, "yes", "Do not ask on a terminal. Needs the id."},
+         {flag, "yes", "Do not ask. Needs the id. Implied if the output is not a terminal."},
          {flag, "accept-two-primaries",
           "Accept that two databases may take writes. What is written to the old one is lost or merged by "
           "hand."},

@@ -17,7 +17,7 @@ Colour colour(const std::string& verdict) {
     return verdict == "dropped" ? Colour::warn : Colour::none;
 }
 
-std::string joined(const std::vector<daemon::JsonValue>& parts) {
+std::string spaced(const std::vector<daemon::JsonValue>& parts) {
     std::string all;
     for (const auto& p : parts) all += (all.empty() ? "" : " ") + p.text();
     return all;
@@ -36,7 +36,7 @@ void show_explanation(Context& c, const daemon::JsonValue& e) {
         c.terminal.line(
             std::to_string(std::lround(100 * o.number("probability").value_or(0))) + " %  " +
             o.text("datacenter") + "  " +
-            (o.text("cname").empty() ? joined(o.at("addresses").items()) : "CNAME " + o.text("cname")) +
+            (o.text("cname").empty() ? spaced(o.at("addresses").items()) : "CNAME " + o.text("cname")) +
             "  (TTL " + e.text("ttl") + " s)");
     const auto wire = e.at("wire");
     if (wire.text("rcode").empty()) return; // a configuration answers nobody

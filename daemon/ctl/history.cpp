@@ -44,11 +44,11 @@ bool read(Context& c, std::size_t limit, Found& found, int& exit) {
     return true;
 }
 
-std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
+std::string or_hyphen(const std::string& text) { return text.empty() ? "-" : text; }
 
 std::string arrow(const JsonValue& record) {
     const std::string from = record.text("from"), to = record.text("to");
-    return from.empty() && to.empty() ? "" : or_dash(from) + " -> " + or_dash(to) + ": ";
+    return from.empty() && to.empty() ? "" : or_hyphen(from) + " -> " + or_hyphen(to) + ": ";
 }
 
 /// What it was about, in a sentence.
@@ -73,7 +73,7 @@ Colour colour(const JsonValue& e) {
 
 std::string who(const JsonValue& e) {
     const std::string name = e.text("operator"), from = e.text("from");
-    return or_dash(name.empty() || from.empty() ? name + from : name + ", " + from);
+    return or_hyphen(name.empty() || from.empty() ? name + from : name + ", " + from);
 }
 
 void evidence(Context& c, const JsonValue& e) {
@@ -86,8 +86,8 @@ void evidence(Context& c, const JsonValue& e) {
 std::vector<Cell> row(const JsonValue& e) {
     return {e.text("at"),
             {e.text("what"), colour(e)},
-            or_dash(e.text("service")),
-            or_dash(e.text("datacenter")),
+            or_hyphen(e.text("service")),
+            or_hyphen(e.text("datacenter")),
             who(e),
             story(e)};
 }
@@ -126,8 +126,8 @@ void show(Context& c, const Found& found) {
     if (c.text("limit").empty() && rows.size() > usual + 1) rows.erase(rows.begin() + 1, rows.end() - usual);
     if (!c.flag("evidence")) return c.terminal.table(rows);
     for (auto e = found.entries.rbegin(); e != found.entries.rend(); ++e) {
-        c.terminal.line(e->text("at") + "  " + e->text("what") + "  " + or_dash(e->text("service")) + "  " +
-                            or_dash(e->text("datacenter")) + "  " + who(*e) + "  " + story(*e),
+        c.terminal.line(e->text("at") + "  " + e->text("what") + "  " + or_hyphen(e->text("service")) + "  " +
+                            or_hyphen(e->text("datacenter")) + "  " + who(*e) + "  " + story(*e),
                         colour(*e));
         evidence(c, *e);
     }

@@ -16,7 +16,7 @@ fairwayctl = executable('fairwayctl',
   'reload.cpp',
   'status.cpp', 'status_brief.cpp', 'status_wide.cpp', 'status_votes.cpp', 'switch.cpp',
   'upgrade.cpp', 'version.cpp', 'what_if.cpp', 'drill.cpp', 'zone.cpp', 'key.cpp', 'zone_servers.cpp', 'kubernetes.cpp',
-  dependencies: [version_dep, remote_files_dep, ctl_dep, config_load_dep, what_if_dep, dependency('CLI11', include_type: 'system'),
+  dependencies: [version_dep, remote_files_dep, ctl_dep, dependency('CLI11', include_type: 'system'),
     dependency('ldns', include_type: 'system'),
     dependency('nlohmann_json', include_type: 'system')],
-  cpp_pch: '../../config/pch/model.hpp', override_options: 'unity_size=16', install: true)
+  cpp_pch: '../../config/pch/model.hpp', install: true)

@@ -28,6 +28,7 @@ class Terminal {
     void paragraph(const std::string& text, const std::string& indent = "",
                    Colour colour = Colour::none) const; ///< in lines of 80
     bool converses() const;                             ///< a person is there who can be asked
+    bool shows_output() const { return terminal_; }     ///< stdout is a terminal
     std::string ask(const std::string& question) const; ///< the answer; empty without a person
     void error(const std::string& text);                ///< to stderr, with the program's name
     void note(const std::string& text) const;           ///< to stderr, without it

@@ -125,6 +125,36 @@ std::vector<fs::path> ServedCopies::of(const fs::path& file) const {
     return all;
 }
 
+void ServedCopies::hold(const fs::path& copy, const SourceFiles& files) const {
+    const fs::path held = folder_ / "held", next = folder_ / "new";
+    if (fs::exists(held)) return; // nothing else has come into force since
+    fs::create_directories(folder_);
+    fs::permissions(folder_, fs::perms::owner_all);
+    fs::remove_all(next);
+    const fs::path from = copy == held ? newest() : copy; // a forced reload has released it, and failed
+    if (fs::exists(from))
+        fs::copy(from, next, fs::copy_options::recursive | fs::copy_options::create_hard_links);
+    for (const SourceFile& f : files) put(next, newest(), f);
+    if (!fs::exists(next)) return; // it was read from a pipe
+    fs::rename(next, held);
+    sync_folder(folder_);
+}
+
+fs::path ServedCopies::held(const fs::path& file) const {
+    std::error_code none;
+    const fs::path held = folder_ / "held";
+    return fs::is_regular_file(in_copy(held, load::absolute(file)), none) ? held : fs::path();
+}
+
+void ServedCopies::release() const {
+    std::error_code none;
+    fs::remove_all(folder_ / "new", none);
+    fs::rename(folder_ / "held", folder_ / "new", none); // a crash leaves no part of it in force
+    if (none) return;
+    sync_folder(folder_);
+    fs::remove_all(folder_ / "new", none);
+}
+
 Starts::Starts(const fs::path& state_directory) : file_(state_directory / "served" / "starts") {}
 
 unsigned Starts::begin(WallTime now) const {

@@ -3,6 +3,9 @@
 //
 // A start whose configuration is refused, or that ends again and again, is served with one of them. What
 // holds a secret of its own (tokens, keys, passwords) is not in it.
+//
+// served/held is such a folder, too. It exists while the guard against losing most services or zones refuses
+// the files, and has the configuration that was in force at the refusal.
 #pragma once
 
 #include "config/load/files.hpp"
@@ -40,6 +43,14 @@ class ServedCopies {
     void keep(const SourceFiles& files) const;
     /// Folders of those that have this configuration file, newest first.
     std::vector<std::filesystem::path> of(const std::filesystem::path& file) const;
+    std::filesystem::path newest() const { return folder_ / "1"; }
+
+    /// Stores a refusal with the running configuration: the files of `copy`, if any, and `files`. Throws
+    /// std::runtime_error. Blocks for the disk.
+    void hold(const std::filesystem::path& copy, const SourceFiles& files) const;
+    /// The folder of the stored refusal of this configuration file; empty: there is none.
+    std::filesystem::path held(const std::filesystem::path& file) const;
+    void release() const; ///< forgets a stored refusal
 
   private:
     std::filesystem::path folder_;

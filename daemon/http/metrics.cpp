@@ -278,7 +278,7 @@ std::string rcode_name(std::size_t rcode) {
     return rcode == 23 ? "BADCOOKIE" : std::to_string(rcode);
 }
 
-void dns_work(Page& page, const DnsCounts& dns, bool old_names) {
+void dns_work(Page& page, const DnsCounts& dns) {
     Family queries(page, counter, "dns_queries_total", "Packets and messages received.");
     Family responses(page, counter, "dns_responses_total", "Responses, by rcode.");
     Family silent(page, counter, "dns_silent_total", "Received, but not a query: no answer.");
@@ -296,12 +296,10 @@ void dns_work(Page& page, const DnsCounts& dns, bool old_names) {
     }
     Family(page, counter, "dns_tcp_connections_total", "TCP connections accepted.")
         .add({}, static_cast<double>(dns.tcp.connections));
-    // Not "dns_tcp_connections": in OpenMetrics that is the name of the counter above.
+    // Both names are released. In OpenMetrics the second is also the family name of the counter above.
     const auto open = static_cast<double>(dns.tcp.connections - dns.tcp.ended);
     Family(page, gauge, "dns_tcp_open_connections", "TCP connections there are.").add({}, open);
-    if (old_names)
-        Family(page, gauge, "dns_tcp_connections", "Old name of fairway_dns_tcp_open_connections.")
-            .add({}, open);
+    Family(page, gauge, "dns_tcp_connections", "Same as fairway_dns_tcp_open_connections.").add({}, open);
     Family closed(page, counter, "dns_tcp_closed_total", "TCP connections closed by a limit, by which.");
     constexpr std::array<std::string_view, dns::tcp_ends> ends{"idle",  "total",  "slow",
                                                                "crowd", "client", "junk"};
@@ -401,7 +399,7 @@ struct Metrics::State {
     prometheus::Histogram detection{until_decided}, decision{until_decided}, publish{until_published};
 };
 
-Metrics::Metrics(bool old_names) : state_(std::make_unique<State>()), old_names_(old_names) {}
+Metrics::Metrics() : state_(std::make_unique<State>()) {}
 Metrics::~Metrics() = default;
 
 void Metrics::seen(std::span<const Observation> batch, const Engine& engine) {
@@ -440,7 +438,7 @@ std::string Metrics::text(const Report& report, const Vitals& vitals, Duration a
     endpoints(page, report);
     datacenters(page, report);
     members(page, report);
-    dns_work(page, vitals.dns, old_names_);
+    dns_work(page, vitals.dns);
     notifications(page, vitals.notifications);
     {
         Family transitions(page, counter, "transitions_total", "Changes, by what changed.");

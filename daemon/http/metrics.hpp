@@ -35,9 +35,7 @@ struct Vitals {
 
 class Metrics {
   public:
-    /// `old_names`: those that are leaving are told as well, for one release more. That is where somebody may
-    /// read them: in an installation that had them.
-    explicit Metrics(bool old_names = false);
+    Metrics();
     ~Metrics();
     /// What probes saw, of the engine's members: how long they took, by kind and datacenter.
     void seen(std::span<const Observation> batch, const policies::Engine& engine);
@@ -50,7 +48,6 @@ class Metrics {
   private:
     struct State;
     std::unique_ptr<State> state_;
-    const bool old_names_;
 };
 
 } // namespace fairway::daemon

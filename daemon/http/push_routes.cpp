@@ -27,11 +27,14 @@ std::optional<std::string> reporter(const PushCheck& check, const std::string& t
 
 HttpResponse refused(int status, std::string_view text) { return {status, error_json(text)}; }
 
+bool is_field(const std::string& key) {
+    return std::ranges::find(probes::report_fields, key) != probes::report_fields.end();
+}
+
 /// The first field that a report does not have, with the nearest one that it has; empty: all are known.
 std::string unknown_field(const JsonValue& report) {
     for (const std::string& key : report.keys())
-        if (std::ranges::find(probes::report_fields, key) == probes::report_fields.end())
-            return load::with_nearest(key, probes::report_fields);
+        if (!is_field(key)) return load::with_nearest(key, probes::report_fields);
     return {};
 }
 
@@ -48,11 +51,10 @@ HttpResponse PushRoutes::answer(std::string_view name, const HttpRequest& reques
     std::string why;
     const auto said = probes::read_report(request.body, why);
     if (!said) return refused(400, why);
-    // A report of known fields is a pass without an outcome. One that says something else may say that all is
-    // lost.
+    // A report without an outcome is a pass. One that has only unknown fields may be meant as a failure.
     const auto report = JsonValue::parse(request.body).value_or(JsonValue());
     const std::string unknown = unknown_field(report);
-    if (!unknown.empty() && report.at("outcome").is_null())
+    if (!unknown.empty() && std::ranges::none_of(report.keys(), is_field))
         return refused(400, "a report has no field " + unknown +
                                 ". Say how it is: outcome is pass, degraded, fail or unknown");
     const auto told = control_.ask([this, n = std::string(name), dc = *datacenter,

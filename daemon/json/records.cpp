@@ -122,7 +122,8 @@ MemberRecord member_of(const Json& j) {
             .degraded = j.value("degraded", false),
             .weight = opt<double>(j.value("weight", Json(nullptr))),
             .named = named_of(j),
-            .proved = j.value("proved", true)};
+            .proved = j.value("proved", true),
+            .excused = j.value("excused", false)};
 }
 
 Override override_of(const Json& j) {
@@ -246,7 +247,8 @@ std::string to_json(const MemberRecord& r) {
                  {"degraded", r.degraded},
                  {"weight", maybe(r.weight)},
                  {"named", named(r.named)},
-                 {"proved", r.proved}});
+                 {"proved", r.proved},
+                 {"excused", r.excused}});
 }
 
 std::string to_json(const Override& o) {

@@ -13,6 +13,17 @@ using namespace policies;
 
 namespace {
 
+/// Bytes. A text is shown in tables, alarms and the log, and the protocol between nodes carries no more.
+constexpr std::size_t longest_text = 1000;
+
+/// Cuts between two characters of UTF-8, and marks the cut.
+std::string truncated(std::string text) {
+    constexpr std::string_view mark = "...";
+    std::size_t end = longest_text - mark.size();
+    while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
+    return text.replace(end, text.npos, mark);
+}
+
 /// Reads fields and remembers the first thing wrong; at the end no field may be left unread.
 class Fields {
   public:
@@ -21,11 +32,11 @@ class Fields {
     std::string text(const char* key) {
         const JsonValue v = take(key);
         if (!v.is_null() && !v.is_text()) wrong(std::string(key) + " must be a text");
-        constexpr std::size_t longest =
-            1000; // it is shown in tables, alarms and the log for as long as it lasts
-        if (v.is_text() && v.text().size() > longest)
-            wrong(std::string(key) + " has more than " + std::to_string(longest) + " characters");
-        return v.is_text() ? v.text() : "";
+        std::string value = v.is_text() ? v.text() : "";
+        if (value.size() <= longest_text) return value;
+        if (std::string_view(key) == "reason") return truncated(std::move(value));
+        wrong(std::string(key) + " has more than " + std::to_string(longest_text) + " bytes");
+        return value;
     }
     std::string required(const char* key) {
         std::string value = text(key);
@@ -150,7 +161,7 @@ What approve(Fields& f) {
                    f.flag("accept_unknown"), f.flag("without_cluster")};
 }
 What move(Fields& f) { return Move{f.name("service", true), f.required("to"), f.flag("dry_run")}; }
-What give_up(Fields& f) { return Abort{f.name("service", true), f.flag("force")}; }
+What abort_switch(Fields& f) { return Abort{f.name("service", true), f.flag("force")}; }
 
 struct Reader {
     std::string_view name;
@@ -170,7 +181,7 @@ constexpr auto readers = std::to_array<Reader>({{"drain", set<drain>},
                                                 {"failback", failback},
                                                 {"approve", approve},
                                                 {"switch", move},
-                                                {"abort", give_up},
+                                                {"abort", abort_switch},
                                                 {"drill", lose},
                                                 {"abort-drill", end_lose}});
 

@@ -12,7 +12,7 @@
 
 namespace fairway::daemon {
 
-using policies::ZoneVersion, policies::ZoneVersions;
+using policies::ZoneVersion;
 
 namespace {
 
@@ -63,7 +63,7 @@ Serials::Serials(const std::filesystem::path& directory) : file_(directory / "se
     std::ifstream in(file_);
     for (std::string line, zone; std::getline(in, line);) { // the first one, with the format, is none
         std::istringstream words(line);
-        ZoneVersions v;
+        policies::ZoneVersions v;
         if (words >> zone >> v.ours.content >> v.ours.serial >> v.heard.content >> v.heard.serial >> v.is_new)
             if (const auto name = Name::parse(zone)) all_[*name] = v;
     }
@@ -76,7 +76,7 @@ void Serials::number(Model& model, std::uint32_t now, bool anew) {
         if (!zone.transfer.on()) continue;
         const auto before = all_.find(zone.name);
         const std::uint32_t content = fingerprint(dns::plain_zone(model, z).records);
-        const ZoneVersions v =
+        const policies::ZoneVersions v =
             policies::with_content(before == all_.end() ? std::nullopt : std::optional(before->second),
                                    content, serial_of(zone.records), now, anew && !zone.keys.empty());
         all_[zone.name] = v;
@@ -84,8 +84,8 @@ void Serials::number(Model& model, std::uint32_t now, bool anew) {
     }
 }
 
-bool Serials::put(const Name& zone, const ZoneVersions& versions) {
-    ZoneVersions& ours = all_[zone];
+bool Serials::put(const Name& zone, const policies::ZoneVersions& versions) {
+    policies::ZoneVersions& ours = all_[zone];
     const bool changed = ours.ours != versions.ours;
     ours = versions;
     return changed;

@@ -1,8 +1,10 @@
 #include "daemon/store/state_db.hpp"
 
 #include "daemon/json/serialize.hpp"
+#include "daemon/json/value.hpp"
 #include "policies/service/lasting.hpp"
 
+#include <algorithm>
 #include <array>
 #include <map>
 
@@ -40,7 +42,7 @@ struct Table {
     std::string_view name, key;
     std::string_view what; ///< for people
 };
-constexpr Table services{"services", "name", "services"}, overrides{"overrides", "id", "overrides"};
+constexpr Table service_table{"services", "name", "services"}, override_table{"overrides", "id", "overrides"};
 
 /// Reads the records of a table. Those that this version does not know come into `unknown`, by key.
 template<class T, class Parse>
@@ -80,7 +82,8 @@ std::string sentence(const Table& t, const std::map<std::string, std::string>& u
     std::string text = "state.db has " + std::string(t.what) +
                        " that this version does not know as a whole, because a newer one wrote them: ";
     for (const auto& [key, record] : unknown) text += (text.ends_with(": ") ? "" : ", ") + key;
-    return text + ". What it knows of them counts, and all of it is kept for an upgrade. Look before you act";
+    if (t.name == override_table.name) return text + ". They are not in force until the next upgrade";
+    return text + ". The known parts are in force, and the rest is kept for the next upgrade";
 }
 
 void put_number(Database& db, std::string_view name, std::int64_t value) {
@@ -132,26 +135,19 @@ void put(Database& db, const StateWrite& w, std::int64_t now) {
     if (w.token) put_number(db, "token", static_cast<std::int64_t>(*w.token));
 }
 
-/// "metrics": which names of metrics the version had that made the file; those of before did not write it.
-constexpr std::int64_t metrics_now = 2;
-
-bool is_empty(Database& db) {
-    Statement s(db, "SELECT count(*) FROM sqlite_master");
-    return s.step() && s.number(0) == 0;
-}
 /// A version before this one did not know these; an upgrade has come since.
 void take_back(Database& db) {
     const auto known = [](const std::string& place, const std::string& record) {
         bool whole = true;
-        if (place == services.name) return known_service(record, whole) && whole;
-        return place == overrides.name && override_record(record).has_value();
+        if (place == service_table.name) return known_service(record, whole) && whole;
+        return place == override_table.name && override_record(record).has_value();
     };
     std::vector<std::array<std::string, 3>> back;
     Statement s(db, "SELECT place, key, record FROM aside");
     while (s.step())
         if (known(s.text(0), s.text(2))) back.push_back({s.text(0), s.text(1), s.text(2)});
     for (const auto& [place, key, record] : back) {
-        const Table& t = place == services.name ? services : overrides;
+        const Table& t = place == service_table.name ? service_table : override_table;
         // Of a service the version in between has written something newer.
         Statement(db, "INSERT OR IGNORE INTO " + place + "(" + std::string(t.key) + ",record) VALUES(?,?)")
             .bind(1, key)
@@ -165,8 +161,8 @@ using Unknown = std::map<std::string, std::string>; ///< records by key
 
 Restored read_all(Database& db, Unknown& of_services, Unknown& of_overrides) {
     Restored r;
-    r.services = records<StoredService>(db, select(services), of_services, known_service);
-    r.overrides = records<Override>(db, select(overrides), of_overrides,
+    r.services = records<StoredService>(db, select(service_table), of_services, known_service);
+    r.overrides = records<Override>(db, select(override_table), of_overrides,
                                     [](const std::string& text, bool&) { return override_record(text); });
     r.members = hints<MemberRecord>(db, "members", member_record);
     r.aliases = hints<AliasRecord>(db, "aliases", alias_record);
@@ -182,19 +178,36 @@ void keep_aside(Database& db, const Table& t, const Unknown& unknown) {
     for (const auto& [key, record] : unknown) put.bind(1, t.name).bind(2, key).bind(3, record).run();
 }
 
-Remembered told(Restored restored, const Unknown& of_services, const Unknown& of_overrides) {
+/// Adds the overrides that an earlier start has set aside.
+void add_aside(Database& db, Unknown& of_overrides) {
+    Statement s(db, "SELECT key, record FROM aside WHERE place=?");
+    s.bind(1, override_table.name);
+    while (s.step()) of_overrides.emplace(s.text(0), s.text(1));
+}
+
+/// Until when the version that wrote an override would keep it in force.
+WallTime expiry_of(const std::string& record) {
+    const JsonValue json = JsonValue::parse(record).value_or(JsonValue());
+    if (json.flag("ended")) return {};
+    constexpr double latest = 4e12; // milliseconds; the year 2096, which no clock arithmetic overflows
+    const double expires = std::clamp(json.number("expires").value_or(latest), 0.0, latest);
+    return WallTime(std::chrono::milliseconds(static_cast<std::int64_t>(expires)));
+}
+
+Remembered told(Restored restored, const Unknown& of_services, Unknown of_overrides, WallTime now) {
     Remembered r{std::move(restored), {}};
-    if (!of_services.empty()) r.unknown.push_back(sentence(services, of_services));
-    if (!of_overrides.empty()) r.unknown.push_back(sentence(overrides, of_overrides));
+    std::erase_if(of_overrides, [&](const auto& o) { return expiry_of(o.second) <= now; });
+    for (const auto& [id, record] : of_overrides)
+        r.unknown_until = std::max(r.unknown_until, expiry_of(record));
+    if (!of_services.empty()) r.unknown.push_back(sentence(service_table, of_services));
+    if (!of_overrides.empty()) r.unknown.push_back(sentence(override_table, of_overrides));
     return r;
 }
 
 }
 
-StateDb::StateDb(const std::filesystem::path& file, WallTime now) : db_(file, "FULL") {
-    const bool is_new = is_empty(db_);
+StateDb::StateDb(const std::filesystem::path& file, WallTime now) : db_(file, "FULL"), opened_(now) {
     db_.run(std::string(state_schema));
-    if (is_new) put_number(db_, "metrics", metrics_now);
     db_.has_format(format);
     forget_old_members(db_, now);
 }
@@ -204,20 +217,19 @@ Remembered StateDb::read() {
     Transaction t(db_);
     take_back(db_);
     Restored restored = read_all(db_, of_services, of_overrides);
-    keep_aside(db_, services, of_services);
-    keep_aside(db_, overrides, of_overrides);
+    keep_aside(db_, service_table, of_services);
+    keep_aside(db_, override_table, of_overrides);
+    add_aside(db_, of_overrides);
     t.commit();
-    return told(std::move(restored), of_services, of_overrides);
+    return told(std::move(restored), of_services, std::move(of_overrides), opened_);
 }
 
-Remembered StateDb::read_as_it_lies(const std::filesystem::path& file) {
+Remembered StateDb::read_as_it_lies(const std::filesystem::path& file, WallTime now) {
     Database db = Database::as_it_lies(file);
     Unknown of_services, of_overrides;
     Restored restored = read_all(db, of_services, of_overrides);
-    return told(std::move(restored), of_services, of_overrides);
+    return told(std::move(restored), of_services, std::move(of_overrides), now);
 }
-
-bool StateDb::has_old_metrics() { return number(db_, "metrics").value_or(1) < metrics_now; }
 
 void StateDb::apply(std::span<const StateWrite> writes, WallTime now) {
     Transaction t(db_);

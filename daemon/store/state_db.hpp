@@ -15,6 +15,7 @@ namespace fairway::daemon {
 struct Remembered {
     policies::Restored restored;
     std::vector<std::string> unknown; ///< sentences
+    WallTime unknown_until{};         ///< the expiry of the last unknown override
 };
 
 class StateDb {
@@ -27,13 +28,13 @@ class StateDb {
     /// SqliteError.
     Remembered read();
     /// The same of one that cannot be written.
-    static Remembered read_as_it_lies(const std::filesystem::path& file);
+    static Remembered read_as_it_lies(const std::filesystem::path& file, WallTime now);
     void apply(std::span<const StateWrite> writes, WallTime now); ///< all of them or, on SqliteError, none
-    bool has_old_metrics();         ///< made by a version whose names of metrics have changed since
     void settle() { db_.settle(); } ///< after that a copy of the file alone has it all
 
   private:
     Database db_;
+    WallTime opened_;
 };
 
 } // namespace fairway::daemon

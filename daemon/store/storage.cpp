@@ -105,7 +105,8 @@ OpenedState places(const fs::path& directory, JournalBounds bounds) {
 
 void take(OpenedState& o, Remembered remembered) {
     o.restored = std::move(remembered.restored);
-    for (auto& sentence : remembered.unknown) o.set_aside.push_back(std::move(sentence));
+    o.unknown = std::move(remembered.unknown);
+    o.unknown_until = remembered.unknown_until;
 }
 
 /// What can be read of a database that cannot be opened for writing, with the alarm that Storage will raise.
@@ -127,7 +128,7 @@ void open_state_db(OpenedState& o, WallTime now) {
         });
     } catch (const std::runtime_error&) { // as is one of std::filesystem
         o.state = nullptr;
-        read_at_least(o, o.state_file, [&] { take(o, StateDb::read_as_it_lies(o.state_file)); });
+        read_at_least(o, o.state_file, [&] { take(o, StateDb::read_as_it_lies(o.state_file, now)); });
     }
 }
 

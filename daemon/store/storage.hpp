@@ -29,7 +29,9 @@ struct OpenedState {
     std::filesystem::path state_file;
     std::filesystem::path journal_file; ///< for those who read it, too
     JournalBounds bounds;
-    std::vector<std::string> set_aside; ///< sentences: what was damaged or is not known, and where it lies now
+    std::vector<std::string> set_aside; ///< sentences: what was damaged, and where it lies now
+    std::vector<std::string> unknown;   ///< as in Remembered
+    WallTime unknown_until{};
 };
 OpenedState open_state(const std::filesystem::path& directory, WallTime now, JournalBounds bounds = {});
 

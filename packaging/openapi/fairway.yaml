@@ -366,10 +366,9 @@ components:
         prefix: {type: string, description: "a network, or an address", example: 192.0.2.0/24}
         datacenter: {type: string}
         rtt_ms: {type: number, minimum: 0, exclusiveMinimum: true, maximum: 60000}
-    Error: {type: object, additionalProperties: false, required: [error], properties: {error: {type: string}}}
+    Error: {type: object, required: [error], properties: {error: {type: string}}}
     Result:
       type: object
-      additionalProperties: false
       required: [accepted, message, details]
       properties:
         accepted: {type: boolean}
@@ -378,7 +377,6 @@ components:
         not_stored: {type: string, description: "why what was decided is not on disk, if it is not: it holds, and a restart may forget it"}
     Compared:
       type: object
-      additionalProperties: false
       required: [loads, problems]
       properties:
         loads: {type: boolean, description: "whether the daemon could load it; if not, only `problems` is there"}
@@ -389,7 +387,6 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [change, key, before, after]
             properties: {change: {enum: [added, removed, changed]}, key: {type: string}, before: {type: [string, "null"]}, after: {type: [string, "null"]}}
         services:
@@ -397,7 +394,6 @@ components:
           description: "services that would be answered otherwise; of several kinds of clients a line each"
           items:
             type: object
-            additionalProperties: false
             required: [service, clients, before, after, preferred_before, preferred_after, ttl_before, ttl_after, why]
             properties:
               service: {type: string}
@@ -413,16 +409,14 @@ components:
         names:
           type: array
           description: names whose records are the same for everybody and would be others
-          items: {type: object, additionalProperties: false, required: [change, name], properties: {change: {enum: [added, removed, changed]}, name: {type: string}}}
+          items: {type: object, required: [change, name], properties: {change: {enum: [added, removed, changed]}, name: {type: string}}}
         assumed: {type: array, items: {type: string}, description: targets that nobody looks at yet and that are taken to be well}
     Version:
       type: object
-      additionalProperties: false
       required: [version, pid, started, configuration]
       properties: {version: {type: string}, pid: {type: integer}, started: {type: string}, configuration: {type: string}}
     Status:
       type: object
-      additionalProperties: false
       required: [at, generation, doubt, alarms, services, members, overrides]
       properties:
         at: {type: string}
@@ -439,13 +433,11 @@ components:
         overrides: {type: array, items: {$ref: "#/components/schemas/Override"}}
     Alarm:
       type: object
-      additionalProperties: false
       required: [id, severity, service, datacenter, text, since]
       properties: {id: {type: string}, severity: {enum: [info, warning, critical]}, service: {type: string}, datacenter: {type: string}, text: {type: string}, since: {type: string}, drill: {type: boolean, description: of a drill}, incident: {type: string, description: the incident that it belongs to}, planned: {type: boolean, description: it comes of an operator's work}}
     Cluster:
       type: object
       description: the name servers that decide together; missing where this one is alone
-      additionalProperties: false
       required: [name, node, cut_off_since, nodes]
       properties:
         name: {type: string}
@@ -455,7 +447,6 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [name, datacenter, role, heard, since, why]
             properties:
               name: {type: string}
@@ -466,7 +457,6 @@ components:
               why: {type: string, description: it is not heard}
     Incident:
       type: object
-      additionalProperties: false
       required: [id, severity, planned, text, outcome, since, datacenter, services, next]
       properties:
         id: {type: string, description: "stays the same as long as the cause does: datacenter-east"}
@@ -480,7 +470,6 @@ components:
         next: {type: array, items: {type: string}, description: commands that wait for a person}
     Datacenter:
       type: object
-      additionalProperties: false
       required: [name, capacity, load, use, services, answers]
       properties:
         name: {type: string}
@@ -493,7 +482,6 @@ components:
       type: object
       nullable: true
       description: the one that runs, or ran last
-      additionalProperties: false
       required: [datacenter, running, reason, operator, with_hooks, since, until, ended, seen_ms, decided_ms, published_ms, held]
       properties:
         datacenter: {type: string}
@@ -511,7 +499,6 @@ components:
     Switch:
       type: object
       nullable: true
-      additionalProperties: false
       required: [id, cause, step, from, to, reason, operator, started, step_since]
       properties:
         id: {type: string}
@@ -536,12 +523,10 @@ components:
     Followed:
       type: object
       nullable: true
-      additionalProperties: false
       required: [datacenter, system, epoch]
       properties: {datacenter: {type: string}, system: {type: string}, epoch: {type: integer, nullable: true}}
     Service:
       type: object
-      additionalProperties: false
       required: [name, policy, state, active, preferred, reason, since, ttl, endpoints, survives, designed_to_survive]
       properties:
         name: {type: string, description: "of a half of one whose families are decided apart with its type: www.example.com AAAA"}
@@ -563,7 +548,6 @@ components:
         last_fault:
           type: object
           nullable: true
-          additionalProperties: false
           required: [datacenter, at, lag_ms]
           properties: {datacenter: {type: string}, at: {type: string}, lag_ms: {type: number, nullable: true}}
         objectives_missed: {type: string}
@@ -579,7 +563,6 @@ components:
             why_not: {type: string, description: empty if it would}
     Endpoint:
       type: object
-      additionalProperties: false
       required: [datacenter, application, stateful, fit, share, addresses, reason, since]
       properties:
         datacenter: {type: string}
@@ -605,7 +588,6 @@ components:
         since: {type: string}
     Member:
       type: object
-      additionalProperties: false
       required: [id, check, kind, target, datacenter, verdict, requirements, held, passes, fails, since]
       properties:
         id: {type: integer}
@@ -621,7 +603,6 @@ components:
         last:
           type: object
           nullable: true
-          additionalProperties: false
           required: [outcome, reason, detail, facts, begun, ended]
           properties: {outcome: {type: string}, reason: {type: string}, detail: {type: string}, facts: {type: string}, begun: {type: string}, ended: {type: string}}
         lag_ms: {type: number, nullable: true}
@@ -630,7 +611,6 @@ components:
         since: {type: string}
     Override:
       type: object
-      additionalProperties: false
       required: [id, kind, service, datacenter, tag, reason, operator, since, expires]
       properties:
         id: {type: string}
@@ -645,7 +625,6 @@ components:
         expires: {type: string}
     Explanation:
       type: object
-      additionalProperties: false
       required: [name, client, ttl, lines, answer]
       properties:
         name: {type: string}
@@ -656,14 +635,12 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [stage, subject, verdict, reason]
             properties: {stage: {type: string}, subject: {type: string}, verdict: {type: string}, reason: {type: string}}
         answer:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [datacenter, addresses, cname, probability]
             properties:
               datacenter: {type: string}
@@ -673,7 +650,6 @@ components:
         wire:
           type: object
           description: the answer as it goes out, its records as in a zone file
-          additionalProperties: false
           required: [rcode, authoritative, answer, authority, additional]
           properties:
             rcode: {type: string}
@@ -683,7 +659,6 @@ components:
             additional: {type: array, items: {type: string}}
     Names:
       type: object
-      additionalProperties: false
       properties:
         zones: {type: array, items: {type: string}, description: where no name was given}
         name: {type: string}
@@ -691,7 +666,6 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [name, kind, records]
             properties:
               name: {type: string}
@@ -700,12 +674,10 @@ components:
         next: {type: string, nullable: true, description: "`after` of the next page; null: this is the last"}
     Latencies:
       type: object
-      additionalProperties: false
       required: [networks]
       properties: {networks: {type: array, items: {$ref: "#/components/schemas/Latency"}}}
     Latency:
       type: object
-      additionalProperties: false
       required: [network, sites]
       properties:
         network: {type: string, example: 192.0.2.0/24}
@@ -713,7 +685,6 @@ components:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [datacenter, mean_ms, weight, at, used_ms]
             properties:
               datacenter: {type: string}
@@ -721,17 +692,28 @@ components:
               weight: {type: number, description: "how many measurements that is worth: it halves with time"}
               at: {type: string, format: date-time, description: "the latest measurement"}
               used_ms: {type: integer, nullable: true, description: "what answers are made of, once there is enough"}
+    Shares:
+      type: array
+      items: {type: object, required: [datacenter, share], properties: {datacenter: {type: string}, share: {type: number}}}
     WhatIf:
       type: object
-      additionalProperties: false
       required: [services, datacenters, warnings]
       properties:
-        services: {type: array, items: {type: object, required: [name, fate, before, after, why], properties: {name: {type: string}, fate: {type: string}, why: {type: string}}}}
+        services:
+          type: array
+          items:
+            type: object
+            required: [name, fate, before, after, why]
+            properties:
+              name: {type: string}
+              fate: {type: string}
+              before: {$ref: "#/components/schemas/Shares"}
+              after: {$ref: "#/components/schemas/Shares"}
+              why: {type: string}
         datacenters:
           type: array
           items:
             type: object
-            additionalProperties: false
             required: [name, lost, services_before, services_after, capacity, load_before, load_after, use_after]
             properties:
               name: {type: string}
@@ -745,14 +727,12 @@ components:
         warnings: {type: array, items: {type: string}}
     History:
       type: object
-      additionalProperties: false
       required: [entries, next]
       properties:
         entries: {type: array, items: {$ref: "#/components/schemas/Entry"}}
         next: {type: integer, nullable: true, description: "`before` of the next page; null: this is the last"}
     Entry:
       type: object
-      additionalProperties: false
       required: [number, at, kind, what, service, datacenter, operator, from, answered, record]
       properties:
         number: {type: integer}

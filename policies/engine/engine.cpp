@@ -65,6 +65,7 @@ MemberRecord record_of(const MemberState& m, Now now) {
     r.requirements_hold = held(m.health.meets);
     r.keeps_up = held(m.health.keeps_up);
     r.proved = m.health.proved;
+    r.excused = m.health.excused;
     const RoleTrack& t = m.health.claim;
     if (t.known) {
         const auto wall = [&](bool has, Instant at) { return has ? std::optional(now.wall_at(at)) : std::nullopt; };

@@ -236,6 +236,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (r.keeps_up) m.health.keeps_up.verdict = verdict(*r.keeps_up);
         if (r.degraded) m.health.whole = {.verdict = Readiness::unready, .since = now.mono};
         m.health.weight = r.weight;
+        m.health.excused = r.excused;
         if (r.up) m.health.last_pass = now.mono; // a witness (L4): it passed less than a minute ago
     }
     for (MemberSlot slot = 0; slot < votes.polls.size(); ++slot) by_own_eyes(slot);

@@ -40,7 +40,8 @@ static std::string standby_unknown(const ServiceState& s, const ServiceContext& 
     const bool well = !s.endpoints[to].excluded && s.endpoints[to].assessment.application == Readiness::ready;
     for (const BoundCheck& b : c.bound[to].stateful)
         for (MemberSlot slot : b.members)
-            if (const MemberState& m = c.members[slot]; well && m.health.last.about_us())
+            if (const MemberState& m = c.members[slot];
+                well && (m.health.last.about_us() || m.health.last.inconclusive()))
                 return "it is not known whether the database in " +
                        c.model.datacenter_of(c.service, to).name + " can take over: " + refusal_text(m);
     return {};
@@ -186,7 +187,7 @@ void Engine::State::believe_promotion(ServiceIndex index, const std::string& dat
     for (const BoundCheck& b : binding->services[index][*to].stateful)
         for (MemberSlot slot : b.members) {
             MemberState& m = members[slot];
-            if (!m.health.last.about_us()) continue;
+            if (!m.health.last.about_us() && !m.health.last.inconclusive()) continue;
             RoleTrack& t = m.health.claim;
             t.known = Role::primary;
             t.claims = t.was_primary = true;

@@ -25,13 +25,13 @@ struct Split {
 /// By the name servers that do not reach them, and by datacenter.
 using Splits = std::map<std::pair<NodeSet, std::string>, Split>;
 
-struct Seen {
+struct VoteSplit {
     NodeSet fail = 0, pass = 0; ///< of those that are heard
     bool differ = false;        ///< not every name server sees it pass
 };
 
-Seen seen_by(const Poll& poll, NodeSet heard) {
-    Seen s;
+VoteSplit seen_by(const Poll& poll, NodeSet heard) {
+    VoteSplit s;
     for (NodeIndex n = 0; n < poll.casts.size(); ++n) {
         const Vote vote = poll.casts[n].vote;
         s.differ |= vote != Vote::pass;
@@ -41,7 +41,7 @@ Seen seen_by(const Poll& poll, NodeSet heard) {
     return s;
 }
 
-void add(Splits& splits, const MemberState& m, const Seen& seen, Instant since) {
+void add(Splits& splits, const MemberState& m, const VoteSplit& seen, Instant since) {
     Split& split = splits[{seen.fail, m.spec.datacenter}];
     if (split.targets++ == 0) split.first = m.spec.check->name + " " + m.spec.target_text();
     split.since = std::min(split.since, since);
@@ -118,7 +118,7 @@ void Engine::State::report_splits(Report& r, Now now) const {
     Splits splits;
     for (MemberSlot slot = 0; slot < members.size(); ++slot) {
         const Poll& poll = votes.polls[slot];
-        const Seen seen = seen_by(poll, votes.heard);
+        const VoteSplit seen = seen_by(poll, votes.heard);
         if (seen.differ && !is_told(*members[slot].spec.check))
             for (NodeIndex n = 0; n < poll.casts.size(); ++n)
                 r.members[slot].votes.push_back(votes.heard & only(n) ? poll.casts[n].vote : Vote::none);

@@ -169,7 +169,9 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
         shared && shared->works == Readiness::ready && seen.outcome == Outcome::fail && !seen.facts.role;
     if (!contested) step.changed |= track_role(claim, seen, check);
     else if (!claim.unclaimed) claim.unclaimed = seen.begun;
-    step.named = reports_of(check.kind).role && what_it_says() != before;
+    const bool was_excused = excused;
+    review_excuse(seen, check.timing);
+    step.named = (reports_of(check.kind).role && what_it_says() != before) || excused != was_excused;
     step.changed |= step.named;
     bool good = seen.outcome != Outcome::fail && facts.meet && facts.keep_up;
     step.changed |= good && failing();
@@ -198,6 +200,17 @@ void MemberHealth::hear_of_us(const Observation& seen, Step& step) {
     step.named = !claim.unreadable && claim.known.has_value();
     step.changed |= !claim.unreadable;
     if (!claim.unreadable) claim.unreadable = seen.ended;
+}
+
+void MemberHealth::review_excuse(const Observation& seen, const CheckTiming& timing) {
+    if (seen.inconclusive()) {
+        const bool ended = works.verdict == Readiness::unready && !excused && claim.claimed < works.since;
+        if (ended && claim.claims) claim.claims = false; // an excuse revives no claim
+        excused = true;
+    } else if (seen.outcome == Outcome::fail ? claim.roleless >= timing.fall
+                                             : works.verdict == Readiness::ready) {
+        excused = false;
+    }
 }
 
 void MemberHealth::fall(const Observation& seen, const CheckTiming& timing, Step& step) {

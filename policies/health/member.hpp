@@ -88,6 +88,8 @@ struct MemberHealth {
     Instant unanswered_since{};          ///< begin of that row's first look
     bool awaited = false;                ///< its next result is news, whatever it says: it was asked for
     bool held = false;                   ///< silent, and not believed (self-doubt)
+    /// It has failed inconclusively, and has neither recovered nor failed `fall` times otherwise since (L1a).
+    bool excused = false;
     std::array<std::string, 3> recent_failures; ///< newest last, for evidence
     std::optional<Shared> shared;               ///< unset: this node is alone
 
@@ -123,6 +125,9 @@ struct MemberHealth {
     Readiness ready() const;        ///< works and its facts satisfy the check
     bool failing() const { return works.fails > 0 || meets.fails > 0 || keeps_up.fails > 0; }
 
+    /// Down by evidence about the target itself, which ends its claim to be the primary (L13).
+    bool proved_down() const { return verdict() == Readiness::unready && !excused; }
+
     /// Nothing has answered there for `fall` looks (L15).
     bool dead(const CheckTiming& timing) const {
         return unanswered >= timing.fall && verdict() != Readiness::ready;
@@ -134,6 +139,7 @@ struct MemberHealth {
 
   private:
     void hear_of_us(const Observation& seen, Step& step);
+    void review_excuse(const Observation& seen, const CheckTiming& timing);
     void fall(const Observation& seen, const CheckTiming& timing, Step& step);
     void rise(const Observation& seen, const Check& check, Facts facts, Step& step);
 };

@@ -75,14 +75,15 @@ void merge(SiteClaim& site, const MemberState& m, Instant now, bool site_dead) {
     const Observation& last = m.health.last;
     const bool silent = silent_with_site(m, site_dead);
     const std::optional<bool> claims = silent ? std::optional(false) : claim_stands(m.health);
-    const bool down = m.health.verdict() == Readiness::unready && t.ended < m.health.since();
+    const bool down = m.health.proved_down() && t.ended < m.health.since();
     const bool young = now - t.ended <= believed_for(timing);
 
     ++site.databases;
     site.known &= claims.has_value();
     site.answers |= t.role.has_value() && !down && young;
     site.judged &= (t.role && young) || t.roleless >= timing.fall || down;
-    site.dark |= !silent && (last.begun == Instant{} || last.outcome == Outcome::unknown || m.health.held);
+    site.dark |= !silent && (last.begun == Instant{} || last.outcome == Outcome::unknown || m.health.held ||
+                             last.inconclusive());
     site.mute |= last.about_us() || hides_role(last, m.spec.check->kind);
     if (t.unreadable) site.unreadable = std::min(site.unreadable.value_or(*t.unreadable), *t.unreadable);
     if (t.role == Role::standby && !down && young) site.copies.push_back({t.system, t.epoch});
@@ -97,7 +98,7 @@ void merge(SiteClaim& site, const MemberState& m, Instant now, bool site_dead) {
 } // namespace
 
 std::optional<bool> claim_stands(const MemberHealth& h) {
-    const bool down = h.verdict() == Readiness::unready && h.claim.claimed < h.since();
+    const bool down = h.proved_down() && h.claim.claimed < h.since();
     return down ? std::optional(false) : h.claim.claims;
 }
 

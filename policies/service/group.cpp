@@ -130,7 +130,7 @@ void hear_risks(std::span<Turn> turns) {
 }
 
 /// Where the leader is: what it answers under `on_no_primary`, the primary's place, or its latch.
-std::optional<DatacenterIndex> place_of(const Turn& leader) {
+std::optional<DatacenterIndex> datacenter_led_to(const Turn& leader) {
     const auto& all = leader.c.service.endpoints;
     if (!leader.s.followed)
         return leader.s.active ? std::optional(all[*leader.s.active].datacenter) : std::nullopt;
@@ -157,7 +157,7 @@ void join(const Group& group, std::span<Turn> turns) {
 }
 
 void go_along(Turn& t, const Turn& leader) {
-    const auto site = place_of(leader);
+    const auto site = datacenter_led_to(leader);
     if (t.c.service.follows_primary() || t.frozen || !site) return;
     const auto to = t.c.service.endpoint_in(*site);
     if (!to || t.s.active == to) return;

@@ -131,7 +131,7 @@ std::vector<EndpointIndex> taken_out(const std::vector<EndpointState>& endpoints
     return out;
 }
 
-std::optional<Instant> when(bool so, Instant since) { return so ? std::optional(since) : std::nullopt; }
+std::optional<Instant> since_if(bool so, Instant since) { return so ? std::optional(since) : std::nullopt; }
 
 std::vector<Site> sites(const std::vector<EndpointIndex>& endpoints) {
     std::vector<Site> all;
@@ -176,13 +176,13 @@ template<class A, Is<ServiceState> S> void describe_told(A& a, S& s) {
           s.redundancy_since = left->since;
       });
     a("missed", s.missed);
-    a("missed_since", when(!s.missed.empty(), s.missed_since),
+    a("missed_since", since_if(!s.missed.empty(), s.missed_since),
       [&](auto t) { s.missed_since = t.value_or(Instant{}); });
-    a("all_down_since", when(s.all_down, s.all_down_since), [&](auto t) {
+    a("all_down_since", since_if(s.all_down, s.all_down_since), [&](auto t) {
         s.all_down = t.has_value();
         s.all_down_since = t.value_or(Instant{});
     });
-    a("excluded_since", when(s.all_excluded, s.excluded_since), [&](auto t) {
+    a("excluded_since", since_if(s.all_excluded, s.excluded_since), [&](auto t) {
         s.all_excluded = t.has_value();
         s.excluded_since = t.value_or(Instant{});
     });
@@ -196,7 +196,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("served", s.served || s.was_served, [&](auto served) { s.was_served = served; });
     a("active", placed ? std::optional(Site{*s.active}) : std::nullopt,
       [&](auto at) { s.active = at ? std::optional(at->endpoint) : std::nullopt; });
-    a("active_since", when(placed && s.active_since != Instant{}, s.active_since),
+    a("active_since", since_if(placed && s.active_since != Instant{}, s.active_since),
       [&](auto t) { s.active_since = t.value_or(Instant{}); });
     a("moves", s.moves);
     a("followed", s.followed);

@@ -27,11 +27,39 @@ bool passes(const EndpointState& e) { return usable_here(e); }
 
 bool has_answer(const Endpoint& e) { return !e.addresses.empty() || e.cname; }
 
-/// One without any address could not be answered anyway: it is waited for only so long.
+/// The endpoint passes, and its databases do not report that they are all standbys.
+bool can_take_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    bool primary = false, standby = false;
+    c.each_stateful(e, [&](const MemberState& m) {
+        primary |= m.health.claim.known == Role::primary;
+        standby |= m.health.claim.known == Role::standby;
+    });
+    const bool needs_primary = std::holds_alternative<ActivePassive>(c.service.policy);
+    return passes(s.endpoints[e]) && (primary || !standby || !needs_primary);
+}
+
+/// Its database cannot be read, it has no place to keep, and another endpoint can serve. `unknown` only holds
+/// something that exists.
+bool is_outranked(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (s.endpoints[e].assessment.stateful != Readiness::undecided || c.service.follows_primary())
+        return false;
+    if (s.active == e || std::ranges::find(s.last_good, e) != s.last_good.end()) return false;
+    bool unreadable = false;
+    c.each_stateful(e, [&](const MemberState& m) {
+        unreadable |= m.health.last.begun != Instant{} && m.health.last.outcome == Outcome::unknown;
+    });
+    for (EndpointIndex other = 0; unreadable && other < s.endpoints.size(); ++other)
+        if (other != e && can_take_writes(s, c, other)) return true;
+    return false;
+}
+
+/// One without any address could not be answered anyway, and one that is outranked would not be: they are
+/// waited for only so long.
 bool is_judged(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const EndpointState& state = s.endpoints[e];
     if (state.excluded || (state.readiness != Readiness::undecided && !state.presumed)) return true;
-    return !has_answer(c.service.endpoints[e]) && c.now.mono - s.born >= long_opening;
+    return c.now.mono - s.born >= long_opening &&
+           (!has_answer(c.service.endpoints[e]) || is_outranked(s, c, e));
 }
 bool is_judged(const Turn& t, EndpointIndex e) { return is_judged(t.s, t.c, e); }
 
@@ -123,7 +151,9 @@ template<class F> Chosen those(const Turn& t, F&& wanted) {
 }
 
 Chosen passed_or_open(const Turn& t) {
-    return those(t, [&](EndpointIndex e) { return passes(t.s.endpoints[e]) || !is_judged(t, e); });
+    return those(t, [&](EndpointIndex e) {
+        return passes(t.s.endpoints[e]) || (!is_judged(t, e) && !is_outranked(t.s, t.c, e));
+    });
 }
 
 /// What has passed, and what keeps its place. Where there is no order, all the traffic of a service is not

@@ -109,6 +109,37 @@ ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
     return its;
 }
 
+/// A check of the database that is down by inconclusive failures; null: there is none.
+const MemberState* excused_member(const ServiceContext& c, EndpointIndex e) {
+    const MemberState* found = nullptr;
+    c.each_stateful(e, [&](const MemberState& m) {
+        if (m.health.excused && m.health.verdict() == Readiness::unready) found = &m;
+    });
+    return found;
+}
+
+/// The check that makes a site ineligible for a service or its group, if only inconclusive failures do (L1a).
+/// Null: none does, or there is a conclusive failure as well.
+const MemberState* only_inconclusive(const ServiceContext& c, EndpointIndex e) {
+    const MemberState* found = nullptr;
+    const auto is_conclusive = [&](const ServiceContext& its, EndpointIndex there) {
+        if (application_fails(its, there)) return true;
+        if (its.service.follows_primary()) return false; // its database does not decide where the group is
+        const MemberState* excused = excused_member(its, there);
+        if (excused) found = excused;
+        const Assessment a = assess(its.service, its.service.endpoints[there], its.bound[there], its.members,
+                                    Measure::verdict);
+        return !excused && a.stateful == Readiness::unready;
+    };
+    if (!c.service.group || !c.binding) return is_conclusive(c, e) ? nullptr : found;
+    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
+        const ServiceContext its = context_of(c, other);
+        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
+        if (there && is_conclusive(its, *there)) return nullptr;
+    }
+    return found;
+}
+
 /// Every service that uses this database is down in the site: nobody is served there any more. One that has
 /// no application to look at is served as long as its database is.
 bool all_users_down(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -362,7 +393,8 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
     };
     const bool failed = w.database_down.has_value();
     note(w.database_down, database_fails(c, e));
-    const bool others_fail = s.endpoints[e].group_verdict == Readiness::unready; // others of its group
+    const bool others_fail = // others of its group
+        s.endpoints[e].group_verdict == Readiness::unready && !only_inconclusive(c, e);
     note(w.application_down, others_fail || (application_fails(c, e) && !may_be_ours(c, e)));
     if (w.database_down && !failed && site.known) {
         w.losses.push_back(c.now.mono);
@@ -384,6 +416,12 @@ Outage outage_of(const ServiceState& s, const ServiceContext& c, std::span<const
 
 Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since) {
     const auto& hooks = c.service.hooks;
+    if (const MemberState* m = hooks.empty() ? nullptr : only_inconclusive(c, e))
+        return {.kind = Outage::Kind::database_down,
+                .person = "the check " + m->spec.check->name + " in " + c.datacenter(e) +
+                          " fails in a way that may concern Fairway alone, so no hook starts automatically",
+                .starts = c.now.mono,
+                .asks = c.now.mono};
     if (!c.service.stateful || (!hooks.contains(Hook::Step::fence) && !hooks.contains(Hook::Step::promote)))
         return {};
     const auto judged = [&](Outage o) {
@@ -408,7 +446,9 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
 }
 
 Outage outage_of_group(const ServiceContext& c, EndpointIndex e) {
-    if (!c.votes || outage_of_active(c, e, c.now.mono).kind == Outage::Kind::none) return {};
+    Outage own = outage_of_active(c, e, c.now.mono);
+    if (only_inconclusive(c, e)) return own;
+    if (!c.votes || own.kind == Outage::Kind::none) return {};
     return with_votes({.kind = Outage::Kind::application_down}, c, e);
 }
 

@@ -32,7 +32,8 @@ Outage outage_of(const ServiceState& s, const ServiceContext& c, std::span<const
 /// `since`. Kind `none`: its runbook touches no data, and nothing is waited for.
 Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since);
 
-/// The same where only another service of the group fails. Nothing but the votes holds its runbook back.
+/// The same where only another service of the group fails. Only the votes and inconclusive failures hold its
+/// runbook back.
 Outage outage_of_group(const ServiceContext& c, EndpointIndex e);
 
 /// In a cluster: a database of the site is down by the votes, and passes for a node that is heard.

@@ -138,6 +138,10 @@ A check of a database asks one question: which role has this server, and does it
 
 The tables below list what each type of check knows. An answer that is not in the table of its check speaks about us, too.
 The reason is the word in the log, in `fairwayctl` and in metrics.
+
+Two results are *inconclusive failures*: an HTTP status that speaks about us, if the `http` or `https` check names its `status`; and the
+program of an `exec` check that is killed by a signal, unless the kernel killed it for lack of memory. After `fall` of them the target is
+ineligible. They start no hook and end no claim to be the primary: a service with hooks needs approval to leave the datacenter.
 )";
 
 std::string section(const AnswerTable& table) {

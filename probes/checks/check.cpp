@@ -43,8 +43,9 @@ Finding beside_certificate(Finding found, std::optional<WallTime> ends, const Tl
     if (left >= tls.expiry_warning) return found;
     const bool over = left <= Duration::zero();
     found.reason = over ? Reason::expired_certificate : Reason::expiring_certificate;
-    found.detail = printable(found.detail + (over ? ", its certificate has ended at " + to_string(*ends)
-                                                  : ", the certificate ends in " + brief(left)));
+    found.detail =
+        printable(found.detail + (over ? ", its certificate has ended at " + fairway::to_string(*ends)
+                                       : ", the certificate ends in " + brief(left)));
     return found;
 }
 

@@ -33,7 +33,7 @@ Finding judge(const DnsCheck& check, const DnsReply& reply) {
     const std::string rcode = reply.rcode < rcodes.size() ? rcodes[reply.rcode] : std::to_string(reply.rcode);
     if (rcode != check.rcode) return because(Reason::wrong_status, rcode);
     if (!reply.missing.empty()) return because(Reason::body_mismatch, rcode + ", without " + reply.missing);
-    return pass(rcode + ", " + counted(reply.answers, "record"));
+    return pass(rcode + ", " + fairway::counted(reply.answers, "record"));
 }
 
 /// The next datagram that bears the question's id; others are of somebody else's making.

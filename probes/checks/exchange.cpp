@@ -16,14 +16,13 @@ constexpr Duration greeting_takes = 10s;
 
 bool digit(char c) { return c >= '0' && c <= '9'; }
 
-/// Servers of mail and files speak first (RFC 5321 section 3.1, RFC 959 section 5.4, RFC 3501 section 7.1).
-/// Who speaks before them is taken for a spammer (Postfix, postscreen(8)), so what is sent to them is said
-/// once they have.
-bool is_greeting(std::string_view expected) {
+/// Mail and file servers speak first (RFC 5321 section 3.1, RFC 959 section 5.4, RFC 3501 section 7.1), and
+/// some block a client that does not wait for the greeting (Postfix, postscreen(8)).
+bool resembles_greeting(std::string_view expected) {
     return expected.starts_with("220") || expected.starts_with("* OK");
 }
 
-/// A word of SMTP or FTP, whose reply is a number: a greeting comes before it, whatever is expected.
+/// An SMTP or FTP command with a numeric reply: the server certainly sends a greeting.
 bool follows_greeting(const Exchange& e) {
     constexpr std::array<std::string_view, 9> words{"EHLO", "HELO", "LHLO", "QUIT",    "NOOP",
                                                     "HELP", "FEAT", "SYST", "STARTTLS"};
@@ -66,30 +65,36 @@ Task<std::optional<Finding>> hear(Stream& stream, std::string& came, Reason& sil
 
 } // namespace
 
-Task<Finding> talk(const Exchange& exchange, Stream& stream, std::string stands, Reason& silence,
+Task<Finding> talk(const Exchange& exchange, Stream& stream, std::string stands, const Look& at,
                    Farewell& farewell) {
-    const bool greeted = is_greeting(exchange.expect);
-    silence = Reason::timeout_first_byte;
+    at.silence = Reason::timeout_first_byte;
     std::string came;
-    if (!greeted && follows_greeting(exchange)) {
-        Task<std::optional<Finding>> greeting = hear(stream, came, silence, is_whole);
-        const std::optional<Finding> wrong = co_await greeting;
-        if (wrong) co_return *wrong;
-        came.clear();
+    const auto expected = [&](const std::string& text) { return text.find(exchange.expect) != text.npos; };
+    const bool greets = follows_greeting(exchange);
+    if (greets || resembles_greeting(exchange.expect)) {
+        // The expected text alone is only a hint: the server may as well wait for the client.
+        const Duration timeout = at.spec.check->timing.timeout, limit = greets ? 2 * timeout : timeout / 2;
+        const auto enough = [&](const std::string& text) { return expected(text) || is_whole(text); };
+        Task<std::optional<Finding>> greeting = hear(stream, came, at.silence, enough);
+        Task<std::optional<std::optional<Finding>>> limited =
+            with_timeout(at.loop(), limit, std::move(greeting));
+        const auto wrong = co_await limited;
+        if (wrong && *wrong) co_return **wrong;
+        if (expected(came)) {
+            farewell = {exchange.send, std::move(came)};
+            co_return pass("the expected came");
+        }
     }
-    if (!greeted && !exchange.send.empty()) {
+    if (!exchange.send.empty()) {
         Task<Heard> writing = stream.write(exchange.send);
         const Heard written = co_await writing;
         if (written.reason != Reason::ok) co_return because(written.reason, written.detail);
     }
     if (exchange.expect.empty()) co_return pass(std::move(stands));
 
-    const auto expected = [&](const std::string& text) { return text.find(exchange.expect) != text.npos; };
-    Task<std::optional<Finding>> answer = hear(stream, came, silence, expected);
+    Task<std::optional<Finding>> answer = hear(stream, came, at.silence, expected);
     const std::optional<Finding> wrong = co_await answer;
-    if (wrong) co_return *wrong;
-    if (greeted) farewell = {exchange.send, std::move(came)};
-    co_return pass("the expected came");
+    co_return wrong ? *wrong : pass("the expected came");
 }
 
 Task<void> take_leave(Loop& loop, Stream stream, Farewell farewell) {

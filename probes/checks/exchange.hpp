@@ -13,7 +13,7 @@ struct Farewell {
 };
 
 /// `stands` is what is told if nothing is expected.
-Task<Finding> talk(const Exchange& exchange, Stream& stream, std::string stands, Reason& silence,
+Task<Finding> talk(const Exchange& exchange, Stream& stream, std::string stands, const Look& at,
                    Farewell& farewell);
 
 /// Says it, and closes in order. Takes some seconds at most.

@@ -63,11 +63,9 @@ Finding judge(const ProgramEnd& end) {
     if (end.cut) return because(Reason::oversize_body, "more than 64 KiB of output");
     const std::string said =
         end.output.empty() || end.output.starts_with('{') ? "" : ": " + first_line(end.output);
-    // Nobody says anything about the target with SIGKILL: the kernel sends it where memory is short, or a
-    // person. `timeout -s KILL` gives the same status, and then the target has not answered.
+    // Other causes of SIGKILL count against the target: `timeout -s KILL` ends so when it has not answered.
     if (end.starved && (end.signal == SIGKILL || end.status == killed_status))
         return because(Reason::local_limit, "the kernel ended it because memory was short");
-    if (end.signal == SIGKILL) return because(Reason::local_limit, "ended by signal 9 from elsewhere");
     if (end.signal != 0)
         return because(Reason::reported_down, "ended by signal " + std::to_string(end.signal) + said);
     if (end.status != 0)

@@ -18,11 +18,11 @@ constexpr bool flexible(KafkaApi api) { return api == KafkaApi::describe_quorum;
 std::string text(std::string_view s) { return counted(s, 2); }
 
 /// A length of -1 is null.
-std::string_view text_in(BigEndian& b) {
+std::string_view string_in(BigEndian& b) {
     const std::int16_t size = b.int16();
     return size < 0 ? std::string_view() : b.octets(static_cast<std::size_t>(size));
 }
-std::string_view bytes_in(BigEndian& b) {
+std::string_view octets_in(BigEndian& b) {
     const std::int32_t size = b.int32();
     return size < 0 ? std::string_view() : b.octets(static_cast<std::size_t>(size));
 }
@@ -62,7 +62,7 @@ void pass_tags(BigEndian& b) {
 KafkaTopic topic_in(BigEndian& b, std::int16_t version) {
     KafkaTopic t;
     t.error = b.int16();
-    t.name = text_in(b);
+    t.name = string_in(b);
     b.octets(1); // whether it is Kafka's own
     for (std::size_t n = count_in(b); n > 0 && !b.broken(); --n) {
         KafkaPartition& p = t.partitions.emplace_back();
@@ -148,7 +148,7 @@ std::optional<KafkaHandshake> kafka_handshake_in(std::string_view body) {
     BigEndian b(body);
     KafkaHandshake h;
     h.error = b.int16();
-    for (std::size_t n = count_in(b); n > 0 && !b.broken(); --n) h.mechanisms.emplace_back(text_in(b));
+    for (std::size_t n = count_in(b); n > 0 && !b.broken(); --n) h.mechanisms.emplace_back(string_in(b));
     return whole(b, std::move(h));
 }
 
@@ -158,8 +158,8 @@ std::optional<KafkaLogin> kafka_login_in(std::string_view body) {
     BigEndian b(body);
     KafkaLogin l;
     l.error = b.int16();
-    l.message = text_in(b);
-    l.token = bytes_in(b);
+    l.message = string_in(b);
+    l.token = octets_in(b);
     return whole(b, std::move(l));
 }
 
@@ -176,11 +176,11 @@ std::optional<KafkaMetadata> kafka_metadata_in(std::int16_t version, std::string
     b.octets(4); // for how long we were held back
     for (std::size_t n = count_in(b); n > 0 && !b.broken(); --n) {
         m.brokers.push_back(b.int32());
-        text_in(b); // host
+        string_in(b); // host
         b.octets(4);
-        text_in(b); // rack
+        string_in(b); // rack
     }
-    m.cluster = text_in(b);
+    m.cluster = string_in(b);
     m.controller = b.int32();
     for (std::size_t n = count_in(b); n > 0 && !b.broken(); --n) m.topics.push_back(topic_in(b, version));
     return whole(b, std::move(m));
@@ -222,15 +222,15 @@ std::optional<std::vector<KafkaMinimum>> kafka_minima_in(std::int16_t version, s
     for (std::size_t n = count_in(b); n > 0 && !b.broken(); --n) {
         KafkaMinimum& m = minima.emplace_back();
         m.error = b.int16();
-        m.message = text_in(b);
+        m.message = string_in(b);
         b.octets(1);
-        m.topic = text_in(b);
+        m.topic = string_in(b);
         for (std::size_t k = count_in(b); k > 0 && !b.broken(); --k) {
-            const std::string_view name = text_in(b), value = text_in(b);
+            const std::string_view name = string_in(b), value = string_in(b);
             b.octets(3); // read-only; a default, or since version 1 its source; sensitive
             if (version >= 1)
                 for (std::size_t i = count_in(b); i > 0 && !b.broken(); --i)
-                    text_in(b), text_in(b), b.octets(1);
+                    string_in(b), string_in(b), b.octets(1);
             if (name == minimum_key) std::from_chars(value.data(), value.data() + value.size(), m.replicas);
         }
     }

@@ -83,7 +83,7 @@ enum Column : std::size_t {
     columns
 };
 
-using Row = std::vector<std::optional<std::string>>;
+using Columns = std::vector<std::optional<std::string>>;
 
 std::optional<std::uint64_t> number(const std::optional<std::string>& text, int base = 10) {
     std::uint64_t n = 0;
@@ -97,7 +97,7 @@ std::optional<Duration> seconds(const std::optional<std::string>& text) {
     return text && read_lag(*text, 1, d) ? d : std::nullopt;
 }
 
-Facts facts_of(const Row& row) {
+Facts facts_of(const Columns& row) {
     Facts f;
     f.role = row[in_recovery] == "t" ? Role::standby : Role::primary;
     f.read_only = row[read_only] == "on";

@@ -126,7 +126,7 @@ Finding judge(const PrometheusCheck& check, const std::string& datacenter, const
         const std::string bad = find_facts(check.facts, *json->part("/data/result/0"), facts);
         if (!bad.empty()) return no_data("no such fact: " + bad);
     }
-    return pass(counted(count, "sample"), std::move(facts));
+    return pass(fairway::counted(count, "sample"), std::move(facts));
 }
 
 } // namespace

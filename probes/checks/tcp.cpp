@@ -14,7 +14,7 @@ Task<Finding> look(const TcpCheck& check, Look at) {
 
     Stream stream(at.loop(), std::move(c.socket), at.address);
     Farewell farewell;
-    Task<Finding> talking = talk(check.exchange, stream, "connected", at.silence, farewell);
+    Task<Finding> talking = talk(check.exchange, stream, "connected", at, farewell);
     Finding found = co_await talking;
     at.tools.closing.spawn(take_leave(at.loop(), std::move(stream), std::move(farewell)));
     co_return found;

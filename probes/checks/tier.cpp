@@ -51,18 +51,32 @@ bool serves_both_tiers(const CheckKind& kind) {
            std::holds_alternative<ExecCheck>(kind);
 }
 
-/// A program that does not run, or crashes, has said nothing of the store (POSIX, Shell Command Language,
-/// section 2.8.2: what is not there, and what may not be executed).
-bool has_not_asked(std::string_view detail) {
+/// A program that does not run has not asked the store (POSIX, Shell Command Language, section 2.8.2: not
+/// found, and not executable).
+bool has_not_run(std::string_view detail) {
     const std::string_view end = detail.substr(0, detail.find(':'));
-    return end == "exit status 126" || end == "exit status 127" || end.starts_with("ended by signal ");
+    return end == "exit status 126" || end == "exit status 127";
 }
 
-Finding of_store(Finding found) {
+/// A failure that makes the target ineligible, and proves nothing about its role.
+Finding inconclusive(Finding found) {
+    found.outcome = Outcome::fail;
+    found.perhaps_ours = true;
+    return found;
+}
+
+Finding of_store(Finding found, const CheckKind& kind) {
     if (found.outcome != Outcome::fail) return found;
-    if (has_not_asked(found.detail)) return because(Reason::no_data, found.detail);
+    if (has_not_run(found.detail)) return because(Reason::no_data, found.detail);
+    if (found.detail.starts_with("ended by signal ")) return inconclusive(std::move(found));
+    const auto* http = std::get_if<HttpCheck>(&kind);
     const bool no_json = found.detail.ends_with("no JSON");
-    const KnownAnswer* known = find_answer(both_tiers_answers, no_json ? "no JSON" : found.detail);
+    const bool accepted_status = http && found.reason != Reason::wrong_status;
+    const KnownAnswer* known = no_json           ? find_answer(both_tiers_answers, "no JSON")
+                               : accepted_status ? nullptr
+                                                 : find_answer(both_tiers_answers, found.detail);
+    if (known && http && http->names_status && !no_json)
+        return inconclusive(finding_of(*known, found.detail));
     if (!known) known = find_answer(connection_answers, to_string(found.reason));
     return known && known->speaks == Speaks::of_us ? finding_of(*known, found.detail) : found;
 }
@@ -75,7 +89,8 @@ Task<Finding> look(Look at) {
     const CheckKind& kind = at.spec.check->kind;
     Task<Finding> looking = std::visit([&](const auto& k) { return look(k, at); }, kind);
     Finding found = co_await looking;
-    co_return at.spec.stateful&& serves_both_tiers(kind) ? of_store(std::move(found)) : std::move(found);
+    co_return at.spec.stateful&& serves_both_tiers(kind) ? of_store(std::move(found), kind)
+                                                         : std::move(found);
 }
 
 } // namespace fairway::probes

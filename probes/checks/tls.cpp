@@ -23,9 +23,8 @@ Task<Finding> look(const TlsCheck& check, Look at) {
     if (shaken.reason != Reason::ok) co_return because(shaken.reason, shaken.detail);
 
     Farewell farewell;
-    Task<Finding> talking =
-        talk(check.exchange, stream, stream.resumed() ? "session resumed" : "session established", at.silence,
-             farewell);
+    Task<Finding> talking = talk(check.exchange, stream,
+                                 stream.resumed() ? "session resumed" : "session established", at, farewell);
     Finding said = co_await talking;
     Finding found =
         beside_certificate(std::move(said), stream.certificate_ends(), check.tls_settings, at.loop());

@@ -30,10 +30,10 @@ constexpr std::array zookeeper_known{
     KnownAnswer{"reset", "the same", Speaks::of_us, Reason::not_admitted},
 };
 
-constexpr std::size_t longest = 16384; // bytes; what it says is some hundred
+constexpr std::size_t longest_reply = 16384; // bytes; what it says is some hundred
 
 /// Of "Name: value" on a line of its own.
-std::string_view field(std::string_view text, std::string_view name) {
+std::string_view value_in(std::string_view text, std::string_view name) {
     for (std::size_t at = 0; at < text.size();) {
         const std::size_t end = std::min(text.find('\n', at), text.size());
         const std::string_view line = text.substr(at, end - at);
@@ -53,15 +53,15 @@ std::optional<std::uint64_t> epoch_of(std::string_view zxid) {
     return n >> 32;
 }
 
-Finding judge(std::string_view said) {
+Finding judge_server(std::string_view said) {
     Facts facts;
     if (const KnownAnswer* known = find_answer(zookeeper_answers, said)) {
         if (known->speaks == Speaks::of_us) return finding_of(*known, "add srvr to 4lw.commands.whitelist");
         facts.quorum = false;
         return finding_of(*known, "not serving: no quorum", std::move(facts));
     }
-    const std::string_view mode = field(said, "Mode");
-    facts.epoch = epoch_of(field(said, "Zxid"));
+    const std::string_view mode = value_in(said, "Mode");
+    facts.epoch = epoch_of(value_in(said, "Zxid"));
     facts.quorum = facts.synchronous = true;
     if (mode == "leader" || mode == "standalone") facts.role = Role::primary;
     else if (mode == "follower" || mode == "observer") facts.role = Role::standby;
@@ -88,6 +88,8 @@ constinit const AnswerTable zookeeper_answers{"zookeeper", zookeeper_known};
 Task<Finding> look(const ZookeeperCheck& check, Look at) {
     Task<Opened> opening = open_stream(at, check.tls ? &check.tls_settings : nullptr, check.sni);
     Opened opened = co_await opening;
+    if (!opened.stream && opened.problem.reason == Reason::reset) // before connect() was seen to succeed
+        co_return broken_off({.reason = Reason::reset}, true);
     if (!opened.stream) co_return std::move(opened.problem);
     Stream& stream = *opened.stream;
     Task<Heard> saying = say(stream, at, "srvr");
@@ -103,9 +105,9 @@ Task<Finding> look(const ZookeeperCheck& check, Look at) {
         if (more.text.empty()) break;
         at.silence = Reason::timeout_body;
         came += more.text;
-        if (came.size() > longest) co_return by_connection(Reason::oversize_body, "more than 16 KiB");
+        if (came.size() > longest_reply) co_return by_connection(Reason::oversize_body, "more than 16 KiB");
     }
-    Finding found = judge(came);
+    Finding found = judge_server(came);
     found = beside_certificate(std::move(found), stream.certificate_ends(), check.tls_settings, at.loop());
     at.tools.closing.spawn(Stream::close(std::move(stream)));
     co_return found;

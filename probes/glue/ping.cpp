@@ -34,7 +34,7 @@ struct EchoPacket {
     std::array<char, 8> payload{'f', 'a', 'i', 'r', 'w', 'a', 'y', 0}; // whose it is, for who wonders
 };
 
-using Place = std::pair<IpAddress, std::uint16_t>; // whom, sequence
+using Echoed = std::pair<IpAddress, std::uint16_t>; // whom, sequence
 
 /// RFC 1071.
 std::uint16_t checksum(const EchoPacket& p) {
@@ -50,7 +50,7 @@ std::uint16_t checksum(const EchoPacket& p) {
 /// sees every host's, in IPv4 with the IP header in front.
 class Pinger {
   public:
-    Pinger(Loop& loop, Family family, std::function<void(const Place&, Echo)> heard);
+    Pinger(Loop& loop, Family family, std::function<void(const Echoed&, Echo)> heard);
     int error() const { return error_; } ///< errno: there is no socket
     int send(const IpAddress& to, std::uint16_t sequence, const std::optional<IpAddress>& from);
 
@@ -63,7 +63,7 @@ class Pinger {
 
     Loop& loop_;
     const Family family_;
-    std::function<void(const Place&, Echo)> heard_;
+    std::function<void(const Echoed&, Echo)> heard_;
     bool raw_ = false;
     const std::uint16_t id_ = static_cast<std::uint16_t>(std::random_device()());
     int error_ = 0;
@@ -71,7 +71,7 @@ class Pinger {
     Loop::HandlePtr watch_;
 };
 
-Pinger::Pinger(Loop& loop, Family family, std::function<void(const Place&, Echo)> heard)
+Pinger::Pinger(Loop& loop, Family family, std::function<void(const Echoed&, Echo)> heard)
     : loop_(loop), family_(family), heard_(std::move(heard)) {
     open();
     if (socket_) arm();
@@ -204,7 +204,7 @@ bool Pinger::read_error() {
 
 struct Ping::Impl {
     Loop& loop;
-    std::map<Place, Completion<Echo>::Setter> waiting;
+    std::map<Echoed, Completion<Echo>::Setter> waiting;
     std::optional<Pinger> v4, v6;
     std::uint16_t sequence = 0;
 
@@ -212,7 +212,7 @@ struct Ping::Impl {
     Pinger& pinger(Family f) {
         auto& p = f == Family::v4 ? v4 : v6;
         if (!p || p->error() != 0)
-            p.emplace(loop, f, [this](const Place& at, Echo e) {
+            p.emplace(loop, f, [this](const Echoed& at, Echo e) {
                 if (const auto w = waiting.find(at); w != waiting.end()) w->second(std::move(e));
             });
         return *p;
@@ -223,7 +223,7 @@ namespace {
 
 struct Waiting {
     Ping::Impl& ping;
-    Place place;
+    Echoed place;
     ~Waiting() { ping.waiting.erase(place); }
 };
 

@@ -167,7 +167,7 @@ Task<Result> query(Loop& loop, PGconn* c, const std::string& sql, bool& reset) {
     }
 }
 
-PgAnswer read(PGconn* c, const PGresult* r, const SocketAddress& to, bool reset) {
+PgAnswer read_answer(PGconn* c, const PGresult* r, const SocketAddress& to, bool reset) {
     PgAnswer a;
     if (!r) return failed(c, to, reset);
     if (PQresultStatus(r) == PGRES_TUPLES_OK && PQntuples(r) == 1) {
@@ -209,7 +209,7 @@ Task<PgAnswer> ask(Loop& loop, PgQuestion question, Reason& silence) {
     silence = Reason::timeout_first_byte;
     Task<Result> asking = query(loop, session.get(), question.sql, reset);
     const Result result = co_await asking;
-    PgAnswer answer = read(session.get(), result.get(), question.address, reset);
+    PgAnswer answer = read_answer(session.get(), result.get(), question.address, reset);
     const bool verified = question.sslmode.starts_with("verify") || !question.ca_file.empty();
     const auto ends = verified ? certificate_ends_of(PQgetssl(session.get())) : std::nullopt;
     answer.certificate_ends = ends;
@@ -217,7 +217,7 @@ Task<PgAnswer> ask(Loop& loop, PgQuestion question, Reason& silence) {
 
     Task<Result> asking_less = query(loop, session.get(), question.simpler, reset);
     const Result less = co_await asking_less;
-    answer = read(session.get(), less.get(), question.address, reset);
+    answer = read_answer(session.get(), less.get(), question.address, reset);
     answer.certificate_ends = ends;
     answer.simpler = true;
     co_return answer;

@@ -55,7 +55,7 @@ const std::string& kept_key(Scram::Hash hash, std::string_view password, std::st
     return keys[account] = salted(hash, password, salt, iterations);
 }
 
-std::string base64(std::string_view text) {
+std::string to_base64(std::string_view text) {
     std::vector<unsigned char> out(text.size() / 3 * 4 + 5); // and a zero
     const int size = EVP_EncodeBlock(out.data(), octets(text), static_cast<int>(text.size()));
     return {reinterpret_cast<const char*>(out.data()), static_cast<std::size_t>(size)};
@@ -83,7 +83,7 @@ std::string_view attribute(std::string_view message, char name) {
 }
 
 /// A comma and an equals sign have a meaning in a message.
-std::string escaped(std::string_view user) {
+std::string sasl_name(std::string_view user) {
     std::string out;
     for (const char c : user) {
         if (c == ',') out += "=2C";
@@ -101,7 +101,7 @@ Scram::Scram(Hash hash, std::string_view user, std::string password, std::string
     : hash_(hash),
       password_(std::move(password)),
       nonce_(std::move(nonce)),
-      bare_("n=" + escaped(user) + ",r=" + nonce_) {}
+      bare_("n=" + sasl_name(user) + ",r=" + nonce_) {}
 
 std::string Scram::first() const { return no_channel_binding + bare_; }
 
@@ -115,13 +115,13 @@ std::optional<std::string> Scram::proof(std::string_view server_first) {
     if (!nonce.starts_with(nonce_) || nonce.size() == nonce_.size()) return std::nullopt;
 
     const std::string& key = kept_key(hash_, password_, *salt, iterations);
-    const std::string without_proof = "c=" + base64(no_channel_binding) + ",r=" + std::string(nonce);
+    const std::string without_proof = "c=" + to_base64(no_channel_binding) + ",r=" + std::string(nonce);
     const std::string all = bare_ + "," + std::string(server_first) + "," + without_proof;
     std::string proof = keyed(hash_, key, "Client Key");
     const std::string signature = keyed(hash_, hashed(hash_, proof), all);
     for (std::size_t i = 0; i < proof.size(); ++i) proof[i] = static_cast<char>(proof[i] ^ signature[i]);
-    signature_ = base64(keyed(hash_, keyed(hash_, key, "Server Key"), all));
-    return without_proof + ",p=" + base64(proof);
+    signature_ = to_base64(keyed(hash_, keyed(hash_, key, "Server Key"), all));
+    return without_proof + ",p=" + to_base64(proof);
 }
 
 bool Scram::proven(std::string_view server_final) const {
@@ -131,7 +131,7 @@ bool Scram::proven(std::string_view server_final) const {
 std::string fresh_nonce() {
     std::array<unsigned char, 18> random{};
     RAND_bytes(random.data(), static_cast<int>(random.size()));
-    return base64({reinterpret_cast<const char*>(random.data()), random.size()});
+    return to_base64({reinterpret_cast<const char*>(random.data()), random.size()});
 }
 
 } // namespace fairway::probes
