@@ -1,25 +1,12 @@
+# The test programs in C++. tests/programs.table says when each runs; `meson test` runs the unit and simulator tests alone.
+
 # Debian's doctest is one header and tells only CMake of itself.
 assert(cpp.has_header('doctest/doctest.h'), 'doctest-dev is missing: packaging/install-packages build')
 doctest_dep = declare_dependency()
 
-# Stories with real processes: Debian's Python, standard library only; tests/lab is their vocabulary.
-lab_python = find_program('/usr/bin/python3')
-lab_env = {'FAIRWAY_BUILD': meson.project_build_root(), 'PYTHONUNBUFFERED': '1'}
-lab_programs = [fairwayd, fairwayctl]
+join = [find_program('python3'), '-B', files('join.py'), '@INPUT@']
 
 subdir('unit')
 subdir('sim')
-subdir('wire')
-subdir('integration')
-subdir('packaging')
-test('drills', lab_python, args: ['-B', files('drills/run'), '--short'], suite: 'integration', is_parallel: false, env: lab_env,
-  depends: lab_programs, timeout: 300)
-fs = import('fs')
-foreach folder : ['fuzz', 'bench']
-  if fs.exists(folder / 'meson.build')
-    subdir(folder)
-  endif
-endforeach
-
-test('include_rules', lab_python, args: ['-B', files('include_rules.py')], suite: 'unit')
-test('lint', lab_python, args: ['-B', files('lint')], suite: 'unit', timeout: 600, priority: 30)
+subdir('fuzz')
+subdir('bench')

@@ -149,6 +149,38 @@ class Bench:
         yield ("client subnet, 4,096 networks", "g%06u.gtm.test", 100, {"subnet": 1},
                (SOA, networks, {"latency.csv": table}))
 
+    # ------------------------------------------------------------ the same names served by gdnsd
+
+    def start_gdnsd(self, zone, plugins):
+        home, at = self.lab.directory / f"gdnsd{next(self.numbers)}", ("127.0.0.1", self.lab.free_port("127.0.0.1"))
+        (home / "zones").mkdir(parents=True)
+        (home / "zones" / "gtm.test").write_text(zone.replace("$ORIGIN gtm.test.\n", ""))
+        (home / "config").write_text(f"options => {{ listen => {{ {at[0]}:{at[1]} => {{ udp_threads => 1, tcp_threads => 1 }} }}, "
+                                     f"run_dir => {home}/run, state_dir => {home}/state }}\nplugins => {{ {plugins} }}\n")
+        with self.on_core(SERVER):
+            process = Process(self.lab, home.name, ["gdnsd", "-c", home, "start"])
+        process.dns = at
+        wait_until("gdnsd's first answer", lambda: answers(process, "ns1.gtm.test"), 60)
+        return process
+
+    def gdnsd(self):
+        resources = "\n".join(f"r{i} => {{ " + ", ".join(f"dc{k} => [203.0.113.{(4 * i + k) % 250 + 1}, {4 - k}]" for k in range(4)) + " }"
+                              for i in range(1_000))
+        balanced = SOA + "".join(f"d{i:06d} 60 DYNA weighted!r{i}\n" for i in range(1_000))
+        for figure, name, count, ours, theirs in (
+                ("100,000 static names", "n%06u.gtm.test", 100_000, (static_zone(100_000),), (static_zone(100_000), "")),
+                ("1,000 weighted names x 4", "d%06u.gtm.test", 1_000, (SOA, weighted(1_000, 4)),
+                 (balanced, f"weighted => {{ service_types => up, multi => false,\n{resources}\n}}"))):
+            server, peer = self.fairway(*ours), self.start_gdnsd(*theirs)
+            for sockets, peers in ((8, "8 peers"), (192, "every query another peer")):
+                ratios = []
+                for _ in range(self.options.runs):
+                    other = self.load(peer.dns, name, count, peer.pid, sockets=sockets)
+                    ratios.append(self.load(server.dns, name, count, server.process.pid, sockets=sockets)["cpu_us"] / other["cpu_us"])
+                self.row(f"{figure}, {peers}: CPU, x gdnsd", ratios, "1.00", digits=3)
+            server.stop()
+            peer.stop()
+
     # ------------------------------------------------------------ a signed zone beside the same one without a key
 
     def zone_key(self):
@@ -339,7 +371,7 @@ def main():
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build-release")
     parser.add_argument("--runs", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=1)
-    parser.add_argument("--only", default=".", help="cpu | signed | transfer | instructions | latency | start | verdicts")
+    parser.add_argument("--only", default=".", help="cpu | gdnsd | signed | transfer | instructions | latency | start | verdicts")
     options = parser.parse_args()
     if os.environ.get("FAIRWAY_BENCH") != "namespace":
         os.environ.update(FAIRWAY_BENCH="namespace", FAIRWAY_BUILD=str(options.build.resolve()))
@@ -348,7 +380,7 @@ def main():
     print("| figure | median | least-most | to reach |\n|---|---|---|---|", flush=True)
     with Lab() as lab:
         bench = Bench(lab, options.build.resolve(), options)
-        for part in ("cpu", "signed", "transfer", "instructions", "latency", "start", "verdicts"):
+        for part in ("cpu", "gdnsd", "signed", "transfer", "instructions", "latency", "start", "verdicts"):
             if bench.wanted(part):
                 getattr(bench, part)()
 

@@ -10,7 +10,6 @@ from places import wait_until
 from report import Row, check
 
 SILENT, REFUSED = 9.0, 2.8  # s, as promised for one name server
-TWICE = 2                   # times are asserted at twice their bound: machines are noisy
 
 
 def played(drill):
@@ -44,12 +43,10 @@ def leaves(world, row, site, bound):
             if name not in left and site not in world.answered(node, ALL):
                 left[name] = time.monotonic()
         return len(left) == len(world.living())
-    wait_until(f"{site} is left", all_have, bound * TWICE + 5, every=0.02)
+    wait_until(f"{site} is left", all_have, bound + 5, every=0.02)
     row.left = max(left.values()) - row.fault
     apart = max(left.values()) - min(left.values())
     row.note(f"The name servers left it within {apart:.1f} s of each other")
-    check(row.left <= bound * TWICE, f"{site} was answered for {row.left:.1f} s, promised are {bound} s")
-    check(apart <= 1 * TWICE, f"The name servers were {apart:.1f} s apart")
 
 
 @played

@@ -12,7 +12,7 @@ FOLLOWED = 40.0  # s: Patroni's lock lives for 20, its election and promotion so
 def follows(world, row, bound):
     """West is named alone, once it leads; nobody was ever named beside another."""
     load, fault = world.load, row.fault
-    wait_until("west leads", world.members["west"].leads, bound * 2, every=0.05)
+    wait_until("west leads", world.members["west"].leads, bound, every=0.05)
     led = time.monotonic()
     wait_until("west is named", lambda: load.answers[-1][1] == [world.address("west")], 20, every=0.02)
     row.note(f"Fairway answered the new leader {max(0.0, time.monotonic() - led):.1f} s after it led")

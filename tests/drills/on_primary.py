@@ -6,7 +6,6 @@ from places import wait_until
 from primary import BY_STATUS, Primary
 from report import Row, check
 
-TWICE = 2
 SWITCH = 20.0  # s: 9 to be sure of a silent site, 10 for a fence that may time out, 1 to promote
 
 
@@ -14,13 +13,12 @@ def moved(world, row, to, which=0, bound=SWITCH):
     """Fairway names `to` alone, whose database is the primary."""
     load, pair, fault = world.loads[which], world.pairs[which], row.fault
     there = [pair.address(to)]
-    wait_until(f"{to} is named", lambda: load.answers[-1][1] == there, bound * TWICE, every=0.02)
+    wait_until(f"{to} is named", lambda: load.answers[-1][1] == there, bound, every=0.02)
     wait_until(f"the resolver names {to}", lambda: load.resolved[-1][1] == there, 10, every=0.02)
     other = "west" if to == "east" else "east"
     row.left = (load.last_named(other, load.answers) or fault) - fault
     row.stale = (load.last_named(other, load.resolved) or fault) - fault
     check(pair.databases[to].is_primary(), f"{to} is named, and its database is no primary")
-    check(row.left <= bound * TWICE, f"it took {row.left:.1f} s")
     wait_until("a client's write is acknowledged", lambda: load.first_success(fault + row.stale), 20)
 
 

@@ -1,9 +1,8 @@
 # The harnesses run with every compiler; with clang they are libFuzzer targets, too: ninja fuzz (best with
 # -Db_sanitize=address,undefined), then BUILD/tests/fuzz/query_fuzz -runs=1000000 tests/fuzz/corpus/query
-ldns_dep = dependency('ldns', include_type: 'system')
-test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'query_world.cpp', 'tcp_stream.cpp', 'zone_text.cpp',
+test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_text.cpp',
   cpp_args: '-DFUZZ_CORPUS="' + meson.current_source_dir() / 'corpus' + '"',
-  override_options: 'unity=off', dependencies: [unit_dep, config_load_dep, dns_oracle_dep]),
+  dependencies: [unit_dep, config_load_dep, dns_oracle_dep]),
   suite: 'unit', protocol: 'exitcode', timeout: 600)
 
 if cpp.get_id() == 'clang'

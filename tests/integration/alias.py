@@ -5,9 +5,8 @@ Knot has the name and nginx stands behind its addresses. fairwayd resolves as an
 a mount namespace of its own, in which /etc/resolv.conf names that server.
 """
 
-import subprocess
 
-from world import HEAD, WEB_CHECKS, ZONE, Fairwayd, equal, story, tell, wait_until
+from world import HEAD, WEB_CHECKS, ZONE, Fairwayd, equal, needs_namespaces, story, tell, wait_until
 from lab.dns import Silence, ask
 from lab.nginx import Nginx
 from lab.world import Process
@@ -75,6 +74,7 @@ class NameServer:
 
 class World:
     def __init__(self, lab):
+        needs_namespaces()
         east, self.west = lab.address(1), [lab.address(n) for n in (2, 3)]
         port = lab.free_port(east, *self.west)
         Nginx(lab, "east", east, port).start()
@@ -123,7 +123,4 @@ def _(world):
     world.answers(*world.west)
 
 
-if subprocess.run([*NAMESPACE, "true"], capture_output=True).returncode:
-    print("not tried: a mount namespace needs root\n[stories] 0 passed, 0 failed")
-else:
-    tell(World)
+tell(World)

@@ -33,7 +33,18 @@ def nullable(part):
     return part
 
 
+def objects_in(part):
+    if isinstance(part, dict) and isinstance(part.get("properties"), dict):
+        yield part
+    for value in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
+        yield from objects_in(value)
+
+
 API = nullable(yaml.safe_load((ROOT / "packaging" / "openapi" / "fairway.yaml").read_text()))
+RESPONSES = [API["components"]] + [operation["responses"] for path in API["paths"].values() for operation in path.values() if "responses" in operation]
+CLOSED = [schema for schema in objects_in(RESPONSES) if schema.get("additionalProperties") is False]
+for schema in objects_in(API["components"]["schemas"]):  # clients must accept new fields, but each one that is sent must be described
+    schema.setdefault("additionalProperties", False)
 
 
 def resolved(part):
@@ -86,6 +97,11 @@ class World:
         schema = content[kind].get("schema")
         if schema:
             jsonschema.Draft7Validator(schema, resolver=jsonschema.RefResolver.from_schema(API)).validate(json.loads(text))
+
+
+@story("a client that is generated from the description accepts new fields in responses")
+def _(world):
+    equal([list(schema["properties"]) for schema in CLOSED], [], "response schemas without additional properties")
 
 
 @story("every read that is described answers as described, where it says")

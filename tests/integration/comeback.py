@@ -9,7 +9,7 @@ import sqlite3
 import subprocess
 import time
 
-from world import Fairwayd, check, equal, story, tell, wait_until
+from world import Fairwayd, check, equal, needs_namespaces, story, tell, wait_until
 
 CONFIG = """
 dns: {listen: ["$dns"]}
@@ -32,8 +32,8 @@ OWN_DISK = ["unshare", "--mount", "--propagation", "private", "sh", "-c"]
 class World:
     def __init__(self, lab):
         self.lab = lab
+        self.begun = time.time()
         self.first = Fairwayd(lab, CONFIG, name="first").start()
-        self.begun = time.monotonic()
 
     def daemon(self, name, config=CONFIG):
         return Fairwayd(self.lab, config, name=name)
@@ -71,10 +71,10 @@ def _(world):
     severity, text = wait_until("the alarm", lambda: alarm(fairway, "configuration"), 10)
     equal(severity, "critical", "severity")
     check(str(fairway.config) in text and "nonsense" in text, f"it names the file and its error: {text}")
-    begun = raised(fairway, "configuration")
-    time.sleep(0.3)
+    time.sleep(1)
+    again = datetime.datetime.utcnow()
     fairway.reload(expect=1)
-    check(raised(fairway, "configuration") - begun < datetime.timedelta(milliseconds=100), "another refusal begins no other alarm")
+    check(raised(fairway, "configuration") < again, "another refusal begins no other alarm")
     fairway.kill()
     fairway.start()
     equal(fairway.addresses(WWW), ["192.0.2.1"], "www")
@@ -164,6 +164,7 @@ def start_on(fairway, prepare):
 
 @story("a disk that is full or read-only: it starts, knows what it knew, answers, and says so")
 def _(world):
+    needs_namespaces()
     for name, prepare, cure in (("full", '{ dd if=/dev/zero of="$0/ballast" bs=4k 2>/dev/null || true; }', ["rm", "ballast"]),
                                 ("readonly", 'mount -o remount,ro "$0"', ["mount", "-o", "remount,rw", "."])):
         fairway = world.daemon(name).start()
@@ -199,7 +200,12 @@ def _(world):
     equal(fairway.addresses(WWW), ["192.0.2.2"], "www stays where it was moved")
     equal([o["reason"] for o in fairway.status()["overrides"]], ["known"], "overrides")
     check("msg=state-set-aside" in fairway.log() and "o9" in fairway.log(), "the log names what is not known")
-    fairway.ctl("undrain", "--service", WWW, "--datacenter", "east")
+    for _ in range(2):  # the second start finds it only in the table `aside`
+        severity, text = alarm(fairway, "state_set_aside")
+        check(severity == "critical" and "o9" in text and "o9" in fairway.ctl("status"), text)
+        fairway.try_ctl("undrain", "--service", WWW, "--datacenter", "east")
+        fairway.stop()
+        fairway.start()
     fairway.stop()
     db = sqlite3.connect(fairway.state / "state.db")
     aside = dict(db.execute("SELECT key, record FROM aside").fetchall())
@@ -211,6 +217,7 @@ def _(world):
     db.close()
     fairway.start()
     equal([o["id"] for o in fairway.status()["overrides"]], ["o9"], "overrides after the upgrade")
+    equal(alarm(fairway, "state_set_aside"), None, "the alarm after the upgrade")
 
 
 @story("state.db copied alone from a running daemon has the newest decision")
@@ -235,9 +242,8 @@ def _(world):
 def _(world):
     fairway = world.first
     copy = kept(fairway)
-    print(f"    {time.monotonic() - world.begun:.0f} s since it began to serve", flush=True)
     wait_until("it is kept", copy.exists, 75)
-    check(time.monotonic() - world.begun > 50, "not before it has proved good")  # the start itself may take seconds
+    check(copy.stat().st_mtime - world.begun > 59, "not before it has proved good")
     equal(copy.read_text(), fairway.config.read_text(), "the copy")
     equal(copy.stat().st_mode & 0o777, 0o600, "its mode")
     equal([p for p in pathlib.Path(fairway.state / "served" / "1").rglob("*") if p.is_file()], [copy], "files")

@@ -8,7 +8,7 @@ import pwd
 import signal
 import subprocess
 
-from world import (BATCH, HEAD, WEB_CHECKS, WWW, WWW_SERVICE, Fairwayd, batch, check, equal, story, tell, two_sites, wait_until,
+from world import (BATCH, HEAD, WEB_CHECKS, WWW, WWW_SERVICE, Fairwayd, batch, check, equal, needs_root, story, tell, two_sites, wait_until,
                    words)
 from lab.fairwayd import program
 
@@ -230,6 +230,7 @@ def _(world):
 
 @story("an ordinary user is told at once all that is missing")
 def _(world):
+    needs_root()
     socket = world.fairway.socket
     os.chown(socket, -1, grp.getgrnam("mail").gr_gid)
     said = subprocess.run(["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", program("fairwayctl"), "--socket", socket, "status"],

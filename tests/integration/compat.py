@@ -1,7 +1,9 @@
 #!/usr/bin/python3
-"""What users have written for the first release goes on working: its state directory, programs that ask, scripts, configurations.
+"""What users have written for a release keeps working: its state directory, programs that ask, scripts, configurations.
 
-tests/compat/ has the state directory that the first release left behind, its examples and recipes, and in recorded/ what it answered:
+    compat.py RELEASE
+
+tests/compat/RELEASE has the state directory that the release left behind, its examples and recipes, and in recorded/ what it answered:
 
     state.json          what the state directory holds
     answers.json        questions by HTTP and by fairwayctl in their order, each with its status and the fields of its JSON
@@ -10,146 +12,53 @@ tests/compat/ has the state directory that the first release left behind, its ex
     configuration.json  every key with what it takes
 
 This version runs on that state and is asked the same. What is new breaks nobody; whatever is gone or changed its type fails here, in a line
-of its own. Do not edit the records to make a story pass: somebody's program fails likewise.
+of its own. Do not edit the records to make a story pass: somebody's program fails likewise. verdicts.py holds what checks make
+of a server's behaviour.
 """
 
 import http.client
-import http.server
 import json
 import os
 import pathlib
 import re
-import shutil
-import socket
-import sqlite3
-import struct
 import subprocess
 import sys
 import threading
-import time
 import typing
 from concurrent.futures import ThreadPoolExecutor
 
+from compat_world import (OTHER, OWN, RELEASES, SHOP, WEST, Json, Sites, copy_configuration, copy_state, enter_namespace, external_dns_records,
+                          fail_for_each, refuse_names)
 from world import Failure, Fairwayd, Lab, equal, story, tell, wait_until
 from lab.fairwayd import SANITIZERS, ControlSocket, program
 from lab.fields import fields_of, lost_fields, words_at
+from lab.messages import message_ids
 
-Json = typing.Any
-
-FIRST = pathlib.Path(__file__).resolve().parents[1] / "compat"
-EAST, WEST, OTHER, OWN = "127.0.77.1", "127.0.77.2", "127.0.77.9", "127.0.77.53"  # as the recorded state names them
-SHOP = "shop.gtm.example.com"
-NAMESPACE = "FAIRWAY_COMPAT_NAMESPACE"
+RELEASE = RELEASES / sys.argv[1]
 
 
 def recorded(name: str) -> Json:
-    return json.loads((FIRST / "recorded" / f"{name}.json").read_text())
-
-
-def fail_for_each(broken: typing.Iterable[str]) -> None:
-    lines = list(dict.fromkeys(broken))
-    if lines:
-        raise Failure("\n    ".join([f"{len(lines)} broken:", *lines]))
-
-
-# ---- what fairwayd looks at
-
-class Sites:
-    """East has lost its database, west has a standby that hooks promote, and a third address takes what is posted."""
-
-    def __init__(self, home: pathlib.Path) -> None:
-        self.home = home
-        self.posts: dict[str, list[Json]] = {}
-        for address, port in ((EAST, 8080), (WEST, 8080), (OTHER, 8099)):
-            self.serve(address, port)
-
-    def database(self, address: str) -> Json:
-        if address != WEST:
-            return None
-        promoted = (self.home / "promoted").exists()
-        return {"role": "primary" if promoted else "standby", "epoch": 4 if promoted else 3, "system": "s1", "lag": 0.25, "load": 20}
-
-    def serve(self, address: str, port: int) -> None:
-        sites = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def answer(self, body: Json) -> None:
-                text = json.dumps(body).encode()
-                self.send_response(503 if body is None else 200)
-                self.send_header("Content-Length", str(len(text)))
-                self.end_headers()
-                self.wfile.write(text)
-
-            def do_GET(self) -> None:
-                self.answer(sites.database(address) if self.path == "/db" else {})
-
-            def do_POST(self) -> None:
-                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                sites.posts.setdefault(self.path, []).append(body)
-                self.answer({})
-
-            def log_message(self, *_: object) -> None:
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            def handle_error(self, *_: object) -> None:
-                pass  # a probe that did not wait
-
-        threading.Thread(target=Server((address, port), Handler).serve_forever, daemon=True).start()
-
-
-def refuse_names() -> None:
-    """A resolver that answers SERVFAIL: the alias of the configuration has only its recorded addresses."""
-    resolver = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    resolver.bind((OTHER, 53))
-
-    def serve() -> None:
-        while True:
-            query, client = resolver.recvfrom(512)
-            resolver.sendto(query[:2] + struct.pack("!H", 0x8182) + query[4:], client)
-
-    threading.Thread(target=serve, daemon=True).start()
-
-
-# ---- the recorded state, and this version on it
-
-def copy_to_now(source: pathlib.Path, target: pathlib.Path, written: int) -> None:
-    """Copies a database as if it had been written three seconds ago. Its times are milliseconds since 1970, in columns and inside of JSON."""
-    later = int(time.time() * 1000) - 3000 - written
-
-    def moved(match: re.Match[str]) -> str:
-        moment = int(match[0])
-        return str(moment + later) if abs(moment - written) < 30 * 86_400_000 else match[0]
-
-    old, new = sqlite3.connect(source), sqlite3.connect(target)
-    new.executescript(re.sub(r"\b\d{13}\b", moved, "\n".join(old.iterdump())))
-    old.close()
-    new.close()
+    return json.loads((RELEASE / "recorded" / f"{name}.json").read_text())
 
 
 class World:
     def __init__(self, lab: Lab) -> None:
+        lab.replace_file("/etc/resolv.conf", f"nameserver {OTHER}\noptions timeout:1 attempts:1\n")
         self.answers = recorded("answers")
         self.programs = recorded("programs")
         self.state = recorded("state")
         self.heard: list[Json] = []  # all JSON that came back
         self.events: dict[str, list[Json]] = {}
         self.metrics = ""  # of two moments: a series may come with a switch and go with it
-        self.fairway = Fairwayd(lab, (FIRST / "config" / "fairway.yaml").read_text())
+        self.fairway = Fairwayd(lab, (RELEASE / "config" / "fairway.yaml").read_text())
         self.fairway.dns, self.fairway.http = (OWN, 5353), (OWN, 9553)
         self.home = self.fairway.home
-        shutil.copytree(FIRST / "config", self.home, dirs_exist_ok=True)
+        copy_configuration(RELEASE, self.home)
         (self.home / "bad.yaml").write_text("nonsense: true\n")
-        self.fairway.state.mkdir()
-        for name in ("state.db", "journal.db"):
-            copy_to_now(FIRST / "state" / name, self.fairway.state / name, self.state["written_ms"])
         self.sites = Sites(self.home)
         refuse_names()
-        resolv = self.home / "resolv.conf"
-        resolv.write_text(f"nameserver {OTHER}\noptions timeout:1 attempts:1\n")
-        self.fairway.start(by=["unshare", "--mount", "--propagation", "private", "sh", "-c", 'mount --bind "$0" /etc/resolv.conf && exec "$@"', resolv])
+        copy_state(RELEASE, self.home, self.state["written_ms"])
+        self.fairway.start()
         wait_until("every member has been probed", lambda: all(m["last"] or m["kind"] == "push" for m in self.fairway.status()["members"]), 15)
         threading.Thread(target=self.follow_events, daemon=True).start()
 
@@ -206,11 +115,11 @@ class World:
 
     def names_answered(self, name: str) -> list[str]:
         """All that is answered for a name: a weighted service names one of its sites each time."""
-        return sorted({str(record.data) for _ in range(30) for record in self.fairway.ask(name).answers})
+        return sorted({str(record.data) for _ in range(100) for record in self.fairway.ask(name).answers})
 
 
 def lost_state(world: World) -> typing.Iterator[str]:
-    """Compares what this version has read from the state directory with what the first release had stored there."""
+    """Compares what this version has read from the state directory with what the release had stored there."""
     status, was = world.fairway.status(), world.state
     services = {service["name"]: service for service in status["services"]}
 
@@ -233,9 +142,36 @@ def lost_state(world: World) -> typing.Iterator[str]:
         yield from different(f"round trips of {network}", sites, {s["datacenter"]: round(s["mean_ms"]) for s in networks.get(network, [])})
     for name, answer in was["answers"].items():
         yield from different(f"answer of {name}", answer, world.names_answered(name))
+    for name, shares in was.get("shares", {}).items():
+        sites = json.loads(world.fairway.get(f"/v1/explain?name={name}&client=192.0.2.1"))["answer"]
+        yield from different(f"shares of {name}", shares, {site["datacenter"]: round(site["probability"], 2) for site in sites})
+    for zone, serial in was.get("serials", {}).items():
+        yield from different(f"serial of {zone}", serial, serial_of(world, zone))
+    for zone, keys in was.get("keys", {}).items():
+        yield from different(f"keys of {zone}", keys, keys_of(world, zone))
+    if "external_dns" in was:
+        yield from different("records of ExternalDNS", was["external_dns"], external_dns_records(world.home))
     yield from lost_history(world, was["history"])
     for file in world.fairway.state.glob("*corrupt*"):
         yield f"{file.name} was set aside"
+
+
+def dig(world: World, zone: str, kind: str) -> list[list[str]]:
+    """The words of each record of the answer, from its type on."""
+    command = ["dig", f"@{OWN}", "-p", str(world.fairway.dns[1]), "+tcp", "+dnssec", "+noall", "+answer", zone, kind]
+    return [line.split()[3:] for line in subprocess.check_output(command, text=True).splitlines()]
+
+
+def serial_of(world: World, zone: str) -> int:
+    return int(dig(world, zone, "SOA")[0][3])
+
+
+def keys_of(world: World, zone: str) -> Json:
+    """How many keys are published, offered to the parent zone, and sign."""
+    def count(kind: str, of: str) -> int:
+        return sum(record[0] == kind and record[1] != "0" for record in dig(world, zone, of))  # flags 0 asks to remove the DS record
+    return {"DNSKEY": count("DNSKEY", "DNSKEY"), "CDNSKEY": count("CDNSKEY", "CDNSKEY"), "sign keys": count("RRSIG", "DNSKEY"),
+            "sign records": count("RRSIG", "SOA")}
 
 
 def lost_history(world: World, was: list[Json]) -> typing.Iterator[str]:
@@ -246,7 +182,7 @@ def lost_history(world: World, was: list[Json]) -> typing.Iterator[str]:
             yield f"history entry {before['number']} was {json.dumps(before)} and is {json.dumps(now)}"
 
 
-@story("the state directory of the first release opens whole", stop=True)
+@story("the state directory of the release opens whole", stop=True)
 def _(world: World) -> None:
     wait_until("the stored switch waits for approval", lambda: (world.fairway.service(SHOP)["switch"] or {}).get("step") == "awaiting approval", 10)
     world.metrics = world.fairway.get("/metrics")
@@ -284,15 +220,16 @@ def lost_metrics(was: Json, text: str) -> typing.Iterator[str]:
         yield from (f"metric {name}: label {label} is gone" for label in metric["labels"] if series and label not in labels)
 
 
-def lost_messages(was: Json, log: str, binary: bytes) -> typing.Iterator[str]:
-    """Not every message is logged in a run: the others must at least be in the program."""
+def lost_messages(was: Json, log: str) -> typing.Iterator[str]:
+    """Not every message is logged in a run: the others must at least have a call that logs them."""
+    possible = message_ids()
     found: dict[str, set[str]] = {}
     for line in log.splitlines():
         if line.startswith("{"):
             entry = json.loads(line)
             found.setdefault(entry["msg"], set()).update(entry)
     for message, keys in was.items():
-        if message not in found and message.encode() not in binary:
+        if message not in found and message not in possible:
             yield f"log message {message} is gone"
         yield from (f"log message {message}: key {key} is gone" for key in keys if message in found and key not in found[message])
 
@@ -318,7 +255,7 @@ def _(world: World) -> None:
     except Failure:
         pass  # the list says what has not
     fail_for_each([*lost_metrics(world.programs["metrics"], world.metrics + world.fairway.get("/metrics")),
-                   *lost_messages(world.programs["messages"], world.fairway.log(), program("fairwayd").read_bytes()),
+                   *lost_messages(world.programs["messages"], world.fairway.log()),
                    *lost_notices(world)])
 
 
@@ -352,8 +289,8 @@ def lost_keys(was: Json, now: list[Json]) -> typing.Iterator[str]:
 @story("options, configuration keys, examples and recipes are accepted as they were")
 def _(world: World) -> None:
     broken = list(lost_keys(recorded("configuration"), json.loads(world.ctl("--json", "check-config", "--keys").stdout)))
-    files = sorted((FIRST / "examples").glob("*.yaml"))
-    for recipe in sorted((FIRST / "recipes").glob("*.yaml")):  # a recipe is a part of a configuration
+    files = sorted((RELEASE / "examples").glob("*.yaml"))
+    for recipe in sorted((RELEASE / "recipes").glob("*.yaml")):  # a recipe is a part of a configuration
         files.append(world.home / f"with-{recipe.name}")
         files[-1].write_text(f"include: [{recipe}]\n")
 
@@ -377,7 +314,13 @@ def _(world: World) -> None:
     equal(found, world.programs["exit"], "exit statuses")
 
 
-if NAMESPACE not in os.environ:  # the recorded addresses and ports, and no socket of the machine
-    os.environ[NAMESPACE] = "yes"
-    os.execvp("unshare", ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", *sys.argv])
+if (RELEASE / "state" / "served").exists():
+    @story("the last good configuration of the release is served when the file is refused")
+    def _(world: World) -> None:
+        world.fairway.config.write_text("state: {directory: state}\nnonsense: true\n")
+        world.fairway.start()
+        wait_until("its services are answered", lambda: world.names_answered("joined.gtm.example.com") == world.state["answers"]["joined.gtm.example.com"], 15)
+
+
+enter_namespace()
 tell(World)

@@ -6,9 +6,8 @@ import pathlib
 import shutil
 import signal
 import struct
-import subprocess
 
-from world import HEAD, Fairwayd, Process, check, equal, story, tell, two_sites, wait_until, words
+from world import HEAD, Fairwayd, Process, check, equal, needs_namespaces, story, tell, two_sites, wait_until, words
 from lab.fairwayd import program
 
 CONFIG = HEAD + """
@@ -23,6 +22,7 @@ LEAVES_ORPHANS = '#!/bin/sh\necho look >> "$0.looks"\nsetsid sleep 0.4 &\nsleep 
 
 class World:
     def __init__(self, lab):
+        needs_namespaces()
         self.lab = lab
         east, west = two_sites(lab, database=False)
         self.script = lab.directory / "orphans"
@@ -83,7 +83,4 @@ def _(world):
     equal(fairway.stop(), 0, "its end")
 
 
-if subprocess.run([*NAMESPACE, "true"], capture_output=True).returncode:
-    print("not tried: a process namespace needs root\n[stories] 0 passed, 0 failed")
-else:
-    tell(World)
+tell(World)

@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 
-from world import HEAD, Fairwayd, Nginx, check, equal, story, tell, two_sites, wait_until, words
+from world import HEAD, Fairwayd, Nginx, check, equal, needs_namespaces, needs_root, story, tell, two_sites, wait_until, words
 from lab.fairwayd import SANITIZERS, program
 
 HOOKED = "moves.gtm.example.com"
@@ -122,6 +122,7 @@ time.sleep(60)
 
 @story("the half-open connections of one operator keep no other one out of the control socket")
 def _(world):
+    needs_root()
     control = pathlib.Path(world.fairway.socket)
     for place in (control, *control.parents):  # another user's way to it
         if place.is_relative_to(world.lab.directory):
@@ -272,6 +273,7 @@ def killed_count():
 
 @story("a check whose program the kernel ends because memory is short says nothing about its target")
 def _(world):
+    needs_namespaces()
     hungry = Fairwayd(world.lab, HEAD + """
 checks: {own: {type: exec, command: [./look.sh], interval: 1s, timeout: 20s, fall: 1, rise: 1, hold_down: 1s}}
 services: {www.gtm.example.com: {policy: weighted, application: own, endpoints: {east: {addresses: [192.0.2.1]}}}}

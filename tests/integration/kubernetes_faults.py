@@ -7,7 +7,6 @@ The server is a mock (lab/kubernetes_mock.py), and the first stories ask Debian'
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 import sys
 import time
@@ -68,8 +67,6 @@ class World:
 @story("kubectl gets, lists and watches it", stop=True)
 def _(world: World) -> None:
     west = world.west
-    if not shutil.which("kubectl"):
-        raise AssertionError("kubectl is missing: apt-get install kubernetes-client")
     ask = ["kubectl", f"--server=https://{west.address}:{west.port}", f"--certificate-authority={west.home}/ca.pem",
            f"--cache-dir={west.home}/cache", "--token=a-token", "-n", "shop"]
 

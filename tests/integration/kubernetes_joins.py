@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing
 
 from world import HEAD, WEB_CHECKS, ZONE, Fairwayd, equal, story, tell, wait_until
-from lab.kubernetes import ApiServer, missing
+from lab.kubernetes import ApiServer
 from lab.nginx import Nginx
 
 ALONE, BOTH, LATE = f"alone.{ZONE}", f"both.{ZONE}", f"late.{ZONE}"
@@ -89,7 +89,4 @@ def _(world: World) -> None:
     equal(world.alarm("kubernetes_joins"), "", "alarm")
 
 
-if why := missing():
-    print(f"not tried: {why}\n[stories] 0 passed, 0 failed")
-else:
-    tell(World)
+tell(World)

@@ -10,7 +10,7 @@ import struct
 import subprocess
 import time
 
-from world import HEAD, Fairwayd, check, equal, story, tell, wait_until
+from world import HEAD, Fairwayd, Skip, check, equal, story, tell, wait_until
 from lab.mariadb import MariaDB, PASSWORD
 from lab.nginx import Nginx
 from lab.postgres import HBA, Postgres
@@ -49,6 +49,11 @@ class World:
         self.lab = lab
         self.addresses = east, west = lab.address(1), lab.address(2)
         self.here = lab.address(54)  # where Fairway comes from
+        self.no_reverse_lookup = None
+        try:  # MariaDB blocks only hosts whose name it could look up
+            lab.replace_file("/etc/hosts", f"127.0.0.1 localhost\n{self.here} fairway.test\n{lab.address(1)} east.test\n{lab.address(2)} west.test\n")
+        except Skip as why:
+            self.no_reverse_lookup = why
         webs = [Nginx(lab, site, address, self.port(lab, "web")) for site, address in (("east", east), ("west", west))]
         self.pg = Postgres(lab, "east", east, self.port(lab, "pg")).start_primary()
         self.pg.sql(f"ALTER SYSTEM SET max_connections = {SLOTS}")
@@ -162,6 +167,8 @@ def _(world):
 
 @story("MariaDB: the host that Fairway runs on is blocked, all others are served")
 def _(world):
+    if world.no_reverse_lookup:
+        raise world.no_reverse_lookup
     world.begins_well(MY, "my")
 
     def blocked():

@@ -6,7 +6,7 @@ import time
 from world import HEAD, Fairwayd, Nginx, Timings, check, equal, story, tell, wait_until
 
 PHASES = 12  # services whose probes started spread over one interval, so one fault meets a dozen phases
-REFUSAL, SILENCE = 2.8, 9.0  # with defaults, plus 3 round trips; twice that is asserted
+REFUSAL, SILENCE = 2.8, 9.0  # with defaults, plus 3 round trips; the simulator asserts them (l02_time_to_down)
 
 
 def configuration(dead, mute):
@@ -38,24 +38,22 @@ class World:
         with self.fairway.watch(*names, every=0.002) as watch:
             begin = time.monotonic()
             act()
-            seconds = [watch.until(self.west, 2 * bound, name, since=begin) for name in names]
+            seconds = [watch.until(self.west, bound, name, since=begin) for name in names]
             for name in names:
                 equal(watch.answers(name), [self.addresses[name], self.west], f"answers of {name} on the way")
         return seconds
 
 
-@story("a refusal is believed within 2.8 s, whatever the phase")
+@story("a refusal is believed, whatever the phase")
 def _(world):
     seconds = world.outage("dead", world.dead.kill, REFUSAL)
     world.timings.add(f"nginx killed, {PHASES} phases: first right answer", seconds, REFUSAL)
-    check(max(seconds) <= 2 * REFUSAL, f"worst {max(seconds):.2f} s")
 
 
-@story("a silence is believed within 9 s, whatever the phase")
+@story("a silence is believed, whatever the phase")
 def _(world):
     seconds = world.outage("mute", world.mute.freeze, SILENCE)
     world.timings.add(f"nginx frozen, {PHASES} phases: first right answer", seconds, SILENCE)
-    check(max(seconds) <= 2 * SILENCE, f"worst {max(seconds):.2f} s")
     world.timings.print()
 
 

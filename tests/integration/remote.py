@@ -70,6 +70,7 @@ class World:
         """Status and JSON."""
         context = ssl.create_default_context(cafile=self.home / ca)
         if versions:
+            context.set_ciphers("DEFAULT:@SECLEVEL=0")  # else OpenSSL 3 does not even offer TLS 1.1
             context.minimum_version, context.maximum_version = versions
         with socket.create_connection(self.address, timeout=10) as plain:
             with context.wrap_socket(plain, server_hostname="localhost") as secure:
@@ -110,12 +111,17 @@ warnings.filterwarnings("ignore", category=DeprecationWarning)
 
 @story("what is not TLS of today is not answered")
 def _(world):
+    equal(world.ask("GET", "/v1/status", ANN, versions=(ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_2))[0], 200, "the same client with TLS 1.2")
     with socket.create_connection(world.address, timeout=5) as plain:
         plain.sendall(b"GET /v1/status HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer " + ANN.encode() + b"\r\n\r\n")
         check(b"200" not in plain.recv(4096), "plain HTTP is answered")
     try:
         world.ask("GET", "/v1/status", ANN, versions=(ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_1))
-    except (ssl.SSLError, OSError):
+    except ssl.SSLError as refusal:
+        by_server = isinstance(refusal, (ssl.SSLEOFError, ssl.SSLZeroReturnError)) or "ALERT" in str(refusal.reason)
+        check(by_server, f"the client itself has given up: {refusal}")
+        return
+    except ConnectionError:
         return
     check(False, "TLS 1.1 is answered")
 

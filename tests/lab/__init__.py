@@ -18,9 +18,9 @@ from .postgres import Postgres
 from .sites import Site, two_sites
 from .story import Timings, check, equal, story, tell, within_points
 from .unbound import Unbound
-from .world import Failure, Lab, Process, wait_until
+from .world import Failure, Lab, Process, Skip, needs_namespaces, needs_root, wait_until
 
 __all__ = [
-    "Answer", "Failure", "Fairwayd", "Lab", "Nginx", "Postgres", "Process", "Record", "Silence", "Site", "Timings",
-    "Unbound", "Watch", "ask", "check", "equal", "story", "tell", "two_sites", "wait_until", "within_points",
+    "Answer", "Failure", "Fairwayd", "Lab", "Nginx", "Postgres", "Process", "Record", "Silence", "Site", "Skip", "Timings",
+    "Unbound", "Watch", "ask", "check", "equal", "needs_namespaces", "needs_root", "story", "tell", "two_sites", "wait_until", "within_points",
 ]

@@ -6,6 +6,8 @@ import random
 import socket
 import struct
 
+from .world import PATIENCE
+
 TYPES = {
     "A": 1, "NS": 2, "CNAME": 5, "SOA": 6, "PTR": 12, "MX": 15, "TXT": 16, "AAAA": 28, "SRV": 33, "NAPTR": 35, "DNAME": 39,
     "OPT": 41, "DS": 43, "SSHFP": 44, "RRSIG": 46, "NSEC": 47, "DNSKEY": 48, "TLSA": 52, "SVCB": 64, "HTTPS": 65, "ANY": 255,
@@ -103,14 +105,14 @@ def parse(packet):
     return Answer(id, flags, RCODES.get(code, str(code)), question, *sections, edns, len(packet))
 
 
-def ask(server, name, kind="A", *, tcp=False, timeout=1.0, **how):
+def ask(server, name, kind="A", *, tcp=False, timeout=PATIENCE, **how):
     """Asks (address, port) and returns the Answer; Silence if none comes."""
     packet = query(name, kind, **how)
     reply = exchange_tcp(server, packet, timeout) if tcp else exchange_udp(server, packet, timeout)
     return parse(reply)
 
 
-def exchange_udp(server, packet, timeout=1.0):
+def exchange_udp(server, packet, timeout=PATIENCE):
     family = socket.AF_INET6 if ":" in server[0] else socket.AF_INET
     with socket.socket(family, socket.SOCK_DGRAM) as s:
         s.settimeout(timeout)
@@ -125,7 +127,7 @@ def exchange_udp(server, packet, timeout=1.0):
             raise Silence(f"{server}: {problem}") from None
 
 
-def exchange_tcp(server, packet, timeout=1.0):
+def exchange_tcp(server, packet, timeout=PATIENCE):
     try:
         with socket.create_connection(server, timeout) as s:
             s.sendall(struct.pack("!H", len(packet)) + packet)

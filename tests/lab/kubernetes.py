@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import pathlib
-import shutil
 import ssl
 import subprocess
 import time
@@ -25,15 +24,6 @@ PLACES = {"ingress": "apis/networking.k8s.io/v1", "service": "api/v1", "gateway"
 GATEWAYS = pathlib.Path(__file__).with_name("gateways.yaml")
 
 
-def missing() -> str:
-    """What this machine lacks for it, with what to do; empty: nothing."""
-    for program, instead in {"kubectl": "apt-get install kubernetes-client", "etcd": "apt-get install etcd-server",
-                             "micromamba": f"https://mamba.readthedocs.io, which installs {PACKAGE} from conda-forge"}.items():
-        if not shutil.which(program):
-            return f"{program} is not installed: {instead}"
-    return ""
-
-
 def certificate_at(pki: pathlib.Path, name: str, address: str) -> None:
     openssl("req", *EC, "-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:{address}", "-keyout", pki / f"{name}.key",
             "-out", pki / f"{name}.csr")
@@ -47,6 +37,7 @@ class ApiServer:
     admin = "an-administrator-of-the-tests"
 
     def __init__(self, lab: typing.Any, name: str, host: int) -> None:
+        self.program = installed(PACKAGE, "kube-apiserver") / "kube-apiserver"
         self.lab, self.name, self.address = lab, f"kubernetes-{name}", lab.address(host)
         self.port = lab.free_port(self.address)
         self.home = lab.directory / self.name
@@ -64,10 +55,9 @@ class ApiServer:
         return f"https://{self.address}:{self.port}"
 
     def start(self, wait: bool = True) -> ApiServer:
-        server = installed(PACKAGE, "kube-apiserver") / "kube-apiserver"
         key = self.home / "accounts.key"
         self.process = Process(self.lab, self.name, [
-            server, f"--etcd-servers=http://{self.etcd.members[0].address}:{self.etcd.port}", f"--bind-address={self.address}",
+            self.program, f"--etcd-servers=http://{self.etcd.members[0].address}:{self.etcd.port}", f"--bind-address={self.address}",
             f"--secure-port={self.port}", f"--tls-cert-file={self.home}/server.pem", f"--tls-private-key-file={self.home}/server.key",
             f"--token-auth-file={self.home}/tokens.csv", "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16",
             "--service-account-issuer=https://kubernetes.default.svc", f"--service-account-key-file={key}",

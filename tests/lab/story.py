@@ -6,14 +6,15 @@
     tell(setup)      # at the end of the file; setup(lab) makes the world the stories share
 
 A story that fails does not stop the ones after it, unless it says that they stand on it (`@story(..., stop=True)`).
-The last line is what tests/run counts: `[stories] N passed, M failed`.
+One that raises Skip is skipped, and a Skip in the setup skips all. The last line is what tests/run counts:
+`[stories] N passed, N failed, N skipped`.
 """
 
 import sys
 import time
 import traceback
 
-from .world import Failure, Lab
+from .world import Failure, Lab, Skip
 
 _stories = []
 
@@ -57,7 +58,7 @@ class Timings:
 
     def print(self, out=sys.stdout):
         width = max((len(what) for what, _, _ in self.rows), default=0)
-        out.write(f"  {'measured':{width}}      best    median     worst   promised\n")
+        out.write(f"  {'measured':{width}}      best    median     worst      bound\n")
         for what, seconds, promised in self.rows:
             s = sorted(seconds)
             bound = f"{promised:8.2f} s" if promised else ""
@@ -67,11 +68,13 @@ class Timings:
 
 def tell(setup=None):
     """Runs the stories of this file in one Lab and exits: 0 if all passed."""
-    passed, failed = 0, []
+    passed, failed, skipped = 0, [], []
     with Lab() as lab:
         world = None
         try:
             world = setup(lab) if setup else lab
+        except Skip as why:
+            skipped = [f"{name}: {why}" for name, _, _ in _stories]
         except Exception as problem:
             _report(lab, "the stage is set", problem, 0)
             failed = [name for name, _, _ in _stories]
@@ -83,6 +86,8 @@ def tell(setup=None):
                     _sanitizers_are_quiet(lab)
                     passed += 1
                     print(f"ok      {name} ({time.monotonic() - start:.1f} s)", flush=True)
+                except Skip as why:
+                    skipped.append(f"{name}: {why}")
                 except Exception as problem:
                     failed.append(name)
                     _report(lab, name, problem, time.monotonic() - start)
@@ -96,7 +101,9 @@ def tell(setup=None):
         if problem:
             failed.append("everything ends in order")
             print(f"FAILED  everything ends in order: {problem}", flush=True)
-    print(f"[stories] {passed} passed, {len(failed)} failed", flush=True)
+    for text in skipped:
+        print(f"[skipped] {text}")
+    print(f"[stories] {passed} passed, {len(failed)} failed, {len(skipped)} skipped", flush=True)
     sys.exit(1 if failed else 0)
 
 

@@ -18,22 +18,40 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]  # the source tree
 _libc = ctypes.CDLL(None, use_errno=True)
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
+_CLONE_NEWNS = 0x20000
+# A deadline only ends a test that would otherwise hang, so a slow or busy machine gets this many times as long.
+PATIENCE = float(os.environ.get("FAIRWAY_PATIENCE", "3"))
 
 
 class Failure(AssertionError):
     """A promise that was not kept, in a sentence."""
 
 
+class Skip(Exception):
+    """This machine cannot run a story; the text says what it needs."""
+
+
 def wait_until(what, condition, within, every=0.02):
-    """Calls `condition` until it returns something true and returns that; a Failure that says `what` after `within` seconds."""
-    deadline = time.monotonic() + within
+    """Calls `condition` until it returns something true and returns that. `within` is what it takes on an idle machine at most, in seconds;
+    after PATIENCE times as long it is a Failure that says `what`."""
+    deadline = time.monotonic() + within * PATIENCE
     while True:
         result = condition()
         if result:
             return result
         if time.monotonic() > deadline:
-            raise Failure(f"within {within:g} s: {what}")
+            raise Failure(f"within {within * PATIENCE:g} s: {what}")
         time.sleep(every)
+
+
+def needs_root():
+    if os.geteuid() != 0:
+        raise Skip("needs root")
+
+
+def needs_namespaces():
+    if subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "true"], stderr=subprocess.DEVNULL).returncode:
+        raise Skip("needs root and namespaces")
 
 
 class Process:
@@ -107,10 +125,10 @@ class Process:
                 self.thaw()
             self.popen.send_signal(self.end_signal)
             try:
-                self.popen.wait(within)
+                self.popen.wait(within * PATIENCE)
             except subprocess.TimeoutExpired:
                 self.kill()
-                raise Failure(f"{self.name} did not end within {within} s of signal {self.end_signal.name}") from None
+                raise Failure(f"{self.name} did not end within {within * PATIENCE:g} s of signal {self.end_signal.name}") from None
         return self.popen.returncode
 
     def tail(self, lines=30):
@@ -160,6 +178,7 @@ class Lab:
     """A temporary directory, addresses and ports in it, and the processes that must not outlive it."""
 
     _networks = itertools.count(os.getpid())
+    _ports = itertools.count(os.getpid() * 50)
     network = "127.0.0.0/8"  # of all its addresses
 
     def __init__(self, prefix="fairway-lab."):
@@ -185,14 +204,29 @@ class Lab:
         return f"127.{1 + self._network // 254 % 254}.{1 + self._network % 254}.{host}"
 
     def free_port(self, *addresses):
-        """A port that TCP and UDP could bind at all these addresses a moment ago."""
-        for _ in range(100):
-            with socket.socket() as probe:
-                probe.bind((addresses[0], 0))
-                port = probe.getsockname()[1]
+        """A port that is free for TCP and UDP at all these addresses, and stays free: it is below the kernel's range for clients, and an
+        abstract socket reserves it against other labs until this one ends."""
+        for _ in range(1000):
+            port = 21000 + next(Lab._ports) % 11000
+            claim = socket.socket(socket.AF_UNIX)
+            self.at_close.append(claim.close)
+            try:
+                claim.bind(f"\0fairway-lab-port-{port}")
+            except OSError:
+                continue
             if all(port_is_free(address, port) for address in addresses):
                 return port
         raise Failure(f"no free port at {', '.join(addresses)}")
+
+    def replace_file(self, path, text):
+        """From now on this process and its children read `text` at `path`. Call it before any thread is started."""
+        needs_namespaces()
+        own = self.directory / ("own-" + pathlib.Path(path).name)
+        own.write_text(text)
+        own.chmod(0o644)
+        if _libc.unshare(_CLONE_NEWNS):
+            raise OSError(ctypes.get_errno(), "unshare")
+        subprocess.run(["sh", "-c", 'mount --make-rprivate / && mount --bind "$0" "$1"', own, path], check=True)
 
     def running(self):
         return [process for process in self.processes if process.alive()]

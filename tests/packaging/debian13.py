@@ -34,7 +34,6 @@ class World:
                    SYSTEMD_NSPAWN_API_VFS_WRITABLE="network")
 
     def install(self, *packages):
-        """Of packages.list, whose other sections name versions that Debian 12 has."""
         self.run("apt-get", "install", "-qy", "--no-install-recommends", *packages)
 
     def package(self):
@@ -43,8 +42,7 @@ class World:
 
 @story("its package builds without a warning and with a quiet lintian, and depends on the time zones that have moved", stop=True)
 def _(world):
-    world.run("packaging/install-packages", "build", "run")
-    world.install("build-essential", "debhelper", "dpkg-dev", "fakeroot", "lintian")
+    world.run("packaging/install-packages", "build", "package", "run")
     world.run("packaging/build-deb", "/packages", within=7200, FAIRWAY_MESON=f"-Dwerror=true -Db_pch=false {os.environ.get('FAIRWAY_MESON', '')}")
     check("tzdata-legacy" in run("dpkg-deb", "--field", world.package(), "Depends").stdout, "tzdata-legacy")
 
@@ -66,9 +64,9 @@ for name in STORIES:
 
 @story("tests/unit/probes: the answers that those libraries take otherwise")
 def _(world):
-    world.run("meson", "setup", "build-unit", "-Doptimization=0", "-Ddebug=false", "-Db_pch=true")
-    world.run("ninja", "-C", "build-unit", "tests/unit/probes/probes_test", within=7200)
-    world.run("build-unit/tests/unit/probes/probes_test")
+    world.run("meson", "setup", "build-unit", "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=48")
+    world.run("ninja", "-C", "build-unit", "tests/unit/probes_test", within=7200)
+    world.run("build-unit/tests/unit/probes_test")
 
 
 @story("tests/packaging/package.py: starts, upgrades and removals under its systemd")

@@ -13,6 +13,7 @@ import jsonschema  # Debian's python3-jsonschema and python3-yaml: the judges of
 import yaml
 
 from packages import BUILT, PACKAGING, ROOT, HEAD, Fairwayd, check, equal, story, tell
+from lab.messages import message_ids
 from lab.fairwayd import SANITIZERS, program
 
 EXAMPLES = PACKAGING / "examples"
@@ -56,12 +57,7 @@ def _(world):
 
 @story("every message of the log has its word in the manual page, and none that there is not")
 def _(world):
-    words = re.search(r"to_string\(Change c\) \{(.*?)\}\)?;", (ROOT / "policies" / "words.cpp").read_text(), re.S)[1]
-    ids = set(re.findall(r'"([a-z-]+)"', words)) | {"messages-left-out"} | set(
-        re.findall(r'"(incident-[a-z]+)"', (ROOT / "daemon" / "log" / "incidents.cpp").read_text()))
-    for file in (ROOT / "daemon").rglob("*.cpp"):
-        for call in re.findall(r"\b(?:log_?\.write\(\s*[\w:]*Severity::\w+|log_json\([^\"]*),\s*([^;{]*)", file.read_text()):
-            ids.update(re.findall(r'"([a-z-]+)"', call))
+    ids = message_ids()
     page = (BUILT / "fairwayd.8").read_text().partition(".SH MESSAGES")[2].partition("\n.SH ")[0].replace("\\-", "-")
     check(len(ids) > 55, f"messages: {len(ids)}")
     equal(set(re.findall(r"^\.TP\n\.B ([a-z-]+)$", page, re.M)), ids, "messages")

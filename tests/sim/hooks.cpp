@@ -89,7 +89,7 @@ void Runbook::step_down(Cluster& cluster, const std::string& site) {
 }
 
 std::string Runbook::carry_out(const Service& service, const Run& run) {
-    if (!service.stateful) return {};
+    if (!world_.has_cluster(service)) return {};
     auto& cluster = world_.cluster_of(service);
     switch (run.step) {
     case Hook::Step::fence:

@@ -1,92 +1,43 @@
-# The simulated world, the drills that are told in it, and the swarm.
+# The simulated world, and random faults in it.
 sim_lib = static_library('sim_world',
-  'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'prober.cpp', 'store.cpp', 'story.cpp',
-  'timeline.cpp', 'world.cpp',
-  dependencies: [controller_dep, records_dep, push_dep, config_load_dep])
-sim_dep = declare_dependency(link_with: sim_lib, dependencies: [controller_dep, records_dep, push_dep, config_load_dep])
-
-# Several name servers in one world.
-sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp', dependencies: [sim_dep, peers_dep, doctest_dep])
-sim_cluster_dep = declare_dependency(link_with: sim_cluster_lib, dependencies: [sim_dep, peers_dep])
-
-# Random worlds, watched for what may never happen.
-swarm_lib = static_library('swarm_worlds',
+  'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'prober.cpp', 'store.cpp', 'story.cpp', 'timeline.cpp', 'world.cpp',
   'swarm/faults.cpp', 'swarm/life.cpp', 'swarm/settings.cpp', 'swarm/shrink.cpp', 'swarm/watch.cpp',
-  dependencies: sim_dep)
-swarm_dep = declare_dependency(link_with: swarm_lib, dependencies: sim_dep)
+  dependencies: [controller_dep, push_dep])
+sim_dep = declare_dependency(link_with: sim_lib, dependencies: [controller_dep, push_dep])
 
-# One story a file, named by the paragraph of the law (or the situation) that it shows.
-drills = executable('sim',
-  'drill.cpp',
-  'drills/clock_step.cpp', 'drills/degraded.cpp',
-  'drills/geo.cpp',
-  'drills/l01_healthy_standby.cpp', 'drills/l01a_about_us.cpp',
-  'drills/l01_quorum_lost.cpp',
-  'drills/l01_requirement_lost.cpp',
-  'drills/l01_role_gained.cpp',
-  'drills/l02_alternating.cpp',
-  'drills/l02_time_to_down.cpp',
-  'drills/l02_time_to_up.cpp',
-  'drills/l02_watch.cpp',
-  'drills/l03_own_interface.cpp',
-  'drills/l03_push.cpp',
-  'drills/l03_stalled.cpp',
-  'drills/l03_unreachable.cpp',
-  'drills/l04_everything_silent.cpp',
-  'drills/l04_one_of_two_and_a_flaky_target.cpp',
-  'drills/l04_references_silent.cpp',
-  'drills/l04_two_of_three_dead.cpp',
-  'drills/l04_uplink_cut_for_an_hour.cpp',
-  'drills/l05_flapping.cpp',
-  'drills/l06_alias.cpp', 'drills/l06_one_address.cpp',
-  'drills/l06_several_targets.cpp',
-  'drills/l07_fit.cpp',
-  'drills/l08_nothing_fit.cpp',
-  'drills/l09_brake.cpp',
-  'drills/l10_last_living_site.cpp',
-  'drills/l11_families.cpp',
-  'drills/l12_failback.cpp',
-  'drills/l13_another_history.cpp', 'drills/l13_claims.cpp', 'drills/l13_who_is_followed.cpp',
-  'drills/l14_no_primary.cpp',
-  'drills/l14_partial_failure.cpp',
-  'drills/l15_not_known.cpp', 'drills/l15_one_database.cpp', 'drills/l15_when_the_runbook_starts.cpp',
-  'drills/l16_rpo_guard.cpp',
-  'drills/l17_one_switch.cpp',
-  'drills/l18_hooks_that_fail.cpp', 'drills/l18a_what_a_person_is_told.cpp',
-  'drills/l19_freeze.cpp',
-  'drills/l19_overrides.cpp',
-  'drills/l20_reload.cpp',
-  'drills/l20_restart.cpp',
-  'drills/l20_start.cpp',
-  'drills/l21_redundancy.cpp',
-  'drills/groups.cpp', 'drills/incidents.cpp',
-  'drills/latency.cpp',
-  'drills/load.cpp',
-  'drills/clock_steps.cpp', 'drills/why.cpp',
-  'drills/drill.cpp',
-  'drills/planned_switch.cpp',
-  'drills/ramp.cpp',
-  'drills/rejoin.cpp',
-  'drills/reload.cpp',
-  'drills/rules.cpp',
-  'drills/three_sites_one_dies.cpp',
-  'drills/eventual.cpp',
-  'drills/primary_site_dies.cpp',
-  'drills/web_up_database_standby.cpp',
-  'drills/several_troubles.cpp',
-  'drills/ttl.cpp', 'drills/wrong_places.cpp', 'drills/kubernetes.cpp', 'drills/other_places.cpp',
-  cpp_pch: 'pch/drill.hpp',
-  dependencies: [sim_dep, unit_dep])
-test('sim', drills, suite: 'sim', protocol: 'exitcode', timeout: 900, priority: 20) # the longest first
+# What reports to doctest: a scenario with one name server, or with several.
+sim_cluster_lib = static_library('sim_cluster', 'drill.cpp', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp',
+  dependencies: [sim_dep, doctest_dep])
+sim_cluster_dep = declare_dependency(link_with: sim_cluster_lib, dependencies: sim_dep)
 
-cluster = executable('cluster', 'drill.cpp', 'cluster/votes.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/records.cpp', 'cluster/runbook.cpp', 'cluster/random_runbook.cpp',
-  'cluster/operation.cpp', cpp_pch: 'pch/drill.hpp', dependencies: [sim_cluster_dep, unit_dep])
-test('cluster', cluster, suite: 'sim', protocol: 'exitcode', timeout: 600)
+# One scenario a file, named by the rule or the situation that it shows.
+scenarios = files(
+  'drills/clock_step.cpp', 'drills/clock_steps.cpp', 'drills/degraded.cpp', 'drills/drill.cpp', 'drills/eventual.cpp',
+  'drills/geo.cpp', 'drills/groups.cpp', 'drills/incidents.cpp', 'drills/kubernetes.cpp', 'drills/l01_healthy_standby.cpp',
+  'drills/l01_quorum_lost.cpp', 'drills/l01_requirement_lost.cpp', 'drills/l01_role_gained.cpp', 'drills/l01a_about_us.cpp', 'drills/l01a_inconclusive.cpp',
+  'drills/l02_alternating.cpp', 'drills/l02_time_to_down.cpp', 'drills/l02_time_to_up.cpp', 'drills/l02_watch.cpp',
+  'drills/l03_own_interface.cpp', 'drills/l03_push.cpp', 'drills/l03_stalled.cpp', 'drills/l03_unreachable.cpp',
+  'drills/l04_everything_silent.cpp', 'drills/l04_one_of_two_and_a_flaky_target.cpp', 'drills/l04_references_silent.cpp',
+  'drills/l04_two_of_three_dead.cpp', 'drills/l04_uplink_cut_for_an_hour.cpp', 'drills/l05_flapping.cpp',
+  'drills/l06_alias.cpp', 'drills/l06_one_address.cpp', 'drills/l06_several_targets.cpp', 'drills/l07_fit.cpp',
+  'drills/l08_nothing_fit.cpp', 'drills/l09_brake.cpp', 'drills/l10_last_living_site.cpp', 'drills/l11_families.cpp',
+  'drills/l12_failback.cpp', 'drills/l13_another_history.cpp', 'drills/l13_claims.cpp', 'drills/l13_who_is_followed.cpp',
+  'drills/l14_no_primary.cpp', 'drills/l14_partial_failure.cpp', 'drills/l15_not_known.cpp', 'drills/l15_one_database.cpp',
+  'drills/l15_when_the_runbook_starts.cpp', 'drills/l16_rpo_guard.cpp', 'drills/l17_one_switch.cpp',
+  'drills/l18_hooks_that_fail.cpp', 'drills/l18a_what_a_person_is_told.cpp', 'drills/l19_freeze.cpp',
+  'drills/l19_overrides.cpp', 'drills/l20_reload.cpp', 'drills/l20_restart.cpp', 'drills/l20_start.cpp',
+  'drills/l21_redundancy.cpp', 'drills/latency.cpp', 'drills/load.cpp', 'drills/other_places.cpp', 'drills/planned_switch.cpp',
+  'drills/primary_site_dies.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
+  'drills/several_troubles.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
+  'drills/why.cpp', 'drills/wrong_places.cpp',
+  'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/records.cpp',
+  'cluster/runbook.cpp', 'cluster/votes.cpp',
+  'swarm/shrink_test.cpp')
+if get_option('unity') != 'off'
+  scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)
+endif
+test('sim', executable('sim', scenarios, dependencies: [sim_cluster_dep, unit_dep]), args: '-sfe=*shrink*', suite: 'sim', timeout: 1200)
 
-# FAIRWAY_SWARM_SEEDS=5000 makes it long.
-swarm = executable('swarm', 'swarm/main.cpp', dependencies: swarm_dep)
-# Takes minutes with sanitizers: run by --all.
-executable('shrink', 'swarm/shrink_test.cpp', dependencies: [swarm_dep, unit_dep])
-test('swarm', swarm, suite: 'sim', timeout: 1200, priority: 10)
+test('swarm', executable('swarm', 'swarm/main.cpp', dependencies: sim_dep), suite: 'sim', timeout: 1200)
 
 benchmark('simulated hour', executable('hour', 'hour.cpp', dependencies: sim_dep), suite: 'sim')

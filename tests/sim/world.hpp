@@ -77,6 +77,7 @@ class World {
     std::vector<Target*> targets(const std::string& site); ///< empty: outside
     Database& database(const std::string& site, std::size_t which = 0);
     std::deque<Cluster>& clusters() { return clusters_; }
+    bool has_cluster(const Service& s) const { return cluster_by_service_.contains(s.name.to_string()); }
     Cluster& cluster_of(const Service& service);
     void cut(const std::string& a, const std::string& b);
     void mend(const std::string& a, const std::string& b);

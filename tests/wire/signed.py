@@ -352,11 +352,13 @@ def _(stage):
                 status, text = fairway.control("POST", f"/v1/{word}", json.dumps(body))
                 check(status == 200, text)
             time.sleep(0.01)
+            # At least one query beside each change, however fast the machine is.
+            wait_until("unbound is asked", lambda asked=sum(said.values()): sum(said.values()) > asked or not watcher.is_alive(), 10, every=0.001)
     ended.set()
     watcher.join()
     made = stage.fairway.metric("fairway_dns_signatures_total") - made
     print(f"  {changes() - before:.0f} changes by {number} drains and as many ends of them; {said}; {made:.0f} signatures were made meanwhile")
-    check(said["NOERROR"] > 1000, f"only {said}")
+    check(changes() - before >= 1000 and said["NOERROR"] >= 2 * number, f"only {said}")
     equal(faults, set(), f"what unbound did not validate\n{resolver.process.tail()}")
 
 

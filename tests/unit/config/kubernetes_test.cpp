@@ -31,6 +31,16 @@ const std::string kubeconfig = R"({"current-context": "a",
 
 } // namespace
 
+TEST_CASE("a kubeconfig may spell false as YAML 1.1 does, and may not switch verification off") {
+    const auto loads = [](const std::string& value) {
+        std::string text = kubeconfig;
+        text.insert(text.find("\"server\""), "\"insecure-skip-tls-verify\": " + value + ", ");
+        return Loaded(with("{east: {kubeconfig: east.json}}"), {{"east.json", text}}).model != nullptr;
+    };
+    for (const char* no : {"false", "False", "FALSE", "no"}) CHECK_MESSAGE(loads(no), no);
+    CHECK_FALSE(loads("TRUE"));
+}
+
 TEST_CASE(
     "an endpoint names an object of the cluster in its datacenter, and a kubeconfig says how to reach it") {
     const Loaded l(with("{east: {kubeconfig: east.json}}"), {{"east.json", kubeconfig}});

@@ -27,6 +27,16 @@ TEST_CASE("a file of keys is read as tsig-keygen writes it, with comments, and s
     CHECK(file.keys[1].algorithm == TransferKey::Algorithm::sha512);
 }
 
+TEST_CASE("a file of keys is also read as keymgr -t writes it, and as dig -y takes it") {
+    const auto expected = parse_transfer_keys(good).keys;
+    for (const char* text : {"# hmac-sha256:ns2.example.com:AAECAwQFBgc=\nkey:\n  - id: ns2.example.com\n"
+                             "    algorithm: hmac-sha256\n    secret: AAECAwQFBgc=\n",
+                             "hmac-sha256:ns2.example.com:AAECAwQFBgc=\r\n", "ns2.example.com.:AAECAwQFBgc="})
+        CHECK_MESSAGE(parse_transfer_keys(text).keys == expected, text);
+    CHECK(parse_transfer_keys("hmac-sha512:a:AAEC\nb:AAEC\n").keys.at(0).algorithm ==
+          TransferKey::Algorithm::sha512);
+}
+
 TEST_CASE("what is wrong with a file of keys is said with its line, and without a word of a secret") {
     for (const auto& [text, error, line] : std::vector<std::tuple<std::string, std::string, int>>{
              {"", "no key in it", 1},
@@ -36,6 +46,10 @@ TEST_CASE("what is wrong with a file of keys is said with its line, and without 
              {"key a {\n secret AAEC\n};", "no semicolon", 3},
              {"key a {\n algorithm hmac-sha256; };", "has no secret", 2},
              {"key a { secret AAEC; }", "no semicolon after", 1},
+             {"hmac-md5:a:AAEC", "`algorithm` must be", 1},
+             {"a:AAEC\nb:AAECAw", "no base64", 2},
+             {"key:\n  - id: a\n    algorithm: hmac-sha256\n", "secret", 2},
+             {"key:\n  - {id: a, secret: AAEC", "is no key", 2},
              {"key { secret AAEC; };", "no `{`", 1}}) {
         const auto file = parse_transfer_keys(text);
         CHECK(file.keys.empty());
@@ -45,9 +59,10 @@ TEST_CASE("what is wrong with a file of keys is said with its line, and without 
     }
     std::mt19937 random(20261223);
     for (int i = 0; i < 20'000; ++i) { // whatever it is, it ends
-        std::string text = good + good;
+        std::string text =
+            i % 10 ? good + good + "hmac-sha256:a:AAEC" : "key:\n  - id: a\n    secret: AAEC\n";
         for (std::size_t n = 1 + random() % 4; n; --n)
-            text[random() % text.size()] = "{};\"#/* \n\\a"[random() % 11];
+            text[random() % text.size()] = "{};\"#/* \n\\a:"[random() % 12];
         text.resize(text.size() - random() % 20);
         const auto file = parse_transfer_keys(text);
         CHECK(file.keys.empty() == !file.error.empty());

@@ -159,7 +159,41 @@ TEST_CASE("a line end that YAML puts behind a text is no part of it, but of what
     REQUIRE(loaded.model);
     const auto& exchange = std::get<TcpCheck>(loaded.model->checks.back()->kind).exchange;
     CHECK(exchange.send == "QUIT\r\n");
-    CHECK(exchange.expect == "220");
+    CHECK(exchange.expect == "220\n");
+}
+
+TEST_CASE("a line end that is typed in quotes is part of a text that is searched for") {
+    for (const std::string start : {"", "\xef\xbb\xbf# \xc3\xa4\r\n"}) {
+        const Loaded loaded(start + base +
+                            "  seen:\n    type: http\n    body: &a \"up 1\\n\"\n    host: \"a.example\\n\"\n"
+                            "    body_regex: &b # a pattern\n      |\n      ^up\n");
+        CHECK(seen(loaded).body == "up 1\n");
+        CHECK(seen(loaded).body_regex == "^up");
+        CHECK(seen(loaded).host == "a.example");
+    }
+    const Loaded loaded(base + "  said: {type: tcp, port: 1, send: \"\\n\", expect: \"\\n\"}\n");
+    REQUIRE(loaded.model);
+    CHECK(std::get<TcpCheck>(loaded.model->checks.back()->kind).exchange == Exchange{"\n", "\n"});
+}
+
+TEST_CASE("an included file may be commented out, and one that is empty is refused by name") {
+    const std::string including = "include: [more.yaml]\n" + base;
+    CHECK(Loaded(including, {{"more.yaml", "# services:\n#   none\n"}}).model);
+    for (const char* empty : {"", "\n"})
+        CHECK(told(Loaded(including, {{"more.yaml", empty}}), "more.yaml: error: The configuration must be"));
+}
+
+TEST_CASE("a faulty SOA is one error") {
+    const Loaded loaded("zones: {a.test: {file: a.zone}}\n",
+                        {{"a.zone", "$TTL 60\n@ SOA ns1 host 1 2 3 4\n@ NS ns1\nns1 A 192.0.2.1\n"}});
+    CHECK(told(loaded, "a.zone:2: error"));
+    CHECK(loaded.problems.errors() == 1);
+}
+
+TEST_CASE("on_all_down: servfail warns that resolvers cache it") {
+    const std::string body = "    policy: weighted\n    application: web\n" + two_sites;
+    CHECK(told(Loaded(service(body + "    on_all_down: servfail\n")), "cache SERVFAIL"));
+    CHECK_FALSE(told(Loaded(service(body)), "cache SERVFAIL"));
 }
 
 TEST_CASE("curly quotes are part of a text, and that is said") {
@@ -290,8 +324,15 @@ TEST_CASE("a branch is for the clients that its words mean, and one in vain is t
              "fairway.yaml:16:11: warning: All clients of this branch belong to that at fairway.yaml:15:11"));
     CHECK(told(geo("        - {when: {country: Germny}" + west + rest),
                "error: There is no country `Germny` (did you mean Germany, DE?)"));
-    CHECK(
-        told(geo("        - {when: {continent: Middle Earth}" + west + rest), "`continent` must be AF, AN"));
+    const Loaded own_word = geo("        - {when: {continent: EMEA}" + west + rest);
+    CHECK(own_word.model);
+    CHECK(told(own_word, "warning: The continent `EMEA` is none of AF, AN"));
+    const Loaded own_country("clients: {networks: {10.0.0.0/8: {country: office}}}\n" +
+                             service("    application: web\n    policy:\n      type: geo\n      branches:\n"
+                                     "        - {when: {country: office}" +
+                                     west + rest + two_sites));
+    CHECK(own_country.model);
+    CHECK(told(own_country, "warning: There is no country `office`"));
 }
 
 TEST_CASE("one network written in two ways is given twice") {
@@ -316,6 +357,9 @@ TEST_CASE("a latency map is read however a spreadsheet saved it") {
           "24;west;71,5\r\n;;\r\n",
           "# week "
           "51\n\nprefix\tdatacenter\tmilliseconds\n203.0.113.0/24\teast\t18.2\n198.51.100.0/24\twest\t71.5",
+          "203.0.113.0/24,\teast,\t18.2\n198.51.100.0/24,west,71.5\n",
+          "203.0.113.0/24\t,\teast \t, 18.2\t\n198.51.100.0/24,\twest,\t71.5\n",
+          "203.0.113.0/24;\teast;\t18,2\n198.51.100.0/24;\twest;\t71,5\n",
           "datacenter,prefix,milliseconds\neast,203.0.113.0/24,18.2\nwest,198.51.100.0/24,71.5\n",
           "Round trips of December, measured at night\n\nprefix;datacenter;milliseconds\n"
           "203.0.113.0/24;east;18,2\n198.51.100.0/24;west;71,5\n",

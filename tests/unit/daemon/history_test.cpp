@@ -198,14 +198,13 @@ TEST_CASE("a reader keeps no writer waiting, and a search that finds nothing end
     std::vector<JournalEntry> entries(20000, {.at = today, .what = "served", .record = "{}"});
     for (std::size_t i = 0; i < entries.size(); ++i) entries[i].transition = i + 1;
     b.db.append(entries, {}, today);
-    std::jthread reader([&](const std::stop_token& stop) {
-        while (!stop.stop_requested()) b.ask({{"datacenter", "nowhere"}});
-    });
-    const auto begin = std::chrono::steady_clock::now();
-    for (std::uint64_t id = 30000; id < 30100; ++id) b.transition(id, today, "served", "shop.test", "");
-    CHECK(std::chrono::steady_clock::now() - begin < 10s); // a hundred commits
-    reader.request_stop();
-    reader.join();
+    CHECK(b.found({{"datacenter", "nowhere"}}).empty());
+    {
+        Database reader = Database::read_only(b.file);
+        Statement reading(reader, "SELECT * FROM entries");
+        REQUIRE(reading.step()); // its transaction stays open: a writer that had to wait for it would fail
+        for (std::uint64_t id = 30000; id < 30010; ++id) b.transition(id, today, "served", "shop.test", "");
+    }
     CHECK(b.found({{"limit", "1"}, {"service", "shop.test"}}).size() == 1);
 
     Database db = Database::read_only(b.file);

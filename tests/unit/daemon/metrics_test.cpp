@@ -40,10 +40,6 @@ std::string page_of(const Report& report) {
 TEST_CASE("the page passes promtool check metrics") {
     Scratch scratch;
     std::ofstream(scratch.path / "page") << page_of(a_report());
-    if (std::system("command -v promtool > /dev/null") != 0) {
-        MESSAGE("promtool is not here: not tried");
-        return;
-    }
     const std::string command = "promtool check metrics < " + (scratch.path / "page").string() + " >&2";
     CHECK(std::system(command.c_str()) == 0);
 }
@@ -61,11 +57,11 @@ TEST_CASE("no two families have one name in OpenMetrics, where a counter's has n
         }
         return all;
     };
-    const auto all = names(page_of(a_report()));
+    auto all = names(page_of(a_report()));
+    REQUIRE(all.count("fairway_dns_tcp_connections") == 2); // the one exception: both names are released
+    all.erase("fairway_dns_tcp_connections");
     CHECK(all.size() > 10);
     CHECK(std::set(all.begin(), all.end()).size() == all.size());
-    // an installation that had it keeps an old name for a release
-    CHECK(names(Metrics(true).text(a_report(), {}, {})).count("fairway_dns_tcp_connections") == 2);
 }
 
 TEST_CASE("a family of hundreds of series has them all, and its HELP and TYPE once") {

@@ -148,14 +148,22 @@ TEST_CASE("a first start restores nothing") {
     CHECK(r.generation == 0);
 }
 
-TEST_CASE("an installation knows whether it had the names of metrics that have changed") {
+TEST_CASE("an override of an unknown kind is reported at every start until it expires") {
     const Scratch scratch;
     const auto file = scratch.path / "state.db";
-    CHECK_FALSE(StateDb(file, today).has_old_metrics());
-    CHECK_FALSE(StateDb(file, today).has_old_metrics());                    // nor after a restart
-    Database(file, "FULL").run("DELETE FROM numbers WHERE name='metrics'"); // as an earlier version left it
-    CHECK(StateDb(file, today).has_old_metrics());
-    CHECK(StateDb(file, today).has_old_metrics());
+    const WallTime expires = today + std::chrono::hours(2);
+    CHECK(StateDb(file, today).read().unknown.empty());
+    Database(file, "FULL")
+        .run(R"(INSERT INTO overrides VALUES('o9', '{"id": "o9", "kind": "quarantine", "expires": )" +
+             std::to_string(expires.time_since_epoch().count()) + "}')");
+    for (int start = 0; start < 2; ++start) {
+        const Remembered remembered = StateDb(file, today).read();
+        REQUIRE(remembered.unknown.size() == 1);
+        CHECK(remembered.unknown[0].find("o9") != std::string::npos);
+        CHECK(remembered.unknown_until == expires);
+        Database(file, "FULL").run("DELETE FROM overrides"); // as the next write of overrides does
+    }
+    CHECK(StateDb(file, expires).read().unknown.empty());
 }
 
 TEST_CASE("the role that a database named last is never too old; what is only health goes after a week") {
@@ -227,7 +235,7 @@ TEST_CASE("a record that does not read is damage too") {
     Disk::write(*d.open(), a_write());
     Database(d.directory() / "state.db", "FULL").run("UPDATE services SET record='{\"service\":1}'");
     const auto opened = d.open_state_once();
-    CHECK(opened.set_aside.size() == 1);
+    CHECK(opened.unknown.size() == 1);
 }
 
 TEST_CASE("of health that was written when lag and role were one word, lag has what both had") {

@@ -153,8 +153,7 @@ TEST_CASE("a bad command is one sentence") {
     CHECK(problem("undrain", "{}") == "name a datacenter, a service, both, or a tag");
     CHECK(problem("failover", R"({"service":"a..b","to":"x"})") == "a..b is not a domain name");
     CHECK(problem("failover", R"({"service":"a"})") == "to is needed");
-    CHECK(problem("drain", R"({"service":"a","reason":")" + std::string(60'000, 'x') + "\"}") ==
-          "reason has more than 1000 characters");
+    CHECK(problem("drain", R"({"service":"a","reason":")" + std::string(60'000, 'x') + "\"}").empty());
 }
 
 TEST_CASE("a name that the configuration does not know is a mistake of the asker's, with the nearest one") {

@@ -156,10 +156,10 @@ TEST_CASE("opcodes but QUERY are NOTIMP, classes but IN are REFUSED, and neither
     const auto snapshot = world();
     for (unsigned opcode = 1; opcode < 16; ++opcode) {
         auto q = with_opt(www(), {});
-        q[2] = static_cast<std::uint8_t>(opcode << 3);
+        q[2] = static_cast<std::uint8_t>(opcode << 3 | 1); // with RD
         const auto reply = ask(*snapshot, q);
         CHECK(rcode_of(reply) == "NOTIMPL");
-        CHECK((reply[2] & 0x78) == opcode << 3);
+        CHECK((reply[2] & 0x79) == opcode << 3);
         opt_of(reply, 0);
     }
     for (const unsigned other : {0u, 2u, 3u, 4u, 254u, 255u, 65535u}) { // HS, CH, NONE, ANY and what is none

@@ -2,6 +2,7 @@
 #include "config/system/raw_address.hpp"
 #include "dns/server.hpp"
 #include "tests/unit/dns/clients.hpp"
+#include "tests/unit/needs.hpp"
 
 #include <net/if.h>
 #include <netinet/in.h>
@@ -143,7 +144,8 @@ TEST_CASE("an address that cannot be bound is named, with what to do") {
     CHECK(problems[1] == "203.0.113.99:53535 (TCP): no such address on this machine");
 }
 
-TEST_CASE("room that a service manager gave to a socket is not taken away, whatever our rights") {
+TEST_CASE("room that a service manager gave to a socket is not taken away, whatever our rights" *
+          NEEDS_PRIVILEGES) {
     const Opened given = open_udp(*SocketAddress::parse("127.0.0.1:0"));
     REQUIRE(given.socket);
     const auto room = [&] {
@@ -153,8 +155,7 @@ TEST_CASE("room that a service manager gave to a socket is not taken away, whate
         return size;
     };
     const int wide = 3 << 20; // less than we ask for, more than Debian lets everybody have
-    if (setsockopt(given.socket.fd(), SOL_SOCKET, SO_RCVBUFFORCE, &wide, sizeof wide) != 0)
-        return; // not root
+    REQUIRE(setsockopt(given.socket.fd(), SOL_SOCKET, SO_RCVBUFFORCE, &wide, sizeof wide) == 0);
     const int before = room();
     std::thread([&] { // of this thread alone: glibc's own setresuid() is for all
         syscall(SYS_setresuid, -1, 65534, -1);
@@ -238,10 +239,7 @@ void check_answers_at(const char* address) {
 }
 
 void follow_addresses() {
-    if (unshare(CLONE_NEWNET)) {
-        MESSAGE("not tried: a network namespace needs root");
-        return;
-    }
+    REQUIRE(unshare(CLONE_NEWNET) == 0);
     Interface lo;
     Notices notices;
     auto [server, problems] =
@@ -264,6 +262,6 @@ void follow_addresses() {
 
 } // namespace
 
-TEST_CASE("an address that appears is answered on, and one that goes is dropped") {
+TEST_CASE("an address that appears is answered on, and one that goes is dropped" * NEEDS_PRIVILEGES) {
     std::thread(follow_addresses).join();
 }

@@ -97,6 +97,14 @@ TEST_CASE("answers of one length to one peer leave as one message, a shorter one
     }
 }
 
+TEST_CASE("sockets that ask for any port never share one") {
+    std::vector<Descriptor> sockets;
+    std::set<SocketAddress> bound;
+    for (int i = 0; i < 800; ++i) // among 28,000 shared ports two would almost certainly be equal
+        bound.insert(bound_address(sockets.emplace_back(sender("127.0.0.1:0"))));
+    CHECK(bound.size() == sockets.size());
+}
+
 TEST_CASE("one message never holds more than a datagram may") {
     const Descriptor from = sender("127.0.0.1:0");
     Peer peer("127.0.0.1:0");

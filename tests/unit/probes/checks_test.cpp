@@ -1,5 +1,6 @@
 // The fault matrix: every failure has its reason, for each kind of check.
 #include "probes/glue/socket.hpp"
+#include "tests/unit/needs.hpp"
 #include "tests/unit/probes/once.hpp"
 
 #include <cerrno>
@@ -41,7 +42,7 @@ TEST_CASE("tcp: refused is evidence, no answer is silence") {
     CHECK_SEEN(once(TcpCheck{}, silent.port(), soon), fail, timeout_connect);
 }
 
-TEST_CASE("unreachable from afar is silence; without a route of our own it is unknown (L3)") {
+TEST_CASE("unreachable from afar is silence, and a local limit is unknown (L3)") {
     const SocketAddress here{IpAddress::parse("127.0.0.1").value(), 9};
     CHECK(reason_of_errno(EHOSTUNREACH, here) == Reason::unreachable);
     CHECK(reason_of_errno(ENETUNREACH, here) == Reason::unreachable); // there is a route, so somebody said so
@@ -49,7 +50,9 @@ TEST_CASE("unreachable from afar is silence; without a route of our own it is un
     CHECK(reason_of_errno(EADDRNOTAVAIL, here) == Reason::local_limit);
     CHECK(because(Reason::unreachable, "").outcome == Outcome::fail);
     CHECK(because(Reason::local_limit, "").outcome == Outcome::unknown);
+}
 
+TEST_CASE("without a route of our own the result is unknown (L3)" * NEEDS_NAMESPACES) {
     const pid_t child = fork();
     if (child == 0) { // in a network namespace with no interface up
         if (unshare(CLONE_NEWNET) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0) _exit(2);

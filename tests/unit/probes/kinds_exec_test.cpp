@@ -51,7 +51,7 @@ TEST_CASE("exec: the exit status decides, and the first line is for people") {
     CHECK_SEEN(two, fail, reported_down);
     CHECK(two.detail == "exit status 2: disk full");
     CHECK_SEEN(exec("kill -TERM $$"), fail, reported_down);
-    CHECK_SEEN(exec("kill -9 $$"), unknown, local_limit); // it has not come to say how the target is
+    CHECK_SEEN(exec("kill -9 $$"), fail, reported_down); // as `timeout -s KILL` ends
     CHECK_SEEN(exec("timeout -s KILL 0.1 sleep 60"), fail, reported_down);
     CHECK_SEEN(once(ExecCheck{{"/nonexistent/check"}}, 9), unknown, internal);
     CHECK_SEEN(exec("while :; do echo xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx; done"), fail, oversize_body);

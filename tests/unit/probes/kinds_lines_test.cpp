@@ -1,5 +1,6 @@
 // The kinds that talk in lines or in nothing at all: tcp, agent, icmp; and where looks come from. How they
 // fail to get one: fault_matrix_test.
+#include "tests/unit/needs.hpp"
 #include "tests/unit/probes/kinds.hpp"
 
 #include <atomic>
@@ -56,6 +57,26 @@ TEST_CASE("tcp: who is greeted speaks after the whole greeting, and leaves with 
     const auto [imap, logout] = heard({"a LOGOUT\r\n", "* OK"}, {"* OK IMAP4rev1\r\n"}, "* BYE\r\n");
     CHECK_SEEN(imap, pass, ok);
     CHECK(logout == "a LOGOUT\r\n");
+}
+
+TEST_CASE(
+    "tcp: a text that resembles a greeting may be the reply, or come from a server that does not greet") {
+    const auto answering = [](const std::string& greeting, const std::string& reply) {
+        return [=](Peer& p) {
+            if (!greeting.empty()) p.write(greeting);
+            p.read_some();
+            p.write(reply);
+            p.half_close();
+        };
+    };
+    const TcpCheck starttls{{"STARTTLS\r\n", "220 2.0.0"}}, imap{{"a NOOP\r\n", "* OK Still here"}};
+    const std::string smtp = "220-mail.test\r\n220 ESMTP\r\n";
+    CHECK_SEEN(against(starttls, answering(smtp, "220 2.0.0 Ready\r\n")), pass, ok);
+    CHECK_SEEN(against(starttls, answering(smtp, "454 4.7.0 No TLS\r\n")), fail, body_mismatch);
+    CHECK_SEEN(against(imap, answering("* OK IMAP4rev1\r\n", "* OK Still here\r\n")), pass, ok);
+    CHECK_SEEN(against(TcpCheck{{"QUIT\r\n", "200"}}, answering("200 news.test\r\n", "205 Bye\r\n")), pass,
+               ok);
+    CHECK_SEEN(against(TcpCheck{{"STATUS\r\n", "220"}}, answering("", "220 fine\r\n")), pass, ok);
 }
 
 TEST_CASE("tcp: a final greeting line in another packet is waited for before a word is said") {
@@ -153,7 +174,8 @@ int in_namespace(const char* setup, int (*run)()) {
 
 } // namespace
 
-TEST_CASE("icmp: an echo is answered, by raw and by ping socket; a router's word is silence") {
+TEST_CASE("icmp: an echo is answered, by raw and by ping socket; a router's word is silence" *
+          NEEDS_PRIVILEGES) {
     INFO("2: this machine allows no network namespaces, 3: no ip command");
     const auto run = [] {
         const Check check = check_of(IcmpCheck{});

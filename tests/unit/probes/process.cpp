@@ -25,7 +25,17 @@ void attend(int fd) {
     close(fd);
 }
 
+int listening = -1;
+
+/// A killed process may close its connections before its listener, and accept one more probe in between.
+void stop_listening_and_die(int) {
+    close(listening);
+    raise(SIGKILL);
+}
+
 [[noreturn]] void serve(int listener, int reports) {
+    listening = listener;
+    std::signal(SIGTERM, &stop_listening_and_die);
     std::vector<pollfd> fds{{listener, POLLIN, 0}};
     for (;;) {
         poll(fds.data(), fds.size(), -1);
@@ -73,7 +83,7 @@ void Process::accepted(int more) {
 
 void Process::kill() {
     if (pid_ <= 0) return;
-    ::kill(pid_, SIGKILL);
+    ::kill(pid_, SIGTERM);
     waitpid(pid_, nullptr, 0);
     pid_ = -1;
 }

@@ -4,6 +4,7 @@
 
 #include "probes/uv_loop.hpp"
 #include "probes/worker.hpp"
+#include "tests/unit/needs.hpp"
 #include "tests/unit/probes/fault_server.hpp"
 
 #include <doctest/doctest.h>
@@ -159,7 +160,8 @@ bool loopback_up() {
 } // namespace
 
 TEST_CASE("names: the least TTL of a chain, no answer kept, /etc/hosts, the search list, and nothing that "
-          "interrupts a query") {
+          "interrupts a query" *
+          NEEDS_NAMESPACES) {
     const pid_t child = fork();
     if (child == 0) {
         constexpr int own = CLONE_NEWNS | CLONE_NEWNET;

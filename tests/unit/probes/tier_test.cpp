@@ -35,6 +35,19 @@ TEST_CASE("L1a: a store that refuses our login has not failed; an application th
     }
 }
 
+TEST_CASE(
+    "L1a: a check that names its status fails with any other, inconclusively if it may concern Fairway") {
+    HttpCheck check{.status = {{200, 200}}, .names_status = true};
+    for (const int code : {400, 401, 403, 429}) CHECK(asked(check, status(code), true).inconclusive());
+    CHECK_SEEN(asked(check, status(503), true), fail, wrong_status);
+    CHECK_FALSE(asked(check, status(503), true).inconclusive());
+    check.status = {{429, 429}};
+    CHECK_SEEN(asked(check, status(429), true), pass, ok);
+    check.body = "standby";
+    CHECK_SEEN(asked(check, status(429), true), fail, body_mismatch);
+    CHECK_FALSE(asked(check, status(429), true).inconclusive());
+}
+
 TEST_CASE("L1a: an answer of something else says nothing of a store") {
     HttpCheck check;
     check.facts = {{.fact = FactRule::Fact::role, .at = "/role", .primary = {"leader"}}};
@@ -59,7 +72,11 @@ TEST_CASE("L1a: a program that is not there or crashes has not asked the store")
         return looks(check_of(shell(script)), nowhere, 1, stateful).front();
     };
     CHECK_SEEN(ends("no-such-client --ping", true), unknown, no_data);
-    CHECK_SEEN(ends("kill -9 $$", true), unknown, local_limit);
+    for (const char* crash : {"kill -9 $$", "kill -SEGV $$"}) {
+        CHECK(ends(crash, true).inconclusive());
+        CHECK_SEEN(ends(crash, false), fail, reported_down);
+        CHECK_FALSE(ends(crash, false).inconclusive());
+    }
     CHECK_SEEN(ends("echo {oops", true), unknown, bad_response);
     CHECK_SEEN(ends("exit 1", true), fail, reported_down);
     CHECK_SEEN(ends("no-such-client --ping", false), fail, reported_down);

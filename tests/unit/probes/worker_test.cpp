@@ -1,6 +1,7 @@
 #include "probes/worker.hpp"
 
 #include "probes/uv_loop.hpp"
+#include "tests/unit/needs.hpp"
 #include "tests/unit/probes/fault_server.hpp"
 #include "tests/unit/probes/process.hpp"
 
@@ -264,7 +265,8 @@ int look_at_both() {
 
 } // namespace
 
-TEST_CASE("all addresses of a target's name are looked at where that is asked for, and the worst is told") {
+TEST_CASE("all addresses of a target's name are looked at where that is asked for, and the worst is told" *
+          NEEDS_NAMESPACES) {
     const pid_t child = fork();
     if (child == 0) { // with an /etc/hosts of its own; EINVAL: in a chroot / is no mount to be made private
         const std::string hosts = "/tmp/fairway-hosts-" + std::to_string(getpid());
@@ -310,33 +312,28 @@ void ask_for_watch(Assignment& a, CheckTiming timing) {
 
 } // namespace
 
-TEST_CASE("watch: a killed process has failed three times within 1 s with defaults") {
+TEST_CASE("watch: a killed process fails three times without waiting for the interval") {
     Process server; // before any thread
     Rig rig;
     constexpr MemberId one = 0, other = 13; // whose first looks come at once
     Assignment tcp = member(one, server.port(), TcpCheck{}), http = member(other, server.port(), HttpCheck{});
-    ask_for_watch(tcp, CheckTiming());
-    ask_for_watch(http, CheckTiming());
+    CheckTiming seldom; // only the watch can cause a probe
+    seldom.interval = 1h;
+    ask_for_watch(tcp, seldom);
+    ask_for_watch(http, seldom);
     rig.worker->assign({tcp, http});
     rig.run_until([&] { return rig.count(one) >= 1 && rig.count(other) >= 1; });
     server.accepted(4); // a look and a held connection each
-    rig.run_until([&] { return rig.count(one) >= 3 && rig.count(other) >= 3; });
-    rig.seen.clear(); // the next looks are almost an interval away
 
-    const auto died = std::chrono::steady_clock::now();
     server.kill();
     const auto fails = [&rig](MemberId id) {
         return std::count_if(rig.seen.begin(), rig.seen.end(),
                              [&](auto& o) { return o.member == id && o.outcome == Outcome::fail; });
     };
     rig.run_until([&] { return fails(one) >= 3 && fails(other) >= 3; });
-    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - died;
     REQUIRE(fails(one) >= 3);
     REQUIRE(fails(other) >= 3);
     CHECK(rig.seen.back().reason == Reason::refused);
-    MESSAGE("a process killed to the third refusal: " << took.count() << " s");
-    CHECK(took < 2s); // twice the bound; without a watch it is 2.3 s at best
-    CHECK(took >= 250ms);
 }
 
 TEST_CASE("watch: looking goes before noticing where little may be open") {

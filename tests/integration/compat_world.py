@@ -1,0 +1,159 @@
+"""What the compatibility tests share: the addresses that a release has recorded, the sites there, and its files as of now."""
+
+import base64
+import http.client
+import http.server
+import json
+import os
+import pathlib
+import re
+import secrets
+import shutil
+import socket
+import sqlite3
+import ssl
+import struct
+import subprocess
+import sys
+import threading
+import time
+import typing
+
+from world import Failure, Skip, needs_namespaces
+from lab.pki import authority, certificate
+
+Json = typing.Any
+
+RELEASES = pathlib.Path(__file__).resolve().parents[1] / "compat"
+EAST, WEST, OTHER, OWN = "127.0.77.1", "127.0.77.2", "127.0.77.9", "127.0.77.53"  # as the recorded state names them
+NODES = {"ns1": OWN, "ns2": "127.0.77.54"}
+SHOP = "shop.gtm.example.com"
+TOKEN = secrets.token_hex(20)
+
+
+def enter_namespace() -> None:
+    """Runs this program again in a network namespace, which has the recorded addresses and ports free. Without one its setup skips."""
+    try:
+        needs_namespaces()
+    except Skip:
+        return
+    if "FAIRWAY_COMPAT_NAMESPACE" not in os.environ:
+        os.environ["FAIRWAY_COMPAT_NAMESPACE"] = "yes"
+        os.execvp("unshare", ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", *sys.argv])
+
+
+def copy_configuration(release: pathlib.Path, home: pathlib.Path) -> None:
+    """No private key is recorded: each FILE.in becomes FILE with new ones in place of <TOKEN>, <SECRET>, <P-256> and <Ed25519>."""
+    def secret(match: re.Match[str]) -> str:
+        algorithm = {"P-256": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"], "Ed25519": ["ED25519"]}.get(match[1])
+        if algorithm:
+            return subprocess.check_output(["openssl", "genpkey", "-algorithm", *algorithm], text=True).strip()
+        return TOKEN if match[1] == "TOKEN" else base64.b64encode(secrets.token_bytes(32)).decode()
+
+    shutil.copytree(release / "config", home, dirs_exist_ok=True)
+    for template in home.glob("*.in"):
+        template.with_suffix("").touch(0o600)
+        template.with_suffix("").write_text(re.sub(r"<([\w-]+)>", secret, template.read_text()))
+    authority(home)
+    for node, address in NODES.items():
+        certificate(home, node, address=address)
+
+
+def fail_for_each(broken: typing.Iterable[str]) -> None:
+    lines = list(dict.fromkeys(broken))
+    if lines:
+        raise Failure("\n    ".join([f"{len(lines)} broken:", *lines]))
+
+
+class Sites:
+    """East has lost its database, west has a standby that hooks promote, and a third address takes what is posted."""
+
+    def __init__(self, home: pathlib.Path) -> None:
+        self.home = home
+        self.east_database: Json = None
+        self.posts: dict[str, list[Json]] = {}
+        for address, port in ((EAST, 8080), (WEST, 8080), (OTHER, 8099)):
+            self.serve(address, port)
+
+    def database(self, address: str) -> Json:
+        if address != WEST:
+            return self.east_database
+        promoted = (self.home / "promoted").exists()
+        return {"role": "primary" if promoted else "standby", "epoch": 4 if promoted else 3, "system": "s1", "lag": 0.25, "load": 20}
+
+    def serve(self, address: str, port: int) -> None:
+        sites = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def answer(self, body: Json) -> None:
+                text = json.dumps(body).encode()
+                self.send_response(503 if body is None else 200)
+                self.send_header("Content-Length", str(len(text)))
+                self.end_headers()
+                self.wfile.write(text)
+
+            def do_GET(self) -> None:
+                self.answer(sites.database(address) if self.path == "/db" else {})
+
+            def do_POST(self) -> None:
+                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                sites.posts.setdefault(self.path, []).append(body)
+                self.answer({})
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        class Server(http.server.ThreadingHTTPServer):
+            request_queue_size = 256  # all probes come at once after a start
+
+            def handle_error(self, *_: object) -> None:
+                pass  # a probe that did not wait
+
+        threading.Thread(target=Server((address, port), Handler).serve_forever, daemon=True).start()
+
+
+def refuse_names() -> None:
+    """A resolver that answers SERVFAIL: the alias of the configuration has only its recorded addresses."""
+    resolver = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    resolver.bind((OTHER, 53))
+
+    def serve() -> None:
+        while True:
+            query, client = resolver.recvfrom(512)
+            resolver.sendto(query[:2] + struct.pack("!H", 0x8182) + query[4:], client)
+
+    threading.Thread(target=serve, daemon=True).start()
+
+
+def moved_to_now(text: str, written: int, now: int) -> str:
+    """A record as if it had been written three seconds before `now`. Times are milliseconds since 1970."""
+    def moved(match: re.Match[str]) -> str:
+        moment = int(match[0])
+        return str(moment + now - 3000 - written) if abs(moment - written) < 30 * 86_400_000 else match[0]
+
+    return re.sub(r"\b\d{13}\b", moved, text)
+
+
+def copy_state(release: pathlib.Path, home: pathlib.Path, written: int) -> None:
+    """The state directory, as if the release had just stopped in `home`."""
+    state, now = home / "state", int(time.time() * 1000)
+    shutil.copytree(release / "state", state, ignore=shutil.ignore_patterns("*.db*"))
+    for served in state.glob("served/[0-9]"):
+        os.renames(served / "etc" / "fairway", f"{served}{home}")
+    for name in ("state.db", "journal.db"):
+        old, new = sqlite3.connect(f"file:{release / 'state' / name}?immutable=1", uri=True), sqlite3.connect(state / name)
+        new.executescript(moved_to_now("\n".join(old.iterdump()), written, now))
+        new.execute(f"PRAGMA user_version={old.execute('PRAGMA user_version').fetchone()[0]}")
+        old.close()
+        new.close()
+
+
+def external_dns_records(home: pathlib.Path) -> Json:
+    """What ExternalDNS in east is told of its records."""
+    login = base64.b64encode(f"fairway:east-{TOKEN}".encode()).decode()
+    connection = http.client.HTTPSConnection(OWN, 9554, timeout=20, context=ssl.create_default_context(cafile=home / "ca.pem"))
+    connection.request("GET", "/v1/external-dns/east/records",
+                       headers={"Accept": "application/external.dns.webhook+json;version=1", "Authorization": f"Basic {login}"})
+    return json.load(connection.getresponse())

@@ -1,0 +1,58 @@
+"""Runs the test programs of tests/programs.table. The last line is "N passed, N failed, N skipped".
+
+Without an option: the first tier, built with asserts and without sanitizers. With CI=true a skipped test fails the run, unless the table
+marks its program as optional. FAIRWAY_PATIENCE multiplies every deadline (default 3). Logs are kept in .cache/logs.
+"""
+
+import argparse
+import fnmatch
+import os
+import signal
+import sys
+import time
+
+from .results import Phase, failed_before, remember_failed, summarize
+from .schedule import Schedule
+from .table import TIERS, Program, read_table
+
+
+def chosen(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list[Program]:
+    table = read_table()
+    if options.failed:
+        return [p for p in dict.fromkeys(table + [p.sanitized() for p in table]) if p.label in failed_before()]
+    patterns = [pattern for text in options.only for pattern in text.split(",")]
+    for pattern in patterns:
+        if not fnmatch.filter((p.name for p in table), pattern):
+            parser.error(f"no program in tests/programs.table matches `{pattern}`")
+    if patterns:
+        table = [p for p in table if any(fnmatch.fnmatch(p.name, pattern) for pattern in patterns)]
+    else:
+        table = [p for p in table if TIERS.index(p.tier) <= TIERS.index(options.tier)]
+    return table if options.tier == "quick" else [p.sanitized() for p in table]
+
+
+def main() -> int:
+    before = float(os.environ.pop("FAIRWAY_SECONDS", "0"))  # that tests/run took to install the build's packages
+    parser = argparse.ArgumentParser(prog="tests/run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--full", dest="tier", action="store_const", const="full", default="quick",
+                        help="the first tier with ASan and UBSan; adds TSan, lint and more third-party servers")
+    parser.add_argument("--all", dest="tier", action="store_const", const="all",
+                        help="--full, and drills, slow stores, fuzzers, clang, packaging and random simulations; takes hours")
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("--only", action="append", default=[], metavar="NAME",
+                       help="only these programs, of any tier: names or patterns such as 'wire-*', separated by commas")
+    which.add_argument("--failed", action="store_true", help="only the programs that failed when they last ran")
+    programs = chosen(parser, parser.parse_args())
+    if not programs:
+        print("No program has failed.\n0 passed, 0 failed, 0 skipped")
+        return 0
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda n, _: sys.exit(128 + n))
+    schedule = Schedule(programs, time.monotonic() - before)
+    schedule.phases["packages of the build"] = Phase(0, before, 0)
+    schedule.run()
+    remember_failed(schedule.results)
+    return 0 if summarize(schedule.results, schedule.phases, time.monotonic() - schedule.origin) else 1
+
+
+sys.exit(main())

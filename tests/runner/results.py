@@ -1,0 +1,79 @@
+"""Counts the cases of programs, and prints the summary."""
+
+import dataclasses
+import re
+
+from .table import ROOT, Program
+
+FAILED = ROOT / ".cache" / "failed"  # a label a line, for --failed
+
+
+@dataclasses.dataclass
+class Result:
+    program: Program
+    passed: int = 0
+    failed: int = 0
+    skipped: frozenset[str] = frozenset()  # "name of the case: why"
+    why: str = ""
+
+
+def judge(program: Program, output: str, failure: str, strict: bool) -> Result:
+    """A case is a doctest case or a story of tests/lab; a program that counts none is one. `strict`: a skip is a failure."""
+    counts = re.findall(r"\[doctest\] test cases:\s*\d+ \|\s*(\d+) passed \|\s*(\d+) failed", output)
+    counts += re.findall(r"^\[stories\] (\d+) passed, (\d+) failed", output, re.M)
+    result = Result(program, sum(int(p) for p, _ in counts), sum(int(f) for _, f in counts),
+                    frozenset(re.findall(r"^\[skipped\] (.*)", output, re.M)), failure)
+    if not counts and not failure:
+        result.passed = 1
+    if not result.why and not result.passed and not result.skipped:
+        result.why = "it ran no test"
+    if not result.why and result.skipped and strict and "optional" not in program.flags:
+        result.why = "CI=true allows no skipped test: " + min(result.skipped)
+    if result.why:
+        result.failed = max(result.failed, 1)
+    return result
+
+
+def failures_in(output: str) -> list[str]:
+    """The first lines of each report of a failed case or of a sanitizer."""
+    reports = re.findall(r"^(?:FAILED .*|.*(?:ERROR|WARNING: ThreadSanitizer|runtime error):.*)(?:\n +.*){0,15}", output, re.M)
+    return [line for report in reports[:8] for line in report.splitlines()]
+
+
+def failed_before() -> set[str]:
+    return set(FAILED.read_text().splitlines()) if FAILED.exists() else set()
+
+
+def remember_failed(results: list[Result]) -> None:
+    labels = failed_before() - {r.program.label for r in results} | {r.program.label for r in results if r.failed}
+    FAILED.write_text("".join(f"{label}\n" for label in sorted(labels)))
+
+
+def minutes(seconds: float) -> str:
+    return f"{int(seconds) // 60:2}:{int(seconds) % 60:02}"
+
+
+@dataclasses.dataclass
+class Phase:
+    begin: float
+    end: float
+    cpu: float
+
+
+def summarize(results: list[Result], phases: dict[str, Phase], total: float) -> bool:
+    """Returns whether the run has passed."""
+    print(f"\n{'phase':22}  begin    end   wall    CPU")
+    for name, p in phases.items():
+        print(f"{name:22}  {minutes(p.begin)}  {minutes(p.end)}  {minutes(p.end - p.begin)}  {minutes(p.cpu)}")
+    print(f"{'total':22}  {minutes(0)}  {minutes(total)}  {minutes(total)}  {minutes(sum(p.cpu for p in phases.values()))}\n")
+    skipped = sorted({(case, r.program.build) for r in results for case in r.skipped})  # each part of a doctest program reports all
+    for case, _ in skipped:
+        print(f"skipped: {case}")
+    for r in results:
+        if r.failed:
+            print(f"failed: {r.program.label}: {r.why}")
+    passed, failed = sum(r.passed for r in results), sum(r.failed for r in results)
+    if failed:
+        print("To run only these again: ./tests/run --failed")
+    print(f"{passed} passed, {failed} failed, {len(skipped)} skipped", flush=True)
+    return not failed

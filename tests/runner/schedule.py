@@ -1,0 +1,139 @@
+"""Starts each step and each program as soon as what it needs is ready and there is room for it."""
+
+import datetime
+import os
+import re
+import shlex
+import sys
+import time
+
+from lab.world import PATIENCE
+
+from .builds import DEB, Step, directory_of, needs_of, steps_for
+from .processes import LOW_PRIORITY, OWN_NETWORK, Child, can_isolate
+from .results import Phase, Result, failures_in, judge, minutes
+from .table import ROOT, Program
+
+CORES = len(os.sched_getaffinity(0))
+ISOLATED_AT_ONCE = 8  # programs that mostly wait, each in its own network namespace
+STEP_LIMIT = 7200  # seconds
+SANITIZER_OPTIONS = {
+    "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1",
+    "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
+    "TSAN_OPTIONS": f"second_deadlock_stack=1:halt_on_error=1:suppressions={ROOT}/tests/tsan.supp",
+}
+
+
+def command_of(program: Program) -> list[str]:
+    seed = datetime.date.today().strftime("%Y%m%d") + "0000"  # leaves 10,000 seeds for each day
+    words = [word.replace("$BUILD", directory_of(program.build)).replace("$SEED", seed) for word in shlex.split(program.command)]
+    return ["env", *(part for word in words for part in ([sys.executable, "-B", word] if word.endswith(".py") else [word]))]
+
+
+def environment_of(program: Program) -> dict[str, str]:
+    env = SANITIZER_OPTIONS | {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
+    if program.build == "deb":
+        return env | {"FAIRWAY_DEB": str(next(DEB.glob("*.deb")))}
+    return env | ({"FAIRWAY_BUILD": str(ROOT / directory_of(program.build))} if program.build else {})
+
+
+class Schedule:
+    def __init__(self, programs: list[Program], origin: float) -> None:
+        """`origin`: when the run began, by time.monotonic()."""
+        self.origin = origin
+        self.results: list[Result] = []
+        self.phases: dict[str, Phase] = {}
+        self._steps = steps_for(programs)
+        self._programs = sorted(programs, key=lambda p: -p.seconds)
+        self._running: dict[Child, Step | Program] = {}
+        self._done: set[str] = set()
+        self._broken: set[str] = set()
+        self._isolated = False
+        self._said = time.monotonic()
+
+    def run(self) -> None:
+        try:
+            while self._steps or self._programs or self._running:
+                self._start_steps()
+                self._start_programs()
+                time.sleep(0.1)
+                for child in [child for child in self._running if child.ended()]:
+                    job = self._running.pop(child)
+                    self._step_ended(job, child) if isinstance(job, Step) else self._program_ended(job, child)
+                if time.monotonic() - self._said > 30:
+                    self._say_progress()
+        finally:
+            for child in self._running:
+                child.stop()
+
+    def _start_steps(self) -> None:
+        busy = {job.lane for job in self._running.values() if isinstance(job, Step)}
+        for step in list(self._steps):
+            if step.needs & self._broken:
+                self._steps.remove(step)
+                self._broken.add(step.name)
+            elif step.lane not in busy and step.needs <= self._done:
+                self._steps.remove(step)
+                self._running[Child(step.name, step.command, STEP_LIMIT, step.env)] = step
+            busy.add(step.lane)
+
+    def _start_programs(self) -> None:
+        for program in list(self._programs):
+            if broken := needs_of(program) & self._broken:
+                self._programs.remove(program)
+                self.results.append(Result(program, failed=1, why=f"not run, because `{min(broken)}` failed"))
+            elif needs_of(program) <= self._done and self._has_room(program):
+                self._programs.remove(program)
+                wrappers = (LOW_PRIORITY if "cpu" in program.flags else []) + (OWN_NETWORK if self._isolated and "online" not in program.flags else [])
+                limit = (100 + 3 * program.seconds) * PATIENCE
+                self._running[Child(program.label, wrappers + command_of(program), limit, environment_of(program))] = program
+
+    def _has_room(self, program: Program) -> bool:
+        others = [job for job in self._running.values() if isinstance(job, Program)]
+        if "alone" in program.flags:
+            return not self._running and not self._steps
+        if any("alone" in other.flags for other in others):
+            return False
+        computes = "cpu" in program.flags
+        room = CORES if computes or not self._isolated else ISOLATED_AT_ONCE
+        return sum(("cpu" in other.flags) == computes for other in others) < room
+
+    def _step_ended(self, step: Step, child: Child) -> None:
+        self._count(step.name, child)
+        (self._broken if child.failure else self._done).add(step.name)
+        self._say(f"{'FAILED' if child.failure else 'done':7} {step.name} ({child.seconds:.0f} s)")
+        if child.failure:
+            self._show(child, [line for line in child.output().splitlines() if re.search("error:|FAILED|ERROR", line)][:20])
+        elif step.name == "packages":
+            self._isolated = can_isolate()
+            if not self._isolated:
+                self._say(f"No network namespaces here: {CORES} programs run at a time.")
+
+    def _program_ended(self, program: Program, child: Child) -> None:
+        self._count(f"{program.build}: run" if program.build else "run without a build", child)
+        result = judge(program, child.output(), child.failure, os.environ.get("CI") == "true")
+        self.results.append(result)
+        mark = "FAILED" if result.failed else "ok" if result.passed else "skipped"
+        self._say(f"{mark:7} {program.label:34} {result.passed:4} passed {result.failed:3} failed {child.seconds:6.0f} s, CPU {child.cpu:4.0f} s")
+        if result.failed:
+            self._show(child, [result.why, *failures_in(child.output())])
+
+    def _count(self, name: str, child: Child) -> None:
+        begin = child.begun - self.origin
+        phase = self.phases.setdefault(name, Phase(begin, begin, 0))
+        phase.begin, phase.end, phase.cpu = min(phase.begin, begin), begin + child.seconds, phase.cpu + child.cpu
+
+    def _show(self, child: Child, first: list[str]) -> None:
+        lines = [*first, f"The end of {child.log.relative_to(ROOT)}:", *child.output().splitlines()[-15:]]
+        print("\n".join("      | " + line[:400] for line in lines), flush=True)
+
+    def _say_progress(self) -> None:
+        names = []
+        for child, job in self._running.items():
+            progress = re.findall(r"^\[\d+/\d+\]", child.output(), re.M) if isinstance(job, Step) else []
+            names.append(" ".join([job.name, *progress[-1:]]))
+        self._say("running " + ", ".join(names))
+
+    def _say(self, text: str) -> None:
+        self._said = time.monotonic()
+        print(f"[{minutes(self._said - self.origin)}] {text}", flush=True)

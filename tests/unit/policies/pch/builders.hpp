@@ -1,4 +1,0 @@
-// As config/pch/model.hpp, for the tables.
-#include "tests/unit/policies/builders.hpp"
-
-#include <algorithm>
