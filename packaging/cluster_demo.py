@@ -67,17 +67,17 @@ class Cluster:
         """Starts what does not run, and waits until the cluster is whole."""
         for datacenter, site in self.sites.items():
             if not site.process or not site.process.alive():
-                say(f"the web site of {datacenter} starts")
+                say(f"Starting the web server in {datacenter}.")
                 site.start()
         for name, node in self.nodes.items():
             if not node.process or not node.process.alive():
-                say(f"the name server {name} starts")
+                say(f"Starting the name server {name}.")
                 node.start(wait=False)
         for node in self.nodes.values():
             node.wait_ready()
-        wait_until("all name servers hear each other", lambda: all(map(self.hears_all, self.nodes)), 20)
-        self.until_answered("all sites are answered", set(self.sites), within=20)
-        say("all name servers hear each other, and answer all sites")
+        wait_until("all name servers are connected", lambda: all(map(self.hears_all, self.nodes)), 20)
+        self.until_answered("all datacenters are in rotation", set(self.sites), within=20)
+        say("All name servers are connected, and all datacenters are in rotation.")
         return self
 
     def hears_all(self, name: str) -> bool:
@@ -95,21 +95,21 @@ def what_to_type(cluster: Cluster) -> str:
     names = "\n             ".join(f"alias {name}='{ctl} --socket {node.socket}'" for name, node in cluster.nodes.items())
     east = f"{cluster.sites['east'].process.pid} {cluster.nodes['ns1'].process.pid}"
     return f"""
-It runs. In another terminal, from this directory:
+Fairway is running. In another terminal, from this directory:
 
              {names}
-  look       ns1 status --votes                # who is heard, and who sees what
-  ask        dig @127.0.1.53 -p {DNS} {WWW} +short    # ns1; ns2 is 127.0.2.53, and the witness answers nobody
-  drain      ns1 drain --datacenter west --reason "just looking"
-             ns2 status                        # it holds there as well
-             ns2 undrain --datacenter west     # and may be ended there
-  a site     kill -9 {cluster.sites['west'].process.pid}                     # the web site of west
-  disaster   kill -9 {east}              # the web site of east, and ns1 with it
+  inspect    ns1 status --votes                # the nodes and their votes
+  query      dig @127.0.1.53 -p {DNS} {WWW} +short    # ns1; ns2 is 127.0.2.53, and the witness serves no queries
+  drain      ns1 drain --datacenter west --reason "test"
+             ns2 status                        # the drain is in force there, too
+             ns2 undrain --datacenter west     # and can be ended there
+  failure    kill -9 {cluster.sites['west'].process.pid}                     # the web server in west
+  outage     kill -9 {east}              # the web server in east, and ns1
              ns2 status --votes
-  return     kill -USR1 {os.getpid()}                   # start what died
+  recovery   kill -USR1 {os.getpid()}                   # restart what was killed
   files      {cluster.lab.directory}/*.log and fairwayd-*/fairway.yaml
 
-Ctrl-C ends all of it and removes {cluster.lab.directory}.
+Ctrl-C stops everything and removes {cluster.lab.directory}.
 """
 
 
@@ -117,22 +117,22 @@ def play(cluster: Cluster) -> None:
     """The tour: each step is asserted."""
     ns1, ns2 = cluster.nodes["ns1"], cluster.nodes["ns2"]
     with ns2.watch(WWW) as watch:
-        say("ns1 is told to drain west")
+        say("Draining west on ns1.")
         ns1.ctl("drain", "--datacenter", "west", "--reason", "tour")
         cluster.until_answered("the drain holds on all", {"east", "cloud"}, within=5)
-        say("  it holds on all; now ns2 is told to end it")
+        say("  The drain is in force on all nodes. Ending it on ns2.")
         ns2.ctl("undrain", "--datacenter", "west")
         cluster.until_answered("the drain has ended on all", set(cluster.sites), within=5)
-        say("  it has ended on all; now east dies, and ns1 with it")
+        say("  The drain has ended on all nodes. Simulating the loss of east, including ns1.")
         began = time.monotonic()
         cluster.sites["east"].kill()
         ns1.kill()
         cluster.until_answered("the others leave east", {"west", "cloud"}, within=10)
-        say(f"  the others have left it after {time.monotonic() - began:.1f} s; now it comes back")
+        say(f"  East is out of rotation after {time.monotonic() - began:.1f} s. Restarting it.")
         cluster.start()
         strange = [answer for answer in watch.answers() if not answer.startswith("127.0.")]
         check(not strange, f"ns2 answered {strange} on the way")
-    say(f"{watch.count()} answers of ns2 on the way, none empty, none an error")
+    say(f"ns2 sent {watch.count()} responses during the tour; none was empty or an error.")
     for name, node in cluster.nodes.items():
         equal(node.stop(), 0, f"exit status of {name} after SIGTERM")
 
@@ -145,7 +145,7 @@ def show(lab: Lab, tour: bool) -> None:
     print(what_to_type(cluster), flush=True)
     while any(node.process.alive() for node in cluster.nodes.values()):
         time.sleep(0.5)
-    raise Failure("all name servers have ended")
+    raise Failure("all name servers have exited")
 
 
 if __name__ == "__main__":

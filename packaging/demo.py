@@ -49,18 +49,18 @@ control: {{socket: "{self.socket}"}}
         self.east, self.west = self.sites.values()
 
     def open(self):
-        say("two datacenters: nginx and PostgreSQL on 127.0.1.1 (east, primary) and 127.0.2.1 (west, standby)")
+        say("Starting two datacenters: nginx and PostgreSQL on 127.0.1.1 (east, primary) and 127.0.2.1 (west, standby)")
         self.east.web.start()
         self.west.web.start()
         self.east.database.start_primary()
         self.west.database.start_standby(self.east.database)
-        say("fairwayd on packaging/examples/quickstart.yaml")
+        say("Starting fairwayd with packaging/examples/quickstart.yaml")
         self.process = Process(
             self.lab, "fairwayd",
             [program("fairwayd"), "--config", self.config],
             env={"FAIRWAY_DEMO": str(self.lab.directory), **SANITIZERS})
         self.wait_ready()
-        wait_until("both datacenters are fit under www", lambda: all(e["fit"] for e in self.service(WWW)["endpoints"]), 20)
+        wait_until("both datacenters are eligible for www", lambda: all(e["fit"] for e in self.service(WWW)["endpoints"]), 20)
         return self
 
     def bring_back(self):
@@ -68,33 +68,33 @@ control: {{socket: "{self.socket}"}}
         for site, other in ((self.east, self.west), (self.west, self.east)):
             if not site.web.process.alive():
                 site.web.start()
-                say(f"the web tier of {site.name} is back")
+                say(f"Restarted the web server in {site.name}.")
             if not site.database.process.alive() and other.database.process.alive() and other.database.is_primary():
                 site.database.rejoin(other.database)
-                say(f"the database of {site.name} is back as a standby, by {site.database.rejoined_by}")
+                say(f"The database in {site.name} has rejoined as a standby ({site.database.rejoined_by}).")
 
 
 def what_to_type(demo):
     ctl = os.path.relpath(program("fairwayctl"))
     east, west = (f"{s.web.process.pid} {s.database.process.pid}" for s in (demo.east, demo.west))
     return f"""
-It runs. In another terminal, from this directory:
+Fairway is running. In another terminal, from this directory:
 
              export FAIRWAY_SOCKET={demo.socket}
-  ask        dig @{DNS[0]} -p {DNS[1]} {SHOP} +short     # follows the database's primary: {demo.east.address}
+  query      dig @{DNS[0]} -p {DNS[1]} {SHOP} +short     # follows the database's primary: {demo.east.address}
              dig @{DNS[0]} -p {DNS[1]} {WWW} +short      # 70 % {demo.east.address}, 30 % {demo.west.address}
-  look       {ctl} status
+  inspect    {ctl} status
              {ctl} explain {SHOP} --client 192.0.2.1
              curl -s http://{HTTP[0]}:{HTTP[1]}/metrics
-  drain      {ctl} drain --datacenter west --service {WWW} --reason "just looking"
+  drain      {ctl} drain --datacenter west --service {WWW} --reason "test"
              {ctl} undrain --datacenter west --service {WWW}
-  disaster   kill -9 {east}        # east whole: its nginx and its PostgreSQL; then ask shop again
+  outage     kill -9 {east}        # all of east (nginx and PostgreSQL); then query shop again
              kill -9 {west}        # or west
-  return     kill -USR1 {os.getpid()}                # start what died; a database comes back as a standby
+  recovery   kill -USR1 {os.getpid()}                # restart what was killed; a database rejoins as a standby
              {ctl} failback {SHOP}
   logs       {demo.lab.directory}/*.log
 
-Ctrl-C ends all of it and removes {demo.lab.directory}.
+Ctrl-C stops everything and removes {demo.lab.directory}.
 """
 
 
@@ -104,7 +104,7 @@ def stay(demo):
     print(what_to_type(demo), flush=True)
     while demo.process.alive():
         time.sleep(0.5)
-    raise Failure(f"fairwayd ended with status {demo.process.popen.returncode}")
+    raise Failure(f"fairwayd exited with status {demo.process.popen.returncode}")
 
 
 def show(lab, tour):
@@ -137,7 +137,7 @@ def main(show=show, ports=PORTS):
 
     taken = [f"{address}:{port}" for address, port in ports if not port_is_free(address, port)]
     if taken:
-        print(f"quickstart: already in use: {', '.join(taken)}. End what listens there (ss -lnptu shows it) and try again.", file=sys.stderr)
+        print(f"quickstart: already in use: {', '.join(taken)}. Stop the program that listens there (ss -lnptu shows it) and retry.", file=sys.stderr)
         return 1
     if options.check_ports:
         return 0
@@ -147,7 +147,7 @@ def main(show=show, ports=PORTS):
     except SystemExit as signalled:
         status = 0 if signalled.code == 128 + signal.SIGINT and not options.tour else signalled.code
         print()
-    say("ended; no process and no file is left")
+    say("Stopped. All processes and files are removed.")
     return status
 
 
