@@ -25,6 +25,9 @@ struct CheckTiming {
     bool operator==(const CheckTiming&) const = default;
 };
 
+/// Probes that start at one address and port in a second. One thread can do no more (docs/performance.md).
+inline constexpr int most_probes_of_a_target = 5000;
+
 enum class Role : std::uint8_t { primary, standby };
 
 /// What must hold of the facts a check yields (DESIGN's L1), and of how many of several targets (L6).

@@ -1,6 +1,7 @@
 #include "config/diagnostics.hpp"
 
 #include "config/sentence.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -23,13 +24,6 @@ std::size_t distance(std::string_view a, std::string_view b) {
         row.swap(next);
     }
     return row[b.size()];
-}
-
-std::string small(std::string_view word) {
-    std::string out(word);
-    for (char& c : out)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return out;
 }
 
 } // namespace
@@ -74,7 +68,7 @@ std::string_view nearest(std::string_view word, std::span<const std::string_view
     std::string_view best;
     std::size_t least = std::max<std::size_t>(1, word.size() / 3) + 1;
     for (std::string_view c : candidates) {
-        if (const std::size_t d = distance(small(word), small(c)); d < least) {
+        if (const std::size_t d = distance(lower_case(word), lower_case(c)); d < least) {
             least = d;
             best = c;
         }

@@ -30,6 +30,8 @@ std::string curly_quote(std::string_view text);
 /// follows. `kept` are control characters that may stay.
 std::string presentable(std::string_view text, std::string_view kept = {});
 
+std::string lower_case(std::string_view text); ///< of the letters of ASCII
+
 /// Without the blanks, tabs and line ends around it.
 std::string_view trimmed(std::string_view text);
 

@@ -100,6 +100,7 @@ struct Observation {
     std::uint32_t addresses = 0;
 
     std::optional<WallTime> clock{}; ///< what time the target has, where it tells
+    bool delayed = false;            ///< it waited for its turn so long that its interval was not kept
 
     bool answered() const { return outcome != Outcome::unknown && !is_silence(reason); }
     /// The target answered, and its answer is about our account, host or connection: the last role and the last

@@ -49,6 +49,10 @@ Task<Resolution> AddressBook::find(std::string name) {
     co_return now;
 }
 
+void AddressBook::expire_all() {
+    for (auto& [name, entry] : entries_) entry.due = {};
+}
+
 void AddressBook::forget_all_but(const std::set<std::string>& names) {
     std::erase_if(entries_,
                   [&](const auto& e) { return !names.contains(e.first) && e.second.waiting.empty(); });

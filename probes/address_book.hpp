@@ -26,6 +26,7 @@ class AddressBook {
     /// fails.
     Task<Resolution> find(std::string name);
 
+    void expire_all(); ///< each name is resolved again when it is next needed
     void forget_all_but(const std::set<std::string>& names);
 
   private:

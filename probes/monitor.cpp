@@ -18,12 +18,14 @@ constexpr Duration grid = 10ms;
 constexpr Duration tolerated_lag = 100ms;
 }
 
-Monitor::Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Report report, Duration first)
+Monitor::Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Report report, Duration first,
+                 Admission admission)
     : loop_(loop),
       member_(member),
       check_(std::move(check)),
       look_(std::move(look)),
       report_(std::move(report)),
+      admission_(admission),
       random_((member + 1) * 2654435761U), // far apart, as neighbouring seeds draw alike at first
       alarm_(loop),
       task_(run(first)) {
@@ -45,9 +47,21 @@ Task<void> Monitor::run(Duration first) {
             due = pass_over(begun_ - due);
             continue;
         }
+        const Instant queued = begun_, start = admission_.pace ? admission_.pace->reserve(queued) : queued;
+        if (start > queued) co_await Sleep(loop_, start);
+        std::optional<Slots::Held> slot;
+        if (admission_.slots) {
+            Slots::Held held = co_await admission_.slots->take();
+            slot.emplace(std::move(held));
+        }
+        if (start > queued || slot) {
+            begun_ = loop_.now().mono;
+            alarm_.clear(); // this probe serves whoever has asked for one meanwhile
+        }
         looking_ = true;
         Task<Observation> observing = observe();
         Observation seen = co_await observing;
+        seen.delayed = begun_ - queued > check_->timing.interval / 2;
         looking_ = false;
         due = next_start(seen);
         if (place > seen.ended) due = std::min(due, place); // the first look was asked for before

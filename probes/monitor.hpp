@@ -6,9 +6,11 @@
 #pragma once
 
 #include "policies/observation.hpp"
+#include "probes/async/slots.hpp"
 #include "probes/async/task.hpp"
 #include "probes/async/wait.hpp"
 #include "probes/checks/check.hpp"
+#include "probes/pace.hpp"
 
 #include <functional>
 #include <random>
@@ -17,6 +19,12 @@ namespace fairway::probes {
 
 /// However long the interval: a first look comes within this, even where its turn does not come before (L20).
 inline constexpr Duration longest_start = 5s;
+
+/// What a probe waits for before it starts. The wait is not part of its timeout.
+struct Admission {
+    Pace* pace = nullptr;
+    Slots* slots = nullptr; ///< one is held until the probe ends
+};
 
 /// Belongs to its loop's thread; destroying it ends the look under way. Must not be destroyed by its own
 /// report.
@@ -28,7 +36,8 @@ class Monitor {
 
     /// The first look comes after `first`. Where look_now() has it come before, another one comes then: many
     /// members that begin together do not go on together.
-    Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Report report, Duration first);
+    Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Report report, Duration first,
+            Admission admission = {});
 
     /// Looks at once, or right after the look under way, unless that began at this very moment.
     void look_now();
@@ -46,6 +55,7 @@ class Monitor {
     const CheckPtr check_;
     LookOnce look_;
     Report report_;
+    const Admission admission_;
     Cadence cadence_;
     std::minstd_rand random_;
     bool looking_ = false;

@@ -68,6 +68,13 @@ Task<void> NameWatch::follow(std::string name) {
     }
 }
 
+void NameWatch::restart() {
+    for (auto& [name, task] : followed_) {
+        task = std::make_unique<TaskGroup>(loop_);
+        task->spawn(follow(name));
+    }
+}
+
 void NameWatch::follow(const std::vector<std::string>& names) {
     const std::set<std::string> wanted(names.begin(), names.end());
     std::erase_if(followed_, [&](const auto& f) { return !wanted.contains(f.first); });

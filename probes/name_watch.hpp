@@ -29,6 +29,7 @@ class NameWatch {
     /// The whole set, absolute names without the final dot, as they are asked for. Those that are followed
     /// already keep their time.
     void follow(const std::vector<std::string>& names);
+    void restart(); ///< resolves all names now
 
   private:
     struct Heard;

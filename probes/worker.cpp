@@ -1,5 +1,6 @@
 #include "probes/worker.hpp"
 
+#include "config/system/text_file.hpp"
 #include "probes/async/race.hpp"
 #include "probes/checks/tier.hpp"
 #include "probes/checks/tools.hpp"
@@ -27,6 +28,8 @@ namespace {
 constexpr std::size_t reserved_descriptors = 4000 + 512;
 /// Of several addresses looked at as one: before the whole look's time is up, each says what it waits for.
 constexpr Duration own_limit = 5ms;
+/// Between two batches of results. Waking the control thread for each result would cost more than deciding on it.
+constexpr Duration batch_spacing = 5ms;
 
 std::size_t open_limit(std::size_t wanted) {
     rlimit r{};
@@ -63,21 +66,6 @@ struct Counted {
     Counted(const Counted&) = delete;
     Counted& operator=(const Counted&) = delete;
     std::size_t& count;
-};
-
-/// The turns at a target, kept while somebody holds or awaits one.
-struct Visit {
-    using Targets = std::map<SocketAddress, Slots>;
-    Visit(Targets& all, const SocketAddress& where, Loop& loop, std::size_t at_once)
-        : targets(all), place(all.try_emplace(where, loop, at_once).first), turns(place->second) {}
-    ~Visit() {
-        if (turns.idle()) targets.erase(place);
-    }
-    Visit(const Visit&) = delete;
-    Visit& operator=(const Visit&) = delete;
-    Targets& targets;
-    Targets::iterator place;
-    Slots& turns;
 };
 
 /// Signals are the control thread's.
@@ -126,6 +114,11 @@ std::uint32_t marks_of(std::span<const IpAddress> addresses) {
     return marks;
 }
 
+/// When these change, what was resolved before may be wrong before its TTL is over.
+std::string resolver_settings() {
+    return read_text_file("/etc/resolv.conf").text + read_text_file("/etc/hosts").text;
+}
+
 /// Not of an address: Prometheus is asked about the datacenter, whose name is no host's.
 bool of_whole_site(const ProbeSpec& spec) {
     const auto* name = std::get_if<std::string>(&spec.target);
@@ -154,7 +147,6 @@ class ProbeWorker::ProbeThread {
           sink_(std::make_shared<Sink>(std::move(sink))),
           name_sink_(std::make_shared<NameSink>(std::move(names))),
           max_open_(std::max<std::size_t>(open_limit(options.max_open) / options.threads, 1)),
-          per_target_(options.per_target),
           tools_(loop_, std::max<std::size_t>(max_open_ / 4, 1)),
           aliases_(loop_, Resolver::Names::absolute),
           names_(
@@ -177,6 +169,10 @@ class ProbeWorker::ProbeThread {
     void read_again() {
         tools_.reload();
         aliases_.reload();
+        if (std::string now = resolver_settings(); std::exchange(resolver_settings_, now) != now) {
+            tools_.book.expire_all();
+            names_.restart();
+        }
     }
     void resolve(const std::vector<std::string>& names) { names_.follow(names); }
 
@@ -188,17 +184,18 @@ class ProbeWorker::ProbeThread {
         std::uint32_t addresses = 0; ///< as in Observation
         std::unique_ptr<Monitor> monitor;
         std::unique_ptr<Watch> watch; ///< null unless the check asks for one
+        bool timed_out = false;       ///< its last probe
     };
     void drop_all_but(const std::vector<Assignment>& wanted);
     void take(const Assignment& a);
     Task<Finding> look_at(Member& m, Reason& silence);
-    Task<Finding> look_at_address(const ProbeSpec& spec, SocketAddress address, Reason& silence);
-    Task<Finding> look_at_all(const ProbeSpec& spec, std::vector<IpAddress> addresses, Instant deadline,
+    Task<Finding> look_at_address(const Member& m, SocketAddress address, Reason& silence);
+    Task<Finding> look_at_all(const Member& m, std::vector<IpAddress> addresses, Instant deadline,
                               Reason& silence);
-    Task<void> look_into(Finding& found, const ProbeSpec& spec, SocketAddress address, Instant deadline,
+    Task<void> look_into(Finding& found, const Member& m, SocketAddress address, Instant deadline,
                          std::size_t& left, Completion<bool>::Setter done);
     Task<bool> hold(const Member& m, SocketAddress address);
-    void report(const Member& m, Observation seen);
+    void report(Member& m, Observation seen);
     void report(NameObservation seen);
     void flush();
 
@@ -206,17 +203,19 @@ class ProbeWorker::ProbeThread {
     std::shared_ptr<Sink> sink_;
     std::shared_ptr<NameSink> name_sink_;
     const std::size_t max_open_;
-    const std::size_t per_target_;
     std::size_t open_ = 0;    // looks and held connections
     std::size_t holding_ = 0; // held connections
     std::vector<Observation> batch_;
     std::thread thread_;
     UvLoop loop_;
+    Instant flushed_{};
+    Loop::HandlePtr flush_;
     Tools tools_;
+    std::string resolver_settings_ = resolver_settings();
     Resolver aliases_;
     NameWatch names_;
     Newcomers newcomers_;
-    Visit::Targets targets_; // those that are being looked at
+    std::unordered_map<std::string, Pace> paces_; // by target
     std::unordered_map<MemberId, Member> members_;
 };
 
@@ -228,12 +227,14 @@ void ProbeWorker::ProbeThread::assign(const std::vector<Assignment>& wanted) {
 
 void ProbeWorker::ProbeThread::drop_all_but(const std::vector<Assignment>& wanted) {
     std::set<MemberId> ids;
-    for (const Assignment& a : wanted) ids.insert(a.member);
+    std::set<std::string> targets;
+    for (const Assignment& a : wanted) ids.insert(a.member), targets.insert(a.spec.target_text());
     std::erase_if(members_, [&](const auto& m) {
         const bool gone = !ids.contains(m.first);
         if (gone) newcomers_.seen(m.first);
         return gone;
     });
+    std::erase_if(paces_, [&](const auto& pace) { return !targets.contains(pace.first); });
     tools_.book.forget_all_but(names_of(wanted));
 }
 
@@ -241,9 +242,12 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
     const auto [place, is_new] = members_.try_emplace(a.member, Member{a.spec, {}, {}, 0, {}, {}});
     if (!is_new) return; // an id stands for one spec: it keeps its rhythm
     Member& m = place->second;
+    const bool is_program = std::holds_alternative<ExecCheck>(a.spec.check->kind);
+    const Admission admission{&paces_[a.spec.target_text()], is_program ? &tools_.programs : nullptr};
     m.monitor = std::make_unique<Monitor>(
         loop_, a.member, a.spec.check, [this, &m](Reason& silence) { return look_at(m, silence); },
-        [this, &m](Observation seen) { report(m, std::move(seen)); }, first_look(a.member, *a.spec.check));
+        [this, &m](Observation seen) { report(m, std::move(seen)); }, first_look(a.member, *a.spec.check),
+        admission);
     newcomers_.add(a.member, a.spec.target_text());
     if (!a.spec.check->watch) return;
     m.watch = std::make_unique<Watch>(
@@ -261,13 +265,13 @@ Task<Finding> ProbeWorker::ProbeThread::look_at(Member& m, Reason& silence) {
         co_return because(Reason::local_limit, "too many looks at once");
     const Counted counted(open_);
     if (const auto* ip = std::get_if<IpAddress>(&m.spec.target)) {
-        Task<Finding> looking = look_at_address(m.spec, m.address = {*ip, m.spec.port}, silence);
+        Task<Finding> looking = look_at_address(m, m.address = {*ip, m.spec.port}, silence);
         Finding found = co_await looking;
         co_return found;
     }
     const std::string& name = std::get<std::string>(m.spec.target);
     if (of_whole_site(m.spec)) {
-        Task<Finding> looking = look_at_address(m.spec, m.address = {}, silence);
+        Task<Finding> looking = look_at_address(m, m.address = {}, silence);
         Finding found = co_await looking;
         co_return found;
     }
@@ -280,32 +284,24 @@ Task<Finding> ProbeWorker::ProbeThread::look_at(Member& m, Reason& silence) {
     if (m.spec.check->all_addresses) {
         m.address = {known.addresses.front(), m.spec.port}; // the one a watch is kept with
         Task<Finding> looking =
-            look_at_all(m.spec, known.addresses, begun + m.spec.check->timing.timeout, silence);
+            look_at_all(m, known.addresses, begun + m.spec.check->timing.timeout, silence);
         Finding found = co_await looking;
         co_return found;
     }
     m.address = {m.choice.of(known.addresses), m.spec.port};
-    Task<Finding> looking = look_at_address(m.spec, m.address, silence);
+    Task<Finding> looking = look_at_address(m, m.address, silence);
     Finding found = co_await looking;
     if (found.outcome == Outcome::pass) m.choice.passed();
     co_return found;
 }
 
-/// One look at one address, in its turn there: whoever has a hundred services behind one address is not to be
-/// met by a hundred connections at the same moment.
-Task<Finding> ProbeWorker::ProbeThread::look_at_address(const ProbeSpec& spec, SocketAddress address,
-                                                  Reason& silence) {
-    silence = Reason::local_limit; // while it waits its turn
-    const Visit visit(targets_, address, loop_, per_target_);
-    const Slots::Held held = co_await visit.turns.take();
-    const Look at{tools_, address, spec, silence};
-    Task<Finding> looking = probes::look(at);
-    Finding found = co_await looking;
-    co_return found;
+Task<Finding> ProbeWorker::ProbeThread::look_at_address(const Member& m, SocketAddress address,
+                                                        Reason& silence) {
+    return probes::look(Look{tools_, address, m.spec, silence, m.timed_out});
 }
 
 /// All of a name's addresses at once; the worst is what is told.
-Task<Finding> ProbeWorker::ProbeThread::look_at_all(const ProbeSpec& spec, std::vector<IpAddress> addresses,
+Task<Finding> ProbeWorker::ProbeThread::look_at_all(const Member& m, std::vector<IpAddress> addresses,
                                               Instant deadline, Reason& silence) {
     silence = Reason::internal; // each has its own time limit
     std::vector<Finding> found(addresses.size());
@@ -314,12 +310,12 @@ Task<Finding> ProbeWorker::ProbeThread::look_at_all(const ProbeSpec& spec, std::
     TaskGroup looks(loop_);
     for (std::size_t i = 0; i < addresses.size(); ++i)
         looks.spawn(
-            look_into(found[i], spec, {addresses[i], spec.port}, deadline - own_limit, left, done.setter()));
+            look_into(found[i], m, {addresses[i], m.spec.port}, deadline - own_limit, left, done.setter()));
     co_await done;
     co_return worst(std::move(found));
 }
 
-Task<void> ProbeWorker::ProbeThread::look_into(Finding& found, const ProbeSpec& spec, SocketAddress address,
+Task<void> ProbeWorker::ProbeThread::look_into(Finding& found, const Member& m, SocketAddress address,
                                          Instant deadline, std::size_t& left, Completion<bool>::Setter done) {
     Reason silence = Reason::internal;
     try {
@@ -327,7 +323,7 @@ Task<void> ProbeWorker::ProbeThread::look_into(Finding& found, const ProbeSpec& 
             found = because(Reason::local_limit, "too many looks at once");
         } else {
             const Counted counted(open_);
-            Task<Finding> looking = look_at_address(spec, address, silence);
+            Task<Finding> looking = look_at_address(m, address, silence);
             Task<std::optional<Finding>> limited = with_deadline(loop_, deadline, std::move(looking));
             std::optional<Finding> in_time = co_await limited;
             found = in_time ? std::move(*in_time) : because(silence, "no whole answer in time");
@@ -349,11 +345,12 @@ Task<bool> ProbeWorker::ProbeThread::hold(const Member& m, SocketAddress address
     co_return true;
 }
 
-void ProbeWorker::ProbeThread::report(const Member& m, Observation seen) {
+void ProbeWorker::ProbeThread::report(Member& m, Observation seen) {
+    m.timed_out = is_silence(seen.reason);
     if (m.watch) m.watch->seen(seen.outcome, m.address);
     if (!newcomers_.empty()) newcomers_.seen(seen.member);
     seen.addresses = m.addresses;
-    if (batch_.empty()) loop_.post([this] { flush(); });
+    if (batch_.empty()) flush_ = loop_.at(std::max(loop_.now().mono, flushed_ + batch_spacing), [this] { flush(); });
     batch_.push_back(std::move(seen));
 }
 
@@ -366,6 +363,7 @@ void ProbeWorker::ProbeThread::report(NameObservation seen) {
 void ProbeWorker::ProbeThread::flush() {
     auto batch = std::make_shared<std::vector<Observation>>(std::move(batch_));
     batch_.clear();
+    flushed_ = loop_.now().mono;
     control_.post([to = std::weak_ptr<Sink>(sink_), batch] {
         if (const std::shared_ptr<Sink> sink = to.lock()) (*sink)(*batch);
     });

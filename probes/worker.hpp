@@ -16,8 +16,8 @@ namespace fairway::probes {
 /// The names whose addresses looking at these takes: of targets, and of those who are asked about targets.
 std::set<std::string> names_of(std::span<const Assignment> members);
 
-/// Made, used and destroyed in the control loop's thread, where the sinks are called: a batch for each turn
-/// of a thread's loop that saw something, never after the destructor. Members not assigned any more end at
+/// Made, used and destroyed in the control loop's thread, where the sinks are called: a batch of a thread's
+/// results at most every 5 ms, never after the destructor. Members not assigned any more end at
 /// once; an observation of theirs that is already on its way may still come. All members of one target are
 /// one thread's.
 class ProbeWorker final : public Prober {
@@ -26,9 +26,6 @@ class ProbeWorker final : public Prober {
         /// Looks at once, held connections included, beyond which a look is unknown (local_limit). 0: what
         /// RLIMIT_NOFILE allows, less the rest's share.
         std::size_t max_open = 0;
-        /// Looks at once at one address and port; those beyond wait, and a look whose time ends there is
-        /// unknown.
-        std::size_t per_target = 64;
         unsigned threads = 1;
     };
     ProbeWorker(Loop& control, Sink sink, NameSink names)

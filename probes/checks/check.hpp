@@ -48,6 +48,7 @@ struct Look {
     SocketAddress address;
     const ProbeSpec& spec;
     Reason& silence; ///< what a timeout would mean now; kept up to date by the check, phase by phase
+    bool after_timeout = false; ///< the previous probe timed out, so a kept connection may be dead
 
     Loop& loop() const;
     std::optional<IpAddress> source() const; ///< where to come from

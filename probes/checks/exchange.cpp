@@ -1,9 +1,9 @@
 #include "probes/checks/exchange.hpp"
 
+#include "config/text.hpp"
 #include "probes/async/race.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace fairway::probes {
 
@@ -16,21 +16,23 @@ constexpr Duration greeting_takes = 10s;
 
 bool digit(char c) { return c >= '0' && c <= '9'; }
 
-/// Mail and file servers speak first (RFC 5321 section 3.1, RFC 959 section 5.4, RFC 3501 section 7.1), and
-/// some block a client that does not wait for the greeting (Postfix, postscreen(8)).
-bool resembles_greeting(std::string_view expected) {
-    return expected.starts_with("220") || expected.starts_with("* OK");
+bool sends_one_of(const Exchange& e, std::initializer_list<std::string_view> commands) {
+    const std::string first = lower_case(e.send.substr(0, e.send.find_first_of(" \r\n")));
+    return std::ranges::find(commands, first) != commands.end();
+}
+
+/// Mail, file and SSH servers speak first (RFC 5321 section 3.1, RFC 959 section 5.4, RFC 3501 section 7.1,
+/// RFC 1939 section 4, RFC 4253 section 4.2), and some block a client that does not wait for the greeting
+/// (Postfix, postscreen(8)). Redis replies "+OK" too, and sends no greeting.
+bool resembles_greeting(const Exchange& e) {
+    return e.expect.starts_with("220") || e.expect.starts_with("* OK") || e.expect.starts_with("SSH-") ||
+           (e.expect.starts_with("+OK") && sends_one_of(e, {"quit", "capa", "user", "stls"}));
 }
 
 /// An SMTP or FTP command with a numeric reply: the server certainly sends a greeting.
 bool follows_greeting(const Exchange& e) {
-    constexpr std::array<std::string_view, 9> words{"EHLO", "HELO", "LHLO", "QUIT",    "NOOP",
-                                                    "HELP", "FEAT", "SYST", "STARTTLS"};
-    std::string first(e.send.substr(0, e.send.find_first_of(" \r\n")));
-    std::ranges::transform(first, first.begin(), [](char c) {
-        return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    });
-    return !e.expect.empty() && digit(e.expect.front()) && std::ranges::find(words, first) != words.end();
+    return !e.expect.empty() && digit(e.expect.front()) &&
+           sends_one_of(e, {"ehlo", "helo", "lhlo", "quit", "noop", "help", "feat", "syst", "starttls"});
 }
 
 /// "220-" goes on, "220 " is the last line (RFC 5321 section 4.2.1).
@@ -71,7 +73,7 @@ Task<Finding> talk(const Exchange& exchange, Stream& stream, std::string stands,
     std::string came;
     const auto expected = [&](const std::string& text) { return text.find(exchange.expect) != text.npos; };
     const bool greets = follows_greeting(exchange);
-    if (greets || resembles_greeting(exchange.expect)) {
+    if (greets || resembles_greeting(exchange)) {
         // The expected text alone is only a hint: the server may as well wait for the client.
         const Duration timeout = at.spec.check->timing.timeout, limit = greets ? 2 * timeout : timeout / 2;
         const auto enough = [&](const std::string& text) { return expected(text) || is_whole(text); };

@@ -76,8 +76,6 @@ Finding judge(const ProgramEnd& end) {
 } // namespace
 
 Task<Finding> look(const ExecCheck& check, Look at) {
-    at.silence = Reason::local_limit; // while it waits its turn
-    const Slots::Held held = co_await at.tools.programs.take();
     Task<ProgramEnd> running = run_program(at.loop(), at.tools.closing, program_of(check, at), at.silence);
     const ProgramEnd end = co_await running;
     co_return judge(end);

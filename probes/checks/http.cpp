@@ -1,6 +1,8 @@
 // http, https: a request to the pinned address, asking for the name that users ask for.
+#include "config/text.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
+#include "probes/checks/redirect.hpp"
 #include "probes/checks/tools.hpp"
 #include "probes/glue/encoding.hpp"
 #include "probes/glue/json.hpp"
@@ -31,12 +33,20 @@ std::string url_of(const HttpCheck& check, const Look& at) {
     return (check.tls ? "https://" : "http://") + name + ":" + std::to_string(at.address.port) + check.path;
 }
 
+/// The value of a configured header; null: there is none. `name` is in lower case.
+const std::string* header_of(const HttpCheck& check, std::string_view name) {
+    for (const auto& [given, value] : check.headers)
+        if (lower_case(given) == name) return &value;
+    return nullptr;
+}
+
 HttpRequest request_of(const HttpCheck& check, const Look& at, std::string url) {
     HttpRequest r;
     r.url = std::move(url);
     r.method = check.method;
-    if (!at.spec.host.empty()) r.headers.push_back("Host: " + at.spec.host);
-    if (!check.reuse && !check.http2) r.headers.emplace_back("Connection: close");
+    if (!at.spec.host.empty() && !header_of(check, "host")) r.headers.push_back("Host: " + at.spec.host);
+    if (!check.reuse && !check.http2 && !header_of(check, "connection"))
+        r.headers.emplace_back("Connection: close");
     for (const auto& [name, value] : check.headers) r.headers.push_back(name + ": " + value);
     r.address = at.address;
     r.route = at.route();
@@ -45,6 +55,7 @@ HttpRequest request_of(const HttpCheck& check, const Look& at, std::string url) 
     r.http2 = check.http2;
     const Route& own = r.route; // which a kept connection may not have
     r.reuse = check.reuse && !own.source && !own.proxy && !own.proxy_protocol;
+    r.fresh = at.after_timeout;
     r.body_limit = check.body_window;
     r.keep = {"date", "age"};
     r.judge = [&check](int status) { return judge(check, status); };
@@ -54,14 +65,12 @@ HttpRequest request_of(const HttpCheck& check, const Look& at, std::string url) 
 /// The URL of a redirect that stays at this target; nothing if it leads elsewhere, or is none.
 std::optional<std::string> here(const HttpCheck& check, const Look& at, const HttpAnswer& answer) {
     if (judge(check, answer.status) != Reason::redirect || answer.location.empty()) return std::nullopt;
+    std::vector<std::string> names{at.spec.sni, at.spec.host, at.address.to_string()};
+    if (const std::string* host = header_of(check, "host")) names.push_back(*host);
+    if (const auto* target = std::get_if<std::string>(&at.spec.target)) names.push_back(*target);
+    const auto path = path_at_target(answer.location, check.tls, names, at.address.port);
     const std::string url = url_of(check, at);
-    const std::string base = url.substr(0, url.size() - check.path.size());
-    std::string without_port =
-        base.substr(0, base.rfind(':')); // as users ask, where the port is the usual one
-    const bool usual = at.address.port == (check.tls ? 443 : 80);
-    for (const std::string& start : {base, usual ? without_port : base})
-        if (answer.location.starts_with(start + '/')) return base + answer.location.substr(start.size());
-    return std::nullopt;
+    return path ? std::optional(url.substr(0, url.size() - check.path.size()) + *path) : std::nullopt;
 }
 
 /// Only who looks into a body has to understand it. What cannot be decoded is looked at as it came: some

@@ -33,6 +33,7 @@ struct Tools {
     void reload() {
         resolver.reload();
         tls.forget();
+        curl.reload();
         plain_http.forget();
         bent.clear();
     }

@@ -88,7 +88,8 @@ constinit const AnswerTable zookeeper_answers{"zookeeper", zookeeper_known};
 Task<Finding> look(const ZookeeperCheck& check, Look at) {
     Task<Opened> opening = open_stream(at, check.tls ? &check.tls_settings : nullptr, check.sni);
     Opened opened = co_await opening;
-    if (!opened.stream && opened.problem.reason == Reason::reset) // before connect() was seen to succeed
+    if (!opened.stream && !check.tls &&
+        opened.problem.reason == Reason::reset) // before connect() was seen to succeed
         co_return broken_off({.reason = Reason::reset}, true);
     if (!opened.stream) co_return std::move(opened.problem);
     Stream& stream = *opened.stream;

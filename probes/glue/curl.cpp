@@ -41,6 +41,7 @@ struct Curl::Impl {
     struct Sessions {
         Share share;
         Instant since; ///< its first, full handshake at the earliest
+        std::optional<WallTime> chain_ends; ///< of the last full handshake
     };
     std::unordered_map<std::string, Sessions> sessions; // by whom they are with
     std::unordered_map<curl_socket_t, Loop::HandlePtr> watches;
@@ -48,7 +49,7 @@ struct Curl::Impl {
 
     Impl(Loop& l, std::size_t kept);
     ~Impl();
-    Share sessions_with(const HttpRequest& r);
+    Sessions* sessions_with(const HttpRequest& r); ///< null: without TLS. Valid until the next call
     void act(curl_socket_t s, int events);
     void watch(curl_socket_t s, int what);
     void set_timer(long ms);
@@ -72,6 +73,7 @@ struct Transfer {
     HttpAnswer answer;
     std::size_t header_bytes = 0;
     bool too_large = false; // header
+    bool ended = false;
     bool was_reset = false;
     bool certificate_refused = false;
     const curl_socket_t first_socket;
@@ -82,18 +84,19 @@ struct Transfer {
     Transfer(Curl::Impl& curl, const HttpRequest& r, Descriptor s, Reason& sil)
         : impl(curl),
           multi(curl.multi),
-          sessions(curl.sessions_with(r)),
           request(r),
           socket(std::move(s)),
           silence(sil),
           done(curl.loop),
           first_socket(socket.fd()) {
         if (!easy) throw std::bad_alloc();
+        if (const auto* known = curl.sessions_with(r)) sessions = known->share;
         set_up();
     }
     Transfer(const Transfer&) = delete;
     Transfer& operator=(const Transfer&) = delete;
     ~Transfer() {
+        if (!ended) set(CURLOPT_FORBID_REUSE, 1L); // curl would keep an HTTP/2 connection that timed out
         curl_multi_remove_handle(multi, easy);
         curl_easy_cleanup(easy);
         curl_slist_free_all(headers);
@@ -146,7 +149,9 @@ int before_request(void* self, char*, char*, int, int) noexcept {
     t.silence = Reason::timeout_first_byte;
     const auto* session = t.info<curl_tlssessioninfo*>(CURLINFO_TLS_SSL_PTR);
     if (session && session->backend == CURLSSLBACKEND_OPENSSL) {
-        t.answer.certificate_ends = certificate_ends_of(session->internals);
+        if (auto* known = t.impl.sessions_with(t.request))
+            t.answer.certificate_ends = known->chain_ends =
+                certificate_ends_of(session->internals, known->chain_ends);
         t.answer.named_in_cn = named_in_cn_alone(session->internals);
         // A body without a length ends with the connection, and few servers say goodbye then. curl 7.88 heard
         // no error in that, curl 8 does (vtls/openssl.c, ossl_recv). What has a length is still held to it.
@@ -186,9 +191,11 @@ void Transfer::set_up() {
     set(CURLOPT_PROTOCOLS_STR, "http,https");
     set(CURLOPT_PATH_AS_IS, 1L);
     const bool tls = request.url.starts_with("https:");
-    const long version = !request.http2 ? CURL_HTTP_VERSION_1_1
-                         : tls          ? CURL_HTTP_VERSION_2TLS
-                                        : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
+    // A kept connection speaks HTTP/2 already. Asked for prior knowledge, curl 7.88 starts it a second time
+    // (lib/http2.c, Curl_http2_may_switch).
+    const long version = !request.http2   ? CURL_HTTP_VERSION_1_1
+                         : tls || !socket ? CURL_HTTP_VERSION_2TLS
+                                          : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
     set(CURLOPT_HTTP_VERSION, version);
     set_up_method();
     set(CURLOPT_USERAGENT, "fairway/" FAIRWAY_VERSION);
@@ -261,6 +268,7 @@ void Transfer::set_up_tls() {
 // ---- what its failures mean
 
 void Transfer::end(CURLcode code) {
+    ended = true;
     was_reset = impl.torn_down.erase(first_socket) > 0;
     certificate_refused = request.tls.verify != TlsSettings::Verify::none && last_certificate_refused();
     finished(code);
@@ -377,34 +385,32 @@ int on_timer(CURLM*, long ms, void* self) noexcept {
 } // namespace
 
 Curl::Impl::Impl(Loop& l, std::size_t kept) : loop(l) {
-    static std::once_flag once; // the library counts its users only from one thread at a time
-    std::call_once(once, [] { curl_global_init(CURL_GLOBAL_DEFAULT); });
-    remember_tls_verdicts();
     multi = curl_multi_init();
     if (!multi) throw std::runtime_error("libcurl does not start");
     curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, &on_socket);
     curl_multi_setopt(multi, CURLMOPT_SOCKETDATA, static_cast<void*>(this));
     curl_multi_setopt(multi, CURLMOPT_TIMERFUNCTION, &on_timer);
     curl_multi_setopt(multi, CURLMOPT_TIMERDATA, static_cast<void*>(this));
+    curl_multi_setopt(multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING); // so that a timeout closes its connection
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, static_cast<long>(kept)); // else four times the busy ones
 }
 
 Curl::Impl::~Impl() { curl_multi_cleanup(multi); }
 
 /// A memory of sessions for each target: one shared by all would hold eight.
-Share Curl::Impl::sessions_with(const HttpRequest& r) {
+Curl::Impl::Sessions* Curl::Impl::sessions_with(const HttpRequest& r) {
     if (!r.url.starts_with("https:")) return nullptr;
     const Instant now = loop.now().mono;
-    if (sessions.size() >= sessions_kept) sessions.clear(); // those in use live on with their requests
     const std::string with = r.url.substr(0, r.url.find('/', 8)) + ' ' + r.address.to_string() + ' ' +
-                             std::to_string(static_cast<int>(r.tls.verify)) + ' ' + r.tls.ca_file + ' ' +
-                             r.tls.cert_file + (r.any_date ? " any date" : "");
+                             std::to_string(static_cast<int>(r.tls.verify)) + ' ' + r.tls.cert_file + (r.any_date ? " any date" : "");
+    if (sessions.size() >= sessions_kept && !sessions.contains(with))
+        sessions.clear(); // those in use live on with their requests
     Sessions& s = sessions[with];
-    if (s.share && now - s.since < resumed_for) return s.share;
+    if (s.share && now - s.since < resumed_for) return &s;
     s.share = Share(curl_share_init(), [](CURLSH* share) { curl_share_cleanup(share); });
     s.since = now;
     curl_share_setopt(s.share.get(), CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
-    return s.share;
+    return &s;
 }
 
 void Curl::Impl::act(curl_socket_t s, int events) {
@@ -440,7 +446,11 @@ void Curl::Impl::collect() {
     }
 }
 
-Curl::Curl(Loop& loop, std::size_t kept) : impl_(std::make_unique<Impl>(loop, kept)) {}
+Curl::Curl(Loop& loop, std::size_t kept) : loop_(loop), kept_(kept) {
+    static std::once_flag once; // the library counts its users only from one thread at a time
+    std::call_once(once, [] { curl_global_init(CURL_GLOBAL_DEFAULT); });
+    remember_tls_verdicts();
+}
 Curl::~Curl() = default;
 
 namespace {
@@ -473,14 +483,17 @@ Task<std::optional<HttpAnswer>> attempt(Curl::Impl& curl, const HttpRequest& req
 } // namespace
 
 Task<HttpAnswer> Curl::perform(HttpRequest request, Reason& silence) {
-    if (request.reuse) {
+    std::shared_ptr<Impl>& known = pools_[{request.tls.ca_file, request.http2}];
+    if (!known) known = std::make_shared<Impl>(loop_, kept_);
+    const std::shared_ptr<Impl> pool = known;
+    if (request.reuse && !request.fresh) {
         silence = Reason::timeout_first_byte;
-        Task<std::optional<HttpAnswer>> asking = attempt(*impl_, request, Descriptor(), silence);
+        Task<std::optional<HttpAnswer>> asking = attempt(*pool, request, Descriptor(), silence);
         std::optional<HttpAnswer> answer = co_await asking;
         if (answer) co_return std::move(*answer);
     }
     silence = Reason::timeout_connect;
-    Task<Connection> connecting = connect(impl_->loop, request.address, request.route);
+    Task<Connection> connecting = connect(loop_, request.address, request.route);
     Connection c = co_await connecting;
     if (!c.stands()) {
         HttpAnswer none;
@@ -489,7 +502,7 @@ Task<HttpAnswer> Curl::perform(HttpRequest request, Reason& silence) {
         co_return none;
     }
     silence = request.url.starts_with("https:") ? Reason::timeout_tls : Reason::timeout_first_byte;
-    Task<std::optional<HttpAnswer>> asking = attempt(*impl_, request, std::move(c.socket), silence);
+    Task<std::optional<HttpAnswer>> asking = attempt(*pool, request, std::move(c.socket), silence);
     std::optional<HttpAnswer> answer = co_await asking;
     co_return std::move(*answer);
 }

@@ -9,13 +9,14 @@
 #include "probes/async/task.hpp"
 #include "probes/glue/http.hpp"
 
+#include <map>
 #include <memory>
 
 namespace fairway::probes {
 
 class Curl {
   public:
-    /// Of connections to be reused, at most so many are kept at once.
+    /// Of connections to be reused, at most so many are kept for each CA file and HTTP version.
     explicit Curl(Loop& loop, std::size_t kept = 1024);
     ~Curl(); ///< after all its requests
 
@@ -23,10 +24,17 @@ class Curl {
     /// that has spoken.
     Task<HttpAnswer> perform(HttpRequest request, Reason& silence);
 
+    /// Later requests read the CA files again, and use no connection or TLS session from before.
+    void reload() { pools_.clear(); }
+
     struct Impl;
 
   private:
-    std::unique_ptr<Impl> impl_;
+    Loop& loop_;
+    const std::size_t kept_;
+    /// By CA file, because a multi handle caches one, and by whether HTTP/2 is asked for. A request keeps its
+    /// pool alive.
+    std::map<std::pair<std::string, bool>, std::shared_ptr<Impl>> pools_;
 };
 
 } // namespace fairway::probes

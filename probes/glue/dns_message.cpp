@@ -43,6 +43,14 @@ bool asks(const ldns_pkt* p, const DnsQuestion& q) {
     return same;
 }
 
+/// The rcode of an error reply without a question, as Unbound and BIND send it; 0 for any other message.
+unsigned bare_error(std::string_view message, const DnsQuestion& q) {
+    if (message.size() < LDNS_HEADER_SIZE) return 0;
+    const auto* wire = reinterpret_cast<const std::uint8_t*>(message.data());
+    const bool bare = LDNS_QDCOUNT(wire) == 0 || message.size() == LDNS_HEADER_SIZE;
+    return bare && LDNS_QR_WIRE(wire) && LDNS_ID_WIRE(wire) == q.id ? unsigned{wire[3]} & LDNS_RCODE_MASK : 0;
+}
+
 } // namespace
 
 std::string dns_query(const DnsQuestion& q) {
@@ -61,6 +69,9 @@ std::string dns_query(const DnsQuestion& q) {
 
 std::optional<DnsReply> read_dns_reply(std::string_view message, const DnsQuestion& q,
                                        const std::vector<std::string>& wanted) {
+    DnsReply reply;
+    reply.rcode = bare_error(message, q);
+    if (reply.rcode != 0) return reply;
     ldns_pkt* read = nullptr;
     if (ldns_wire2pkt(&read, reinterpret_cast<const std::uint8_t*>(message.data()), message.size()) !=
         LDNS_STATUS_OK)
@@ -68,7 +79,6 @@ std::optional<DnsReply> read_dns_reply(std::string_view message, const DnsQuesti
     const Packet p(read);
     if (!ldns_pkt_qr(p.get()) || ldns_pkt_id(p.get()) != q.id || !asks(p.get(), q)) return std::nullopt;
 
-    DnsReply reply;
     reply.rcode = ldns_pkt_get_rcode(p.get());
     reply.truncated = ldns_pkt_tc(p.get());
     const ldns_rr_list* answers = ldns_pkt_answer(p.get());

@@ -1,5 +1,7 @@
 #include "probes/glue/encoding.hpp"
 
+#include "config/text.hpp"
+
 #include <brotli/decode.h>
 #include <zlib.h>
 
@@ -21,6 +23,14 @@ bool put(Decoded& out, const unsigned char* data, std::size_t n, std::size_t lim
     return !out.cut;
 }
 
+constexpr std::string_view gzip_magic = "\x1f\x8b";
+
+/// Plain text can be the valid beginning of a stream. So one that does not end counts only if the limit has
+/// cut it off.
+bool may_end_early(std::string_view body, const Decoded& out, std::size_t limit) {
+    return out.cut || body.size() >= limit;
+}
+
 /// `window`: as inflateInit2() has it.
 Decoded inflated(std::string_view body, int window, std::size_t limit) {
     Decoded out;
@@ -30,14 +40,20 @@ Decoded inflated(std::string_view body, int window, std::size_t limit) {
     z.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(body.data()));
     z.avail_in = static_cast<uInt>(body.size());
     std::array<unsigned char, unpacked_piece> made;
-    for (int status = Z_OK; status == Z_OK;) {
+    int status = Z_OK;
+    while (status == Z_OK) {
         z.next_out = made.data();
         z.avail_out = static_cast<uInt>(made.size());
         status = inflate(&z, Z_NO_FLUSH);
         // Z_BUF_ERROR: all there is has been read, and the end has not come.
         out.ok = status == Z_OK || status == Z_STREAM_END || status == Z_BUF_ERROR;
         if (!out.ok || !put(out, made.data(), made.size() - z.avail_out, limit)) break;
+        if (status == Z_STREAM_END && body.substr(body.size() - z.avail_in).starts_with(gzip_magic))
+            status = inflateReset(&z); // another member (RFC 1952 section 2.2)
     }
+    const bool whole =
+        status == Z_STREAM_END && (window > 0 || z.avail_in == 0); // a bare one has no checksum
+    out.ok &= whole || body.starts_with(gzip_magic) || may_end_early(body, out, limit);
     return out;
 }
 
@@ -63,17 +79,16 @@ Decoded from_brotli(std::string_view body, std::size_t limit) {
         const auto status = BrotliDecoderDecompressStream(state.get(), &left, &in, &room, &to, nullptr);
         out.ok = status != BROTLI_DECODER_RESULT_ERROR;
         const bool more = put(out, made.data(), made.size() - room, limit);
-        if (status != BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT || !more) return out;
+        if (status == BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT && more) continue;
+        out.ok &= (status == BROTLI_DECODER_RESULT_SUCCESS && left == 0) || may_end_early(body, out, limit);
+        return out;
     }
 }
 
 } // namespace
 
 Decoded decode(std::string_view body, std::string_view encoding, std::size_t limit) {
-    std::string word(encoding);
-    std::ranges::transform(word, word.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
+    const std::string word = lower_case(encoding);
     if (word == "gzip" || word == "x-gzip" || word == "deflate") return deflated(body, limit);
     return word == "br" ? from_brotli(body, limit) : Decoded{};
 }

@@ -25,6 +25,7 @@ struct HttpRequest {
     bool any_date = false; ///< of a certificate all is verified but its dates, which `certificate_ends` tells
     bool http2 = false;
     bool reuse = false;                        ///< take a kept connection if there is one, and keep this one
+    bool fresh = false;                        ///< with `reuse`: keep this connection, but take no kept one
     std::size_t body_limit = 0;                ///< bytes; more is not read
     std::vector<std::string> keep{};           ///< headers and trailers of the answer to keep, in lower case
     std::function<Reason(int status)> judge{}; ///< ok, or why this status is not accepted

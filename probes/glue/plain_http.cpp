@@ -246,7 +246,7 @@ Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence)
         none.detail = "a space or a control character in the path";
         co_return none;
     }
-    if (Descriptor kept = request.reuse ? take(request.address) : Descriptor()) {
+    if (Descriptor kept = request.reuse && !request.fresh ? take(request.address) : Descriptor()) {
         silence = Reason::timeout_first_byte;
         Answering again(request, silence);
         Task<void> asking = exchange(loop_, kept.fd(), again);

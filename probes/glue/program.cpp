@@ -103,6 +103,15 @@ struct Plan {
     }
 };
 
+/// A script without `#!`, as opposed to a program for another machine.
+bool is_text(const std::string& path) {
+    std::array<char, 256> head{};
+    std::ifstream file(path, std::ios::binary);
+    file.read(head.data(), head.size());
+    return std::string_view(head.data(), static_cast<std::size_t>(file.gcount())).find('\0') ==
+           std::string_view::npos;
+}
+
 int Child::start(const Program& program) {
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0) return errno;
@@ -110,11 +119,19 @@ int Child::start(const Program& program) {
     const Descriptor theirs(ends[1]);
     fcntl(output.fd(), F_SETFL, O_NONBLOCK);
     const Plan plan(theirs.fd());
-    std::vector<char*> argv = words(program.command), environment = words(program.environment);
-    if (const int error =
-            posix_spawnp(&pid, argv[0], &plan.files, &plan.attributes, argv.data(), environment.data())) {
+    const auto spawn = [&](const std::vector<std::string>& command) {
+        std::vector<char*> argv = words(command), environment = words(program.environment);
+        return posix_spawnp(&pid, argv[0], &plan.files, &plan.attributes, argv.data(), environment.data());
+    };
+    int refusal = spawn(program.command);
+    if (refusal == ENOEXEC && is_text(program.command.front())) { // as execvp(3) does, and so a hook
+        std::vector<std::string> by_shell{"/bin/sh", "-c", R"(exec "$0" "$@")"};
+        by_shell.insert(by_shell.end(), program.command.begin(), program.command.end());
+        refusal = spawn(by_shell);
+    }
+    if (refusal != 0) {
         pid = -1;
-        return error;
+        return refusal;
     }
     pidfd = Descriptor(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
     if (pidfd) return 0;

@@ -29,6 +29,7 @@ constexpr std::size_t hear_out = 65536; // bytes of what a peer still says after
 struct Kept {
     Session session;
     Instant full; ///< its full handshake
+    std::optional<WallTime> chain_ends;
 };
 
 int index_of_tls() {
@@ -40,10 +41,22 @@ thread_local long last_verdict = X509_V_OK;
 
 thread_local bool new_contexts_believe_any_date = false;
 
+/// A CA file may hold an intermediate CA without its root, as for libcurl.
+void trust_intermediates(SSL_CTX* context) {
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+}
+
+std::optional<WallTime> expiry_of(const X509* x) {
+    std::tm t{};
+    if (!x || ASN1_TIME_to_tm(X509_get0_notAfter(x), &t) != 1) return std::nullopt;
+    return WallTime(std::chrono::seconds(timegm(&t)));
+}
+
 void on_new_context(void* context, void*, CRYPTO_EX_DATA*, int, long, void*) noexcept {
     if (!new_contexts_believe_any_date || !context || !SSL_CTX_get0_param(static_cast<SSL_CTX*>(context)))
         return;
     believe_any_date_in(context);
+    trust_intermediates(static_cast<SSL_CTX*>(context));
 }
 
 void note_verdict(void* ssl, void*, CRYPTO_EX_DATA*, int, long, void*) noexcept {
@@ -73,14 +86,15 @@ struct TlsClient::Impl {
     std::map<std::string, Kept> sessions;
 
     SSL_CTX* context(const TlsSettings& s); ///< null: its files cannot be read
-    void keep(const std::string& with, SSL_SESSION* session, Instant full);
+    void keep(const std::string& with, Kept kept);
 };
 
 struct Stream::Tls {
     TlsClient::Impl& client;
     Handle ssl;
-    std::string with{}; ///< whom a session can be resumed with
-    Instant full{};     ///< the full handshake it goes back to
+    std::string with{};                   ///< whom a session can be resumed with
+    Instant full{};                       ///< the full handshake it goes back to
+    std::optional<WallTime> chain_ends{}; ///< of the session that was offered
     SSL* get() const { return ssl.get(); }
 };
 
@@ -88,7 +102,7 @@ namespace {
 
 int new_session(SSL* ssl, SSL_SESSION* session) noexcept {
     const auto* tls = static_cast<Stream::Tls*>(SSL_get_ex_data(ssl, index_of_tls()));
-    tls->client.keep(tls->with, session, tls->full);
+    tls->client.keep(tls->with, {Session(session), tls->full, certificate_ends_of(ssl, tls->chain_ends)});
     return 1; // the reference is ours now
 }
 
@@ -110,14 +124,14 @@ SSL_CTX* TlsClient::Impl::context(const TlsSettings& s) {
     if (!fresh || !load(fresh.get(), s)) return nullptr;
     SSL_CTX_set_verify(fresh.get(), s.verify == TlsSettings::Verify::none ? SSL_VERIFY_NONE : SSL_VERIFY_PEER,
                        nullptr);
+    trust_intermediates(fresh.get());
     SSL_CTX_set_session_cache_mode(fresh.get(), SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
     SSL_CTX_sess_set_new_cb(fresh.get(), &new_session);
     c = std::move(fresh);
     return c.get();
 }
 
-void TlsClient::Impl::keep(const std::string& with, SSL_SESSION* session, Instant full) {
-    Kept kept{Session(session), full};
+void TlsClient::Impl::keep(const std::string& with, Kept kept) {
     if (sessions.size() >= sessions_kept) sessions.clear();
     sessions.insert_or_assign(with, std::move(kept));
 }
@@ -199,7 +213,10 @@ Task<Heard> Stream::start_tls(TlsClient& client, const TlsSettings& settings, st
     const auto kept = client.impl_->sessions.find(tls_->with);
     const bool fresh = kept != client.impl_->sessions.end() && tls_->full - kept->second.full < resumed_for;
     const Instant before = fresh ? kept->second.full : tls_->full;
-    if (fresh) SSL_set_session(ssl, kept->second.session.get());
+    if (fresh) {
+        SSL_set_session(ssl, kept->second.session.get());
+        tls_->chain_ends = kept->second.chain_ends;
+    }
 
     for (;;) {
         ERR_clear_error();
@@ -268,7 +285,7 @@ Task<Heard> Stream::read() {
 }
 
 std::optional<WallTime> Stream::certificate_ends() const {
-    return tls_ ? certificate_ends_of(tls_->get()) : std::nullopt;
+    return tls_ ? certificate_ends_of(tls_->get(), tls_->chain_ends) : std::nullopt;
 }
 
 bool Stream::named_in_cn() const { return tls_ && named_in_cn_alone(tls_->get()); }
@@ -291,11 +308,15 @@ Task<void> Stream::close(Stream stream) {
     }
 }
 
-std::optional<WallTime> certificate_ends_of(void* ssl) {
-    const X509* x = ssl ? SSL_get0_peer_certificate(static_cast<const SSL*>(ssl)) : nullptr;
-    std::tm t{};
-    if (!x || ASN1_TIME_to_tm(X509_get0_notAfter(x), &t) != 1) return std::nullopt;
-    return WallTime(std::chrono::seconds(timegm(&t)));
+std::optional<WallTime> certificate_ends_of(void* ssl, std::optional<WallTime> of_full_handshake) {
+    const auto* session = static_cast<const SSL*>(ssl);
+    auto ends = session ? expiry_of(SSL_get0_peer_certificate(session)) : std::nullopt;
+    if (!ends || SSL_get_verify_result(session) != X509_V_OK) return ends;
+    if (SSL_session_reused(session)) return std::min(*ends, of_full_handshake.value_or(*ends));
+    const STACK_OF(X509)* chain = SSL_get0_verified_chain(session);
+    for (int i = 0; chain && i < sk_X509_num(chain); ++i)
+        ends = std::min(*ends, expiry_of(sk_X509_value(chain, i)).value_or(*ends));
+    return ends;
 }
 
 bool named_in_cn_alone(void* ssl) {

@@ -53,7 +53,7 @@ class Stream {
     Task<Heard> write(std::string text);
     Task<Heard> read(); ///< at most 4 KiB
 
-    /// When the other side's certificate ends; nothing without TLS.
+    /// As certificate_ends_of(); nothing without TLS.
     std::optional<WallTime> certificate_ends() const;
     bool named_in_cn() const; ///< its certificate, as in named_in_cn_alone()
     bool resumed() const;
@@ -71,8 +71,9 @@ class Stream {
     std::unique_ptr<Tls> tls_; ///< null: plain
 };
 
-/// When a peer's certificate ends, of an SSL* that a library hands out.
-std::optional<WallTime> certificate_ends_of(void* ssl);
+/// The earliest expiry in the verified chain of an SSL*, or that of the peer's certificate if it is not
+/// verified. A resumed session has no chain: `of_full_handshake` is the result for the session's first one.
+std::optional<WallTime> certificate_ends_of(void* ssl, std::optional<WallTime> of_full_handshake = {});
 
 /// The peer's certificate has the name of the server in its CN and nowhere else, of an SSL* likewise. OpenSSL
 /// believes that, and browsers do not (RFC 9525 section 2).
@@ -85,6 +86,7 @@ void accept_end_without_goodbye(void* ssl);
 /// From now on the dates of certificates are not looked at, of an SSL_CTX* of a library's.
 void believe_any_date_in(void* ssl_context);
 /// While it lives, so does each context that this thread makes, for libraries that hand theirs to nobody.
+/// Such a context also trusts an intermediate CA.
 class AnyDateHere {
   public:
     AnyDateHere();

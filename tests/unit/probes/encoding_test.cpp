@@ -95,3 +95,10 @@ TEST_CASE("any octets are decoded within the limit or refused") {
             REQUIRE(decode(octets, encoding, 100).body.size() <= 100);
     }
 }
+
+TEST_CASE("a plain body that is labelled as compressed, and one of several gzip members, are read as meant") {
+    for (const char* encoding : {"gzip", "deflate", "br"})
+        for (const char* plain : {R"({"status":"alive"})", "alive", "80% alive", "{alive"})
+            CHECK_SEEN(seen(encoding, plain), pass, ok);
+    CHECK_SEEN(seen("gzip", compressed("I am al", gzip) + compressed("ive", gzip)), pass, ok);
+}

@@ -307,7 +307,7 @@ Certificate to_pem(X509* x, EVP_PKEY* k) {
 
 Authority::Authority() {
     const Key key = new_key();
-    const Cert cert = certify("fairway test authority", key.get(), nullptr, key.get(), 86400);
+    const Cert cert = certify("fairway test authority", key.get(), nullptr, key.get(), 86400L * 365);
     key_ = key;
     cert_ = cert;
     std::array<char, 64> path{"/tmp/fairway-test-ca-XXXXXX"};

@@ -1,4 +1,5 @@
 // http and https: what is asked, and what is made of an answer. How they fail to get one: fault_matrix_test.
+#include "probes/checks/redirect.hpp"
 #include "tests/unit/probes/kinds.hpp"
 
 #include <atomic>
@@ -66,8 +67,13 @@ TEST_CASE("http: a pattern is matched, with a bounded effort") {
     check.body_regex = R"(^load: [0-4]\.\d+$)";
     CHECK_SEEN(against(check, body("load: 3.14")), pass, ok);
     CHECK_SEEN(against(check, body("load: 5.14")), fail, body_mismatch);
-    check.body_regex = "(a+)+$";
+    check.body_regex = R"((a+)+\1$)";
     CHECK_SEEN(against(check, body(std::string(60'000, 'a') + "b")), unknown, local_limit);
+    check.body_regex = R"([\s\S]*Welcome[\s\S]*)"; // quadratic with backtracking
+    std::string page;
+    while (page.size() < 20'000) page += "<p>This site is being maintained. Please come again.</p>\n";
+    CHECK_SEEN(against(check, body(page)), fail, body_mismatch);
+    CHECK_SEEN(against(check, body(page + "Welcome")), pass, ok);
 }
 
 TEST_CASE("http: redirects are followed at this target only, and only where that was asked for") {
@@ -104,6 +110,33 @@ TEST_CASE("http: redirects are followed at this target only, and only where that
     check.redirects = 0;
     leads_to("/new");
     CHECK_SEEN(once(check, server.port()), fail, redirect);
+}
+
+TEST_CASE("http: a redirect stays at the target if it names a host and a port that the request named") {
+    const std::vector<std::string> names{"sni.test", "Shop.test:8443", "[fd00::1]:8080"};
+    const auto path = [&](const char* location) {
+        return probes::path_at_target(location, false, names, 8080).value_or("elsewhere");
+    };
+    CHECK(path("http://sni.test/a?b") == "/a?b");
+    CHECK(path("HTTP://SHOP.test.:8080") == "/");
+    CHECK(path("http://shop.test:8443?b") == "/?b");
+    CHECK(path("http://[fd00::1]/a") == "/a");
+    for (const char* other : {"https://sni.test/", "http://sni.test:80/", "http://sni.test:8443/", "http:///a",
+                              "http://sni.test.evil/", "http://sni.test@evil/", "http://sni.test:8080@evil/"})
+        CHECK_MESSAGE(path(other) == "elsewhere", other);
+}
+
+TEST_CASE("http: a header replaces the default one, whatever the case of its name") {
+    HttpCheck check;
+    check.headers = {{"hOST", "other.test"}, {"connection", "close"}};
+    const auto only_those = [](Peer& p) {
+        const std::string request = p.read_until("\r\n\r\n");
+        const bool right = request.find("hOST: other.test\r\n") != request.npos &&
+                           request.find("Host:") == request.npos && request.find("Connection:") == request.npos;
+        p.write(right ? "HTTP/1.1 204 No Content\r\n\r\n" : "HTTP/1.1 400 Bad\r\nContent-Length: 0\r\n\r\n");
+        p.ended();
+    };
+    CHECK_SEEN(against(check, only_those), pass, ok);
 }
 
 TEST_CASE("http: a kept connection is asked again, and a new one made when it has ended") {

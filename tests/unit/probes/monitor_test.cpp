@@ -231,3 +231,35 @@ TEST_CASE("ending a monitor ends the look under way") {
     s.loop.advance(10s);
     CHECK(s.seen.empty());
 }
+
+TEST_CASE("the wait for a turn is not part of the timeout, and a long one is reported") {
+    Scene s;
+    s.takes = 1500ms;
+    Slots one(s.loop, 1);
+    std::vector<std::unique_ptr<Monitor>> monitors;
+    for (MemberId id = 0; id < 4; ++id)
+        monitors.push_back(std::make_unique<Monitor>(
+            s.loop, id, s.check, [&](Reason& silence) { return s.look(silence); },
+            [&](Observation o) { s.seen.push_back(std::move(o)); }, 0s, Admission{.slots = &one}));
+    s.loop.advance(1min);
+    CHECK(s.most_open == 1);
+    REQUIRE(s.seen.size() > 30);
+    for (const Observation& o : s.seen) CHECK(o.outcome == Outcome::pass);
+    CHECK_FALSE(s.seen.front().delayed);
+    CHECK(s.seen.back().delayed);
+}
+
+TEST_CASE("2,000 members of one silent address each time out three times within 9 s, without a burst") {
+    Scene s;
+    s.takes = 1h;
+    Pace pace;
+    std::vector<std::unique_ptr<Monitor>> monitors;
+    for (MemberId id = 0; id < 2000; ++id) // the worst case: all are due at once, an interval after the fault
+        monitors.push_back(std::make_unique<Monitor>(
+            s.loop, id, s.check, [&](Reason& silence) { return s.look(silence); },
+            [&](Observation o) { s.seen.push_back(std::move(o)); }, 2s, Admission{.pace = &pace}));
+    s.loop.advance(2s);
+    CHECK(s.most_open == Pace::burst);
+    s.loop.advance(7s);
+    CHECK(std::ranges::count(s.seen, Reason::timeout_first_byte, &Observation::reason) == 3 * 2000);
+}

@@ -208,39 +208,6 @@ TEST_CASE("beyond the limit of open looks a look is unknown, and says why") {
     CHECK(rig.seen[0].reason == Reason::local_limit);
 }
 
-TEST_CASE("no more looks at once at one target than its cap; the others wait their turn") {
-    const FaultServer web(&answer_ok);
-    ProbeWorker::Options options;
-    options.per_target = 1;
-    Rig rig(options);
-    std::vector<Assignment> members;
-    for (MemberId id = 0; id < 10; ++id) members.push_back(member(id, web.port(), HttpCheck{}, 20ms));
-    rig.worker->assign(members);
-    std::set<MemberId> all;
-    rig.run_until([&] {
-        all.insert(rig.seen.back().member);
-        return all.size() == 10;
-    });
-    CHECK(all.size() == 10);
-
-    const FaultServer silent([](Peer&) {});
-    Rig stuck(options);
-    Assignment first = member(0, silent.port(), HttpCheck{}, 10s),
-               second = member(13, silent.port(), HttpCheck{}, 10s);
-    Check hasty = *second.spec.check;
-    hasty.timing.timeout = 500ms;
-    second.spec.check = std::make_shared<const Check>(hasty);
-    stuck.worker->assign({first, second});
-    stuck.run_until([&] { return stuck.seen.size() == 2; });
-    REQUIRE(stuck.seen.size() == 2);
-    const auto of = [&](MemberId id) {
-        return *std::find_if(stuck.seen.begin(), stuck.seen.end(), [&](auto& o) { return o.member == id; });
-    };
-    CHECK(of(0).reason == Reason::timeout_first_byte);
-    CHECK(of(13).outcome == Outcome::unknown); // it never came to look: that says nothing of the target
-    CHECK(of(13).reason == Reason::local_limit);
-}
-
 namespace {
 
 /// What is seen of a name with two addresses, one of them refusing: by one check that takes one of them, and
