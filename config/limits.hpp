@@ -48,7 +48,7 @@ struct Group {
     std::string name;
     std::vector<std::uint32_t> services; ///< ServiceIndex; the first leads an active/passive group
     bool ordered = false;                ///< active/passive: all answer one datacenter
-    std::vector<std::string> names;      ///< of the services
+    std::vector<std::string> names;      ///< of the services, sorted
     std::vector<std::string> tags;       ///< of all of them
 };
 

@@ -28,6 +28,11 @@ struct RecordView {
     std::span<const std::uint8_t> rdata; ///< uncompressed
 };
 
+/// More addresses of one family would not fit a message: 65535 / (12 + 16), and room for the rest.
+inline constexpr std::size_t most_answered_addresses = 2300;
+/// Names in a chain of CNAME and DNAME records that an answer follows.
+inline constexpr unsigned longest_cname_chain = 16;
+
 /// Records of class IN, back to back in one buffer: a zone of 200,000 records is one allocation.
 class Records {
   public:

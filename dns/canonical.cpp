@@ -7,7 +7,7 @@
 namespace fairway::dns {
 namespace {
 
-std::uint8_t lower_case(std::uint8_t c) {
+std::uint8_t lower_octet(std::uint8_t c) {
     return c >= 'A' && c <= 'Z' ? static_cast<std::uint8_t>(c + 32) : c;
 }
 
@@ -59,7 +59,7 @@ OrderKey::OrderKey(Bytes name) noexcept {
     while (labels) {
         const std::size_t at = starts[--labels];
         for (const auto octet : name.subspan(at + 1, name[at]))
-            octets[size++] = static_cast<char>(octet < 'A' ? octet + 1 : lower_case(octet));
+            octets[size++] = static_cast<char>(octet < 'A' ? octet + 1 : lower_octet(octet));
         octets[size++] = '\0';
     }
 }
@@ -70,7 +70,7 @@ std::vector<std::uint8_t> canonical_data(std::uint16_t type, Bytes data) {
     for (; count && at < data.size(); --count) {
         const std::size_t length = name_length(data.subspan(at));
         const std::span name = std::span(out).subspan(at, length);
-        std::ranges::transform(name, name.begin(), lower); // lengths lie below 'A'
+        std::ranges::transform(name, name.begin(), lower_octet); // lengths lie below 'A'
         at += length;
     }
     return out;

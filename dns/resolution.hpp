@@ -134,7 +134,7 @@ class Resolution {
     Message& message_;
 
     // Longer chains of CNAME and DNAME than this are nobody's intention; the answer ends there.
-    static constexpr unsigned max_hops = 16;
+    static constexpr unsigned max_hops = longest_cname_chain;
     // Of hosts in one answer whose addresses go with it: more would not fit a datagram anyway.
     static constexpr unsigned max_targets = 32;
     const FoldedName* name_;              // the name that is looked for now

@@ -11,9 +11,6 @@
 namespace fairway::dns {
 namespace {
 
-// More addresses than this of one family would not fit a message: 65535 / (12 + 16), and room for the rest.
-constexpr std::size_t max_addresses = 2300;
-
 void append_record(std::vector<std::uint8_t>& out, std::uint16_t type, std::uint32_t ttl, Bytes rdata) {
     std::uint8_t rr[12];
     put16(rr, pointer_mark | header_size);
@@ -113,7 +110,7 @@ struct ServiceAnswers::Compiled {
         for (const Family family : {Family::v4, Family::v6}) {
             Set set{static_cast<std::uint32_t>(wire.size()), 0, 0};
             for (const auto& a : choice.addresses)
-                if (a.family == family && set.count < max_addresses) {
+                if (a.family == family && set.count < most_answered_addresses) {
                     append_record(wire, a, plan.ttl);
                     ++set.count;
                 }

@@ -15,7 +15,9 @@ std::optional<DatacenterIndex> Binding::datacenter(std::string_view name, const 
 
 NamedCheck* Binding::check(std::string_view name, const Place& place) {
     if (auto it = checks.find(name); it != checks.end()) return &it->second;
-    problems.error(place, "there is no check " + with_nearest(name, names_of(checks)));
+    problems.error(place,
+                   "there is no check " +
+                       with_nearest(name, suggests() ? names_of(checks) : std::vector<std::string_view>()));
     return nullptr;
 }
 

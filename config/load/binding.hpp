@@ -41,6 +41,8 @@ struct Binding {
     Ttl default_ttl;
     CheckTiming default_timing;
     std::map<std::string, NamedCheck, std::less<>> checks;
+    std::map<std::string, std::vector<CheckIndex>> unnamed_checks; ///< by probe key
+    std::map<std::string, int> unnamed_count;                      ///< by type and port
     std::map<std::string, const Node*, std::less<>> templates;
     std::vector<ServiceNotes> services; ///< as in model.services
     std::vector<ZoneNotes> zones;       ///< as in model.zones
@@ -54,6 +56,8 @@ struct Binding {
     std::optional<DatacenterIndex> datacenter(std::string_view name,
                                               const Place& place); ///< reports an unknown one
     NamedCheck* check(std::string_view name, const Place& place);  ///< likewise
+    /// A suggestion compares a word with all names. Only the first errors get one, which bounds that cost.
+    bool suggests() const { return problems.errors() < 20; }
     /// The longest zone that holds the name.
     std::optional<std::size_t> zone_of(const Name& name) const;
     /// A domain name in a service's key: without a final dot it is relative to the service's zone, and is
@@ -73,6 +77,8 @@ void note_zone_names(const Mapping& file, Binding& b);  // zones.cpp
 void note_private_countries(const Mapping& file, Binding& b); // whom.cpp
 void read_zones(const Mapping& file, Binding& b);             // zones.cpp
 void review(Binding& b);                                      // review.cpp: what only the whole shows
+void review_answer_limits(Binding& b);                        // answer_limits.cpp
+void review_conflicts(const Mapping& m, const Check& check);  // check_conflicts.cpp
 void split_families(Binding& b);                              // families.cpp: at last, when all is known
 
 void read_dns(const Node& n, Binding& b);        // name_server.cpp

@@ -114,14 +114,18 @@ void read_requirements(const Mapping& m, Requirements& r) {
 
 /// For a check in place that has no name: "http/1", "http:8080", and "http:8080/2" for another with that
 /// port. No name that a user gives has such a sign. One that says the same is the same check.
-std::string name_for(Check check, const Binding& b) {
+std::string name_for(Check check, Binding& b) {
+    auto& alike = b.unnamed_checks[ProbeSpec{.check = std::make_shared<const Check>(check)}.key()];
+    for (const CheckIndex known : alike) {
+        check.name = b.model.checks[known]->name;
+        if (*b.model.checks[known] == check) return check.name;
+    }
     std::string base(kind_name(check.kind));
     if (check.port) base += ':' + std::to_string(*check.port);
-    for (int n = 1;; ++n) {
-        check.name = base + (n > 1 || !check.port ? '/' + std::to_string(n) : std::string());
-        const auto it = b.checks.find(check.name);
-        if (it == b.checks.end() || *b.model.checks[it->second.index] == check) return check.name;
-    }
+    const int n = ++b.unnamed_count[base];
+    check.name = base + (n > 1 || !check.port ? '/' + std::to_string(n) : std::string());
+    if (!b.checks.contains(check.name)) alike.push_back(static_cast<CheckIndex>(b.model.checks.size()));
+    return check.name;
 }
 
 } // namespace
@@ -145,6 +149,7 @@ NamedCheck& add_check(const Mapping& m, const std::string& said, const Place& pl
         read_timing(m, check->timing);
         read_reporting(m, *check, b);
         read_requirements(m, check->requirements);
+        if (b.problems.errors() == before) review_conflicts(m, *check);
         bool untested = false;
         if (m.read("untested", untested) && untested)
             b.problems.warning(place, "the check `" + said +

@@ -42,14 +42,12 @@ std::uint16_t list_of(std::vector<Prefix> networks, Binding& b) {
 void read_addresses(const Node& list, Endpoint& e, Binding& b) {
     const bool one = list.is_scalar();
     if (!one && !list.is_sequence()) return wrong(list, key(".addresses"), b.problems);
+    std::set<IpAddress> seen;
     for (const Node& item : one ? std::span(&list, 1) : std::span(list.items)) {
         Addressed said;
         if (!read_address(item, said, b)) continue;
         const IpAddress& a = said.address;
-        const auto is = [&](const std::vector<IpAddress>& in) {
-            return std::find(in.begin(), in.end(), a) != in.end();
-        };
-        if (is(e.addresses) || is(e.unchecked_addresses))
+        if (!seen.insert(a).second)
             b.problems.error(item.place(), "the address " + a.to_string() + " is given twice");
         (said.unchecked ? e.unchecked_addresses : e.addresses).push_back(a);
         if (!said.networks.empty()) e.only_for.emplace(a, list_of(std::move(said.networks), b));
@@ -179,6 +177,28 @@ class TargetReader {
     Binding& b_;
 };
 
+/// The endpoint names targets for a check that decides on its health.
+bool has_health_targets(const Endpoint& e, const Draft& d) {
+    return std::ranges::any_of(
+        e.targets, [&](const auto& named) { return !d.service.load || named.first != d.service.load->from; });
+}
+
+/// How to probe the targets of an endpoint and not its addresses.
+std::string only_targets_advice(const Endpoint& e) {
+    if (e.cname) return "remove `unchecked`, and give `targets` for each check";
+    if (e.addresses.empty()) return "use no `unchecked`, and add a check that has no `targets` here";
+    return "say `unchecked` only at each address: `addresses: [{address: " + e.addresses.front().to_string() +
+           ", unchecked: true}]`";
+}
+
+void check_unchecked(const Mapping& m, const Endpoint& e, const Draft& d) {
+    if (!(e.unchecked || d.service.unchecked) || !has_health_targets(e, d)) return;
+    const std::string key = m.has("targets") ? "targets" : "stateful";
+    m.problems().warning(m.place_of(key),
+                         "`unchecked: true` turns off all checks of this endpoint, so what `" + key +
+                             "` names is never probed. To probe it, " + only_targets_advice(e));
+}
+
 /// Every address that could be answered is looked at by a check, or said not to be.
 void check_coverage(const Endpoint& e, const Place& place, const Draft& d, Binding& b) {
     if (d.service.unchecked || e.unchecked || !d.notes.usable || !d.checks_usable) return;
@@ -195,7 +215,12 @@ void check_coverage(const Endpoint& e, const Place& place, const Draft& d, Bindi
         e.borrows() ? "the addresses of " + e.source()
                     : e.addresses.front().to_string() +
                           (e.addresses.size() - e.unchecked_addresses.size() > 1 ? " and others" : "");
-    if (!looked_at)
+    if (!looked_at && has_health_targets(e, d))
+        b.problems.error(place, "no check looks at " + subject +
+                                    ", because all have targets of their own. To " +
+                                    (e.borrows() ? "probe the addresses as well, " : "probe only those, ") +
+                                    only_targets_advice(e));
+    else if (!looked_at)
         b.problems.error(place, "no check looks at " + subject + ". Name one, or say `unchecked: true`");
     else if (!decides)
         b.problems.warning(place,
@@ -228,9 +253,10 @@ void check_cname(const Endpoint& e, const Place& place, const Draft& d, Binding&
     if (d.service.application) each_check(*d.service.application, visit);
     if (d.service.stateful) each_check(*d.service.stateful, visit);
     if (!any || aimless)
-        b.problems.error(place,
-                         "no check can look at " + e.cname->to_string() +
-                             ", which is answered as it is. Give its `targets`, or say `unchecked: true`");
+        b.problems.error(place, "no check can look at " + e.cname->to_string() +
+                                    ", which is answered as it is. " +
+                                    (e.targets.empty() ? "Give its `targets`, or say `unchecked: true`"
+                                                       : "Give `targets` for each check"));
 }
 
 void read_endpoint(const Mapping::Entry& entry, Draft& d, Binding& b) {
@@ -252,6 +278,7 @@ void read_endpoint(const Mapping::Entry& entry, Draft& d, Binding& b) {
         b.problems.error(entry.place, "this endpoint has no `addresses`, `alias`, `kubernetes` or `cname`");
     else if (const Node* n = m.get("addresses"); n && n->is_sequence() && n->items.empty())
         b.problems.error(n->place(), "`addresses` must have at least one address");
+    check_unchecked(m, e, d);
     check_coverage(e, entry.place, d, b);
     check_cname(e, entry.place, d, b);
     if (!datacenter) return;

@@ -35,7 +35,8 @@ void read_member(const Node& n, Gathered& g, Binding& b) {
     const auto index = b.model.find_service(*name);
     if (!index) {
         std::vector<std::string> all;
-        for (const Service& s : b.model.services) all.push_back(s.name.to_string());
+        for (std::size_t i = 0; b.suggests() && i < b.model.services.size(); ++i)
+            all.push_back(b.model.services[i].name.to_string());
         return refuse("there is no service " +
                       with_nearest(name->to_string(), std::vector<std::string_view>(all.begin(), all.end())));
     }
@@ -183,6 +184,7 @@ void add(Gathered& g, Binding& b) {
         for (const std::string& tag : s.tags)
             if (std::ranges::find(g.group.tags, tag) == g.group.tags.end()) g.group.tags.push_back(tag);
     }
+    std::ranges::sort(g.group.names);
     b.model.groups.push_back(std::move(g.group));
 }
 

@@ -5,7 +5,7 @@ config_load_lib = static_library('config_load',
   'load.cpp', 'mapping.cpp', 'name_server.cpp', 'node.cpp', 'pattern.cpp', 'policy.cpp', 'programs.cpp', 'rdata.cpp', 'record_text.cpp', 'review.cpp', 'rules.cpp', 'service_binding.cpp', 'services.cpp',
   'settings.cpp', 'stateful_kinds_http.cpp', 'stateful_kinds_sql.cpp', 'stateful_kinds_text.cpp', 'stateful_kinds_wire.cpp', 'shedding.cpp', 'switching.cpp', 'time_zone.cpp', 'values.cpp', 'yaml.cpp', 'zone_builder.cpp', 'zone_file.cpp', 'zone_lines.cpp',
   'whom.cpp', 'writing.cpp', 'zones.cpp', 'secret_file.cpp', 'text_file.cpp', 'user.cpp', 'web.cpp', 'cluster.cpp', 'key_file.cpp', 'zone_keys.cpp', 'transfer.cpp', 'base64.cpp',
-  'kubeconfig.cpp', 'kubernetes.cpp', 'joined.cpp', 'joined_services.cpp',
+  'kubeconfig.cpp', 'kubernetes.cpp', 'joined.cpp', 'joined_services.cpp', 'answer_limits.cpp', 'check_conflicts.cpp',
   cpp_pch: '../pch/model.hpp',
   dependencies: [config_dep, dependency('yaml-cpp', include_type: 'system'), dependency('ldns', include_type: 'system'), dependency('libidn2', include_type: 'system'), dependency('openssl', include_type: 'system'),
     dependency('libmaxminddb', include_type: 'system'), dependency('libpcre2-8', include_type: 'system')])

@@ -200,7 +200,7 @@ bool RdataReader::Impl::word(std::string_view word, ldns_rdf_type field, bool ma
     } else {
         if (field == LDNS_RDF_TYPE_STR && text_size(word) > longest_text)
             return error = "a text has " + std::to_string(text_size(word)) +
-                           " characters, and at most 255 fit into one",
+                           " bytes, and at most 255 fit into one",
                    false;
         line += word;
     }

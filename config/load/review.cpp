@@ -187,6 +187,19 @@ void self_doubt(Binding& b) {
                 "When its own line is cut, all others fall silent, and nothing tells whose fault it is");
 }
 
+/// L4: when both sites time out, this name server may be the one that is cut off. Reported for the first service.
+void all_down_needs_references(Binding& b) {
+    const Model& m = b.model;
+    if (!m.self_doubt.references.empty() || m.cluster || m.node.datacenter || m.datacenters.size() != 2) return;
+    for (std::size_t i = 0; i < m.services.size(); ++i)
+        if (m.services[i].on_all_down.mode != OnAllDown::Mode::as_if_all_up && !m.services[i].unchecked &&
+            m.services[i].endpoints.size() == 2)
+            return b.problems.warning(b.services[i].name,
+                                      "`on_all_down` cannot apply when both datacenters time out: this name server "
+                                      "then suspects its own network and keeps the answer. Add "
+                                      "`self_doubt.references`");
+}
+
 bool loopback(const IpAddress& a) {
     return a.family == Family::v4 ? a.bytes[0] == 127 : a == *IpAddress::parse("::1");
 }
@@ -329,7 +342,7 @@ void ceiling_of_looks(Binding& b) {
             if (std::holds_alternative<PushCheck>(p.check->kind) || !seen.insert(p.key()).second) continue;
             const double rate = 1 / std::chrono::duration<double>(p.check->timing.interval).count();
             a_second += rate;
-            if (b.model.cluster && p.port != 0) by_target[p.target_text()] += rate;
+            if (p.port != 0) by_target[p.target_text()] += rate;
         }
     };
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
@@ -340,7 +353,13 @@ void ceiling_of_looks(Binding& b) {
                 if (*tier && is_checked(s, e))
                     each_check(**tier, [&](CheckIndex c, bool) { count(s, e, c); });
     }
-    review_probes_of_cluster(b, by_target);
+    if (b.model.cluster) review_probes_of_cluster(b, by_target);
+    for (const auto& [target, rate] : by_target)
+        if (rate > most_probes_of_a_target)
+            b.problems.warning({b.file}, "the checks of " + target + " cannot keep their intervals: the limit for one "
+                                         "address is " + std::to_string(most_probes_of_a_target) +
+                                             " probes a second. Raise `interval`, or give services the same `host`, "
+                                             "so that they share a probe");
     const unsigned threads = b.model.probes.threads;
     if (a_second <= looks_a_thread * threads) return;
     const auto text = [](double n) { return std::to_string(static_cast<long>(std::ceil(n))); };
@@ -360,6 +379,8 @@ void review(Binding& b) {
     cname_stands_alone(b);
     clients_are_known(b);
     self_doubt(b);
+    all_down_needs_references(b);
+    review_answer_limits(b);
     databases_are_shared(b);
     ceiling_of_looks(b);
     review_external_dns(b);

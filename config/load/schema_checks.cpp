@@ -63,7 +63,7 @@ constexpr Key checks_keys[] = {
     {"checks.*.host", text, "the service's name", "http, grpc: the Host header."},
     {"checks.*.sni", text, "the host",
      "The server name that TLS sends and verifies. For databases it is the name of the target, or its "
-     "address."},
+     "address; postgres and mysql take no other."},
     {"checks.*.tls", mapping, "", "How a TLS connection is made. It is for grpc and for all databases."},
     Key{"checks.*.tls.mode", word, "verify-full; postgres, mysql: prefer",
         "How strictly the certificate is checked."}
@@ -72,8 +72,8 @@ constexpr Key checks_keys[] = {
     {"checks.*.tls.cert", path, "", "The certificate that Fairway shows (PEM). postgres does not take one."},
     {"checks.*.tls.key", path, "", "The key of that certificate. postgres does not take one."},
     Key{"checks.*.tls.expiry_warning", duration, "14d",
-        "A certificate that ends sooner is reported, although the check passes. postgres and mysql do not "
-        "report it."}
+        "A certificate chain that expires sooner is reported, although the check passes. For postgres and "
+        "mysql this is always 14d."}
         .within(0, 31536000),
     {"checks.*.send", text, "", "tcp, tls, agent: what Fairway sends when the connection is open."},
     {"checks.*.expect", text, "", "tcp, tls: a text that has to come then, within 64 KiB."},
@@ -88,7 +88,7 @@ constexpr Key checks_keys[] = {
     {"checks.*.data.[]", text, "", "The data of a record as in a zone file, with full names."},
     {"checks.*.command", list, "", "exec: the path of a program, and its arguments. No shell is used."},
     {"checks.*.command.[]", text, "", "The program, relative to this file, or an argument."},
-    {"checks.*.url", url, "", "prometheus: the server, as http://HOST[:PORT]."},
+    {"checks.*.url", url, "", "prometheus: the server, as http://HOST[:PORT] or https://HOST[:PORT]."},
     {"checks.*.value", text, "", "prometheus: what each sample has to be, such as < 0.8."},
     {"checks.*.user", text, "postgres, mysql: fairway; others: none", "The user name for the login."},
     {"checks.*.dbname", text, "postgres: postgres; mysql: none",

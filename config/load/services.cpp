@@ -44,7 +44,9 @@ const Node* template_of(const Node& service, Binding& b) {
         return it->second->is_mapping() ? it->second : nullptr;
     b.problems.error(use->place(),
                      use->is_scalar()
-                         ? "there is no template " + with_nearest(use->text, names_of(b.templates))
+                         ? "there is no template " +
+                               with_nearest(use->text, b.suggests() ? names_of(b.templates)
+                                                                    : std::vector<std::string_view>())
                          : "`use` must be a template's name, but it is " + use->describe());
     return nullptr;
 }
@@ -122,6 +124,11 @@ void read_service(const Name& name, const Node::Member& member, Binding& b) {
     if (s.unchecked && m.has("application"))
         b.problems.error(m.place_of("unchecked"),
                          "`unchecked: true` and `application` exclude each other: give one of them");
+    else if (s.unchecked && m.has("stateful"))
+        b.problems.warning(
+            m.place_of("unchecked"),
+            "`unchecked: true` turns off the `stateful` check as well. To check only the database, "
+            "remove it, and mark each address: `addresses: [{address: ADDRESS, unchecked: true}]`");
     if (!m.has("policy") || !m.has("endpoints")) d.notes.usable = false;
     read_load(m, d, b);
     read_endpoints(m, d, b);

@@ -2,6 +2,7 @@
 
 #include "config/load/text_file.hpp"
 
+#include <yaml-cpp/depthguard.h>
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/mark.h>
@@ -260,6 +261,9 @@ std::optional<Node> parse_yaml(std::string text, const std::string& file, Diagno
     try {
         parse(content, builder, file, problems);
         return builder.take();
+    } catch (const YAML::DeepRecursion& e) {
+        problems.error(at(file, e.mark), "lists and mappings are nested too deeply: the limit is " +
+                                             std::to_string(e.depth() - 1) + " levels");
     } catch (const YAML::Exception& e) {
         const std::string why = cause(text, e.mark);
         problems.error(at(file, e.mark), "this is not YAML: " + (why.empty() ? e.msg : why + " (" + e.msg + ")"));

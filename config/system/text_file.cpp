@@ -32,6 +32,8 @@ std::string judge(const struct stat& s, Kinds kinds) {
     return S_ISREG(s.st_mode) || is_null(s) || kinds == Kinds::any ? "" : "it is no regular file";
 }
 
+std::string too_large() { return "it is larger than " + std::to_string(largest_file >> 20) + " MiB"; }
+
 /// To its end: files of /proc say that they are empty, and a pipe says nothing.
 std::string take(int fd, std::size_t expected, std::string& text) {
     constexpr std::size_t piece = 64 * 1024;
@@ -44,8 +46,7 @@ std::string take(int fd, std::size_t expected, std::string& text) {
         text.resize(had + static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
         if (n < 0 && error != EINTR) return std::strerror(error);
         if (n == 0) return "";
-        if (text.size() > largest_file)
-            return "it is larger than " + std::to_string(largest_file >> 20) + " MiB";
+        if (text.size() > largest_file) return too_large();
     }
 }
 
@@ -60,7 +61,7 @@ std::optional<std::string> read_octets(const std::string& path, Kinds kinds, std
     if (!in || fstat(in.fd(), &s) != 0) why = std::strerror(errno);
     else why = judge(s, kinds);
     const auto size = static_cast<std::size_t>(s.st_size);
-    if (why.empty()) why = take(in.fd(), std::min(size, largest_file), text);
+    if (why.empty()) why = size > largest_file ? too_large() : take(in.fd(), size, text);
     if (!why.empty()) return std::nullopt;
     return text;
 }

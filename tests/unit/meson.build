@@ -21,7 +21,7 @@ units = {
       'config/name_server_test.cpp', 'config/objectives_test.cpp', 'config/probe_key_test.cpp', 'config/readers_test.cpp',
       'config/rules_test.cpp', 'config/shared_database_test.cpp', 'config/stateful_kinds_test.cpp', 'config/text_file_test.cpp',
       'config/text_test.cpp', 'config/transfer_keys_test.cpp', 'config/typed_test.cpp', 'config/vocabulary_test.cpp',
-      'config/wire_kinds_test.cpp', 'config/zone_test.cpp'),
+      'config/wire_kinds_test.cpp', 'config/zone_test.cpp', 'config/conflicts_test.cpp'),
     'dependencies': [config_load_dep],
     'cpp_args': ['-DTEST_DATA="' + top / 'tests/unit/config/data"', '-DTEST_EXAMPLES="' + top / 'packaging/examples"'],
   },

@@ -311,7 +311,7 @@ const Row rows[] = {
     {"address whose check looks elsewhere",
      with_policy("    application: web\n    endpoints: {^east: {addresses: [192.0.2.1], targets: {web: "
                  "[\"10.0.0.1\"]}}}\n"),
-     "No check looks at 192.0.2.1. Name one, or say `unchecked: true`"},
+     "No check looks at 192.0.2.1, because all have targets of their own"},
     {"unchecked and checked", with_policy("    application: web\n    ^unchecked: true\n" + two_sites),
      "`unchecked: true` and `application` exclude each other: give one of them"},
     {"targets of a check that is not used",

@@ -130,7 +130,7 @@ TEST_CASE("an active/passive group moves as carefully as the most careful of its
     REQUIRE_MESSAGE(m, problems.to_string());
     REQUIRE(m->groups.size() == 1);
     CHECK(m->groups[0].ordered);
-    CHECK(m->groups[0].names == std::vector<std::string>{"b.gtm.example.com", "a.gtm.example.com"});
+    CHECK(m->groups[0].names == std::vector<std::string>{"a.gtm.example.com", "b.gtm.example.com"});
     for (const Service& s : m->services) {
         CHECK(s.group == 0);
         CHECK(s.failover == Service::Failover::approval);

@@ -339,7 +339,7 @@ TEST_CASE("a text is as long as it is, in strings of 255") {
     CHECK(at_w("w TXT \\065\\\"") == "300 16 024122");
     CHECK(zone(head + "w HINFO " + std::string(410, 'A') + " x\n")
               .told()
-              .find("a text has 410 characters, and at most 255 fit into one") != std::string::npos);
+              .find("a text has 410 bytes, and at most 255 fit into one") != std::string::npos);
     CHECK(zone(head + "w TXT \xe2\x80\x9c"
                       "a b\xe2\x80\x9d\n")
               .told()
