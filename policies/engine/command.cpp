@@ -11,24 +11,44 @@ namespace fairway::policies {
 
 CommandResult refused(std::string why) { return {.accepted = false, .message = as_sentence(why)}; }
 
+/// The services that have an endpoint in the scope.
+std::vector<ServiceIndex> Engine::State::in_scope(Scope scope) const {
+    std::vector<ServiceIndex> list;
+    if (scope.service.empty()) {
+        for (const ServiceState& s : services) list.push_back(s.index);
+    } else if (const auto title = Title::parse(scope.service)) {
+        scope.service = title->to_string();
+        const auto first = model->find_service(title->name); // the halves of `families: independent` follow it
+        for (ServiceIndex s = first.value_or(0); first && s < services.size(); ++s) {
+            const Service& service = model->services[s];
+            if (service.name != title->name) break;
+            list.push_back(s);
+            if (service.group) std::ranges::copy(model->groups[*service.group].services, std::back_inserter(list));
+        }
+        std::ranges::sort(list);
+        list.erase(std::ranges::unique(list).begin(), list.end());
+    }
+    std::erase_if(list, [&](ServiceIndex s) {
+        const Service& service = model->services[s];
+        const std::string name = service.title();
+        return std::ranges::none_of(service.endpoints, [&](const Endpoint& e) {
+            return covers(scope, place_of(*model, service, name, model->datacenters[e.datacenter].name));
+        });
+    });
+    return list;
+}
+
 /// The services that a command is about.
 std::vector<ServiceIndex> Engine::State::touched(const Command& command) const {
+    if (auto* c = std::get_if<SetOverride>(&command.what)) return in_scope(c->scope);
+    if (auto* c = std::get_if<EndOverride>(&command.what)) return in_scope(c->scope);
     auto about = [&](const ServiceState& s) {
         const Service& service = model->services[s.index];
-        const std::string name = service.title();
-        auto in_scope = [&](Scope scope) {
-            scope.service = model->known_title(scope.service).value_or(scope.service);
-            return std::ranges::any_of(service.endpoints, [&](const Endpoint& e) {
-                return covers(scope, place_of(*model, service, name, model->datacenters[e.datacenter].name));
-            });
-        };
         auto named = [&](const std::string& said) {
             auto index = model->find_titled(said);
             return index &&
                    (*index == s.index || (service.group && model->services[*index].group == service.group));
         };
-        if (auto* c = std::get_if<SetOverride>(&command.what)) return in_scope(c->scope);
-        if (auto* c = std::get_if<EndOverride>(&command.what)) return in_scope(c->scope);
         if (auto* c = std::get_if<Failover>(&command.what)) return named(c->service);
         if (auto* c = std::get_if<Failback>(&command.what)) return named(c->service);
         if (auto* c = std::get_if<Move>(&command.what)) return named(c->service);

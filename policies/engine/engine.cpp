@@ -1,5 +1,7 @@
 #include "policies/engine/state.hpp"
 
+#include "policies/service/outage.hpp"
+
 #include <algorithm>
 
 namespace fairway::policies {
@@ -109,15 +111,47 @@ ServiceContext Engine::State::context(ServiceIndex s, Now now) const {
             services,
             binding.get(),
             forgetful,
-            votes ? &votes : nullptr};
+            votes ? &votes : nullptr,
+            &users};
 }
 
 void Engine::State::mark(ServiceIndex s) {
     if (!std::exchange(dirty[s], 1)) marked.push_back(s);
+    if (model->services[s].family == Family::v4 && !std::exchange(dirty[s + 1], 1))
+        marked.push_back(s + 1); // the AAAA half may go by this one's checks
 }
 
 void Engine::State::mark(const MemberState& m) {
     for (ServiceIndex s : m.services) mark(s);
+}
+
+void Engine::State::mark(const Scope& scope) {
+    for (const ServiceIndex s : in_scope(scope)) mark(s);
+}
+
+void Engine::State::stir(const MemberState& m, Now now) {
+    for (const ServiceIndex s : m.services) {
+        const auto group = model->services[s].group;
+        if (!group || now.mono >= group_pauses[*group]) {
+            mark(s);
+            continue;
+        }
+        note_served(users, s, context(s, now));
+        set_due(s, group_pauses[*group]);
+    }
+}
+
+void Engine::State::set_due(ServiceIndex s, Instant due) {
+    if (services[s].due) dues.erase({*services[s].due, s});
+    services[s].due = due;
+    dues.insert({due, s});
+}
+
+void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
+    if (services[s].due) dues.insert({*services[s].due, s});
+    if (services[s].running) users.switching.insert(s);
+    else users.switching.erase(s);
+    share_switch(s, out, now);
 }
 
 void Engine::State::mark_all() {
@@ -128,9 +162,8 @@ Effects Engine::State::turn(ServiceIndex s, Now now) {
     if (model->services[s].group) return turn_together(model->groups[*model->services[s].group], now);
     if (services[s].due) dues.erase({*services[s].due, s});
     Effects out = take_turn(services[s], context(s, now));
-    if (services[s].due) dues.insert({*services[s].due, s});
     for (MemberId id : out.look) members[static_cast<std::size_t>(slot_of[id])].health.awaited = true;
-    share_switch(s, out, now);
+    after_turn(s, out, now);
     return out;
 }
 
@@ -180,10 +213,14 @@ Effects Engine::State::turn_together(const Group& group, Now now) {
         for (std::size_t i = 0; i < contexts.size(); ++i)
             out.append(broken_off(services[group.services[i]], contexts[i], mistake));
     }
+    // Each result of a probe would cost a turn of all services. The pause keeps a group's share of this thread
+    // constant, and delays a group of 400 by at most 100 ms.
+    const Instant paused = now.mono + 4ms * static_cast<int>(group.services.size() / 16);
+    group_pauses[static_cast<std::size_t>(&group - model->groups.data())] = paused;
     for (const ServiceIndex s : group.services) {
         dirty[s] = 0;
-        if (services[s].due) dues.insert({*services[s].due, s});
-        share_switch(s, out, now);
+        if (auto& due = services[s].due) due = std::max(*due, paused);
+        after_turn(s, out, now);
     }
     for (MemberId id : out.look) members[static_cast<std::size_t>(slot_of[id])].health.awaited = true;
     return out;
@@ -193,6 +230,10 @@ Effects Engine::State::turns(Now now) {
     Effects out;
     std::vector<ServiceIndex> todo = std::exchange(marked, {});
     std::ranges::sort(todo); // the order of the configuration, whatever stirred them
+    for (const ServiceIndex s : todo) {
+        note_served(users, s, context(s, now));
+        if (services[s].running) users.switching.insert(s); // restored, or begun by a command
+    }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group
     return out;
@@ -274,7 +315,8 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});
     const bool loaded = note_load(m, seen);
-    if (step.changed || loaded || m.fallen != fallen || seen.facts.replicates != replicated) mark(m);
+    if (step.changed || loaded || m.fallen != fallen || seen.facts.replicates != replicated)
+        stir(m, now);
     if (step.changed) tell(m, seen, step, out, now);
     if (votes) poll(slot, seen, out, now);
 }

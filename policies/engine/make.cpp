@@ -143,13 +143,14 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
 }
 
 void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
-                          std::vector<MemberState> old_members, std::vector<ServiceState> old_services,
+                          std::vector<MemberState> old_members, const std::vector<ServiceState>& old_services,
                           const Model* old_model) {
     configured = std::move(next);
     adopt_aliases(restored, now);
     bind_members(std::move(old_members));
     convene(now);
     services.clear();
+    services.reserve(model->services.size());
     std::optional<Handover> models;
     if (old_model)
         models.emplace(Handover{*old_model, *model, heirs(old_model->clients, model->clients),
@@ -164,6 +165,9 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
     dues.clear();
     marked.clear();
     dirty.assign(services.size(), 0);
+    group_pauses.assign(model->groups.size(), Instant{});
+    users = {};
+    users.served.resize(model->datacenters.size());
     mark_all();
 }
 

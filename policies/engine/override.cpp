@@ -27,10 +27,9 @@ std::optional<std::string> normalize(Scope& scope, const Model& model) {
     if (scope.service.empty() && scope.datacenter.empty() && scope.tag.empty())
         return "name a datacenter, a service, both of them, or a tag";
     if (!scope.tag.empty() && !scope.service.empty()) return "name a service or a tag, not both";
-    bool tagged = std::ranges::any_of(model.services, [&](const Service& s) {
-        return std::ranges::find(s.tags, scope.tag) != s.tags.end();
-    });
-    if (!scope.tag.empty() && !tagged) return "no service is tagged " + scope.tag;
+    const auto tagged = [&](const Service& s) { return std::ranges::count(s.tags, scope.tag) > 0; };
+    if (!scope.tag.empty() && std::ranges::none_of(model.services, tagged))
+        return "no service is tagged " + scope.tag;
     if (!scope.datacenter.empty() && !model.find_datacenter(scope.datacenter))
         return "there is no datacenter " + scope.datacenter;
     if (scope.service.empty()) return std::nullopt;
@@ -173,9 +172,10 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     if (auto wrong = faulty(set, o.scope, *model)) return refused(*wrong);
     CommandResult result{.accepted = true};
     std::vector<Loss> losses;
-    for (const ServiceState& s : services)
-        if (set.kind < Override::Kind::force_up)
-            if (auto loss = takes_last(s, context(s.index, now), o.scope)) losses.push_back(std::move(*loss));
+    if (set.kind < Override::Kind::force_up)
+        for (const ServiceIndex s : in_scope(o.scope))
+            if (auto loss = takes_last(services[s], context(s, now), o.scope))
+                losses.push_back(std::move(*loss));
     if (!losses.empty() && !set.force) return refusal(losses);
     for (Loss& l : losses) result.details.push_back(std::move(l.service));
     o.since = now.wall;
@@ -200,8 +200,8 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
                                .subject = o.id,
                                .reason = deed(o, o.scope.to_string(), now.wall),
                                .decided = now.mono});
-    review_freezes(out, now);
-    mark_all();
+    if (o.kind == Override::Kind::freeze) review_freezes(out, now);
+    mark(o.scope);
     return result;
 }
 
@@ -239,9 +239,9 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
         std::vector<Override> left = overrides;
         std::erase_if(left, [&](auto& o) { return o.id == it->id; });
         std::vector<Loss> losses;
-        for (const ServiceState& s : services)
-            if (rests_on(s, context(s.index, now), *it, left))
-                losses.push_back({model->services[s.index].title(), ""});
+        for (const ServiceIndex s : in_scope(scope))
+            if (rests_on(services[s], context(s, now), *it, left))
+                losses.push_back({model->services[s].title(), ""});
         if (!losses.empty()) return refusal(losses);
     }
     CommandResult result{.accepted = true,
@@ -259,8 +259,8 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
     overrides.erase(it);
     out.overrides = true;
     review_rests(out, now);
-    review_freezes(out, now);
-    mark_all();
+    if (end.kind == freeze) review_freezes(out, now);
+    mark(scope);
     return result;
 }
 
@@ -284,13 +284,15 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
                                        .decided = now.mono});
     for (const Override& o : overrides) // Without a record a node with another clock would bring it back.
         if (expired(o) && !o.unsure) share_end(o, out, now);
+    bool thaws = false;
+    for (const Override& o : overrides)
+        if (expired(o)) mark(o.scope), thaws |= o.kind == Override::Kind::freeze;
     if (std::erase_if(overrides, expired) == 0) return;
     out.overrides = true;
     review_rests(out, now);
     const bool drilled = std::ranges::count(overrides, Override::Kind::drill, &Override::kind) > 0;
     if (drill && !drill->over && !drilled) end_drill(out, "its time is up", Severity::info, now);
-    review_freezes(out, now);
-    mark_all();
+    if (thaws) review_freezes(out, now);
 }
 
 void Engine::State::review_freezes(Effects& out, Now now) {

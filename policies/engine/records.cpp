@@ -200,18 +200,18 @@ void Engine::State::thaw_once(ServiceIndex moved) {
 
 void Engine::State::take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now) {
     bool news = whole && drop_unsure(theirs, out, now);
+    if (news) mark_all();
     for (const Override& o : theirs) {
         if (o.instance.empty() || !is_shared(o)) continue;
         const auto holds = [&] { return std::ranges::count(overrides, o.instance, &Override::instance) > 0; };
         const bool held = holds();
-        news |= take_override(o, out, now);
+        if (take_override(o, out, now)) news = true, mark(o.scope);
         if (holds() != held) thaw_for(o, now);
     }
     if (!news) return;
     out.overrides = true;
     review_rests(out, now);
     review_freezes(out, now);
-    mark_all();
 }
 
 /// Two that were set on different nodes at once may together leave a service nothing: then the one with the
@@ -232,6 +232,7 @@ void Engine::State::review_rests(Effects& out, Now now) {
         };
         const bool before = o.rests;
         o.rests = false;
+        if (before) mark(o.scope);
         if (!takes_out(o) || o.forced || o.instance.empty() || std::ranges::none_of(overrides, rival))
             continue;
         o.rests = std::ranges::any_of(model->services, [&](const Service& s) {
@@ -243,6 +244,7 @@ void Engine::State::review_rests(Effects& out, Now now) {
                    !all([&](const Override& other) { return &other != &o; });
         });
         if (!o.rests || before) continue;
+        mark(o.scope);
         out.transitions.push_back({.change = Change::override_set,
                                    .severity = Severity::critical,
                                    .service = o.scope.service,

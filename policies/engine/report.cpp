@@ -229,7 +229,7 @@ class Alarms {
         if (state.assessment.lost_v6)
             add("lost_ipv6", Severity::warning,
                 "too few IPv6 addresses in " + dc(e) + " work, so DNS answers no IPv6 address of it",
-                state.since, dc(e));
+                application_lost_since(e), dc(e));
         if (state.braked)
             add("braked", Severity::warning,
                 dc(e) + " is not well, but stays in the answers, because too many sites would be out",
@@ -245,6 +245,10 @@ class Alarms {
                 dc(e) + " reports no load. Traffic is not rebalanced until it does", *since, dc(e));
         if (state.readiness == Readiness::unready && !state.excluded)
             add("endpoint_unfit", Severity::warning, unfit_reason(s_, c_, e), state.since, dc(e));
+    }
+    Instant application_lost_since(EndpointIndex e) const {
+        const MemberState* m = culprit(c_.bound[e].application, c_.members);
+        return m && m->health.since() != Instant{} ? m->health.since() : s_.endpoints[e].since;
     }
     std::string uses(std::span<const LoadedSite> sites) const {
         std::string text;
@@ -282,6 +286,50 @@ class Alarms {
     const ServiceState& s_;
     const ServiceContext& c_;
 };
+
+/// The members for which a condition holds: the one that has had it longest, and how many others.
+struct Affected {
+    const MemberState* first = nullptr;
+    Instant since{};
+    std::size_t count = 0;
+
+    Affected(std::span<const MemberState> members, std::optional<Instant> MemberHealth::*condition) {
+        for (const MemberState& m : members) {
+            const std::optional<Instant>& its = m.health.*condition;
+            count += its.has_value();
+            if (its && (!first || *its < since)) first = &m, since = *its;
+        }
+    }
+    std::string others() const {
+        return count > 1 ? " The same holds for " + std::to_string(count - 1) + " more." : "";
+    }
+};
+
+bool lacks_ipv6_route(const MemberState& m) {
+    const auto* address = std::get_if<IpAddress>(&m.spec.target);
+    return m.health.unknown_since && m.health.last.reason == Reason::no_route && address &&
+           address->family == Family::v6;
+}
+
+void report_own_faults(std::span<const MemberState> members, std::vector<Alarm>& alarms) {
+    if (const Affected blind(members, &MemberHealth::unknown_since); blind.first) {
+        std::string text =
+            "Fairway cannot check " + blind.first->spec.target_text() + ", by a fault of this machine: " +
+            std::string(fairway::to_string(blind.first->health.last.reason)) + "." + blind.others();
+        if (std::ranges::any_of(members, lacks_ipv6_route))
+            text +=
+                " IPv6 addresses without a route are not checked. They are answered while their datacenter "
+                "serves.";
+        alarms.push_back({"own_fault", Severity::warning, "", "", std::move(text), blind.since});
+    }
+    if (const Affected late(members, &MemberHealth::delayed_since); late.first)
+        alarms.push_back(
+            {"probes_delayed", Severity::warning, "", "",
+             "The check " + late.first->spec.check->name + " of " + late.first->spec.target_text() +
+                 " waits for other probes and cannot keep its interval, so failures are detected later." +
+                 late.others() + " Raise `interval`, or lower the `timeout` of programs that hang.",
+             late.since});
+}
 
 } // namespace
 
@@ -333,7 +381,6 @@ Report Engine::report(Now now) const {
     r.datacenters = datacenter_loads(*st.model, contexts, r.services);
     r.loads = load_reports(*st.model, contexts);
     st.report_aliases(r);
-    std::size_t unseen = 0;
     for (const MemberState& m : st.members) {
         r.members.push_back(report_of(m, st.started));
         for (ServiceIndex s : m.services) r.members.back().services.push_back(st.model->services[s].title());
@@ -344,20 +391,11 @@ Report Engine::report(Now now) const {
                 r.alarms.push_back({"unreadable", Severity::warning, "", m.spec.datacenter,
                                     as_sentence(m.spec.target_text() + " answers, but " + refusal_text(m)),
                                     *m.health.claim.unreadable});
-            continue;
         }
-        if (++unseen == 1)
-            r.alarms.push_back(
-                {"own_fault", Severity::warning, "", "",
-                 "Fairway cannot check " + m.spec.target_text() +
-                     ", by a fault of this machine: " + std::string(fairway::to_string(last->reason)) + ".",
-                 last->ended});
     }
+    report_own_faults(st.members, r.alarms);
     st.report_votes(r, now);
     st.report_switches(r, now);
-    if (unseen > 1)
-        for (Alarm& a : r.alarms)
-            if (a.id == "own_fault") a.text += " The same holds for " + std::to_string(unseen - 1) + " more.";
     for (Alarm& a : r.alarms) a.text = as_sentence(a.text);
     if (!r.drill || !r.drill->running) return r;
     for (Alarm& a : r.alarms) {

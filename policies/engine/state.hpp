@@ -76,6 +76,8 @@ struct Engine::State {
     std::vector<char> dirty;                         ///< by service: is in `marked`
     std::vector<ServiceIndex> marked;                ///< will take a turn
     std::set<std::pair<Instant, ServiceIndex>> dues; ///< ServiceState::due of all that have one
+    std::vector<Instant> group_pauses;               ///< by group: until when results wait for its next turn
+    DatabaseUsers users;
     std::vector<MemberRecord> outdated;              ///< restored, but too old to be a truth
     std::optional<DrillState> drill;                 ///< the one under way, or the last
     Instant started{};
@@ -87,7 +89,7 @@ struct Engine::State {
 
     // ---- making (make.cpp, reload.cpp)
     void adopt(ModelPtr next, const Restored& restored, Now now, std::vector<MemberState> old_members,
-               std::vector<ServiceState> old_services, const Model* old_model);
+               const std::vector<ServiceState>& old_services, const Model* old_model);
     void restore(const Restored& restored, Now now);
     void bind_members(std::vector<MemberState> old_members); ///< to `model`; what is known keeps its history
 
@@ -103,7 +105,11 @@ struct Engine::State {
     Effects turn(ServiceIndex s, Now now); ///< and of those it moves with
     void mark(ServiceIndex s);
     void mark(const MemberState& m);
+    void mark(const Scope& scope);
     void mark_all();
+    void stir(const MemberState& m, Now now); ///< as mark(), but a large group may finish its pause first
+    void set_due(ServiceIndex s, Instant due);
+    void after_turn(ServiceIndex s, Effects& out, Now now);
     ServiceContext context(ServiceIndex s, Now now) const;
     bool note_load(MemberState& m, const Observation& seen);
     void sample_primary(MemberState& m, const Observation& seen);
@@ -211,6 +217,7 @@ struct Engine::State {
     bool played_lost(const MemberState& m) const;
 
     // ---- operators: a command on its way (command.cpp)
+    std::vector<ServiceIndex> in_scope(Scope scope) const;
     std::vector<ServiceIndex> touched(const Command& command) const;
     CommandResult refuse_frozen(const Command& command, Now now);
 

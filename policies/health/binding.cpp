@@ -36,7 +36,7 @@ class Binder {
         for (const SocketAddress& r : model_.self_doubt.references)
             result_.references.push_back(
                 slot({.check = reference_check(r.port == 0), .target = r.ip, .port = r.port}));
-        find_shared();
+        number_databases();
         return std::move(result_);
     }
 
@@ -82,19 +82,17 @@ class Binder {
         return members;
     }
 
-    void find_shared() {
-        std::unordered_map<std::string, std::set<ServiceIndex>> users;
-        std::vector<std::set<ServiceIndex>> others(model_.services.size());
-        for (ServiceIndex s = 0; s < result_.services.size(); ++s)
-            for (const BoundEndpoint& e : result_.services[s])
+    void number_databases() {
+        std::unordered_map<std::string, std::uint32_t> numbers;
+        for (const auto& endpoints : result_.services) {
+            std::set<std::uint32_t> own;
+            for (const BoundEndpoint& e : endpoints)
                 for (const BoundCheck& b : e.stateful)
-                    for (const MemberSlot m : b.members) users[database_at(result_.probes[m])].insert(s);
-        for (const auto& [_, all] : users)
-            for (const ServiceIndex s : all)
-                if (all.size() > 1) others[s].insert(all.begin(), all.end());
-        for (ServiceIndex s = 0; s < others.size(); ++s) {
-            others[s].erase(s);
-            result_.sharing.emplace_back(others[s].begin(), others[s].end());
+                    for (const MemberSlot m : b.members) {
+                        const auto next = static_cast<std::uint32_t>(numbers.size());
+                        own.insert(numbers.try_emplace(database_at(result_.probes[m]), next).first->second);
+                    }
+            result_.databases.emplace_back(own.begin(), own.end());
         }
     }
 

@@ -31,8 +31,8 @@ struct Binding {
     std::vector<ProbeSpec> probes;                    ///< unique by key
     std::vector<std::vector<BoundEndpoint>> services; ///< by service, by endpoint
     std::vector<MemberSlot> references;               ///< L4
-    /// By service: the others whose stateful checks look at the same database, whoever asks it (L15).
-    std::vector<std::vector<ServiceIndex>> sharing;
+    /// By service, sorted: a number for each database that its stateful checks probe, whoever asks it (L15).
+    std::vector<std::vector<std::uint32_t>> databases;
 };
 
 Binding bind(const Model& model);

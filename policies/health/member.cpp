@@ -56,7 +56,8 @@ void claim(RoleTrack& t, const Observation& seen, const CheckTiming& timing) {
 void deny(RoleTrack& t, const Observation& seen, const CheckTiming& timing) {
     const bool named = seen.facts.role.has_value() && !t.claims;
     if (named || t.otherwise >= timing.fall) t.claims = false;
-    if (seen.facts.role) t.unreadable.reset();
+    const bool has_no_role = !t.known && seen.outcome != Outcome::fail; // a pass is all that it ever reports
+    if (seen.facts.role || has_no_role) t.unreadable.reset();
 }
 
 /// Follows what a member says of its role. Returns whether anything but freshness changed. That one says
@@ -149,6 +150,11 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     step.changed = first || std::exchange(awaited, false) || last.outcome != seen.outcome ||
                    last.facts.role != seen.facts.role;
     last = seen;
+    const auto note_row = [&](std::optional<Instant>& since, bool goes_on) {
+        since = goes_on ? std::optional(since.value_or(seen.ended)) : std::nullopt;
+    };
+    note_row(unknown_since, seen.outcome == Outcome::unknown && !seen.about_us());
+    note_row(delayed_since, seen.delayed);
     if (seen.about_us()) hear_of_us(seen, step);
     if (seen.outcome == Outcome::unknown) return step;
 

@@ -78,7 +78,9 @@ struct MemberHealth {
     Run whole;    ///< its passing results were not `degraded`: never takes it out, only ranks it behind
     std::optional<double> weight; ///< the share of its traffic it asked for last; empty: it never did
     RoleTrack claim;
-    Observation last; ///< latest result of any outcome; begun is zero before the first
+    Observation last;                     ///< latest result of any outcome; begun is zero before the first
+    std::optional<Instant> unknown_since; ///< the first of the present row of faults of this name server (L3)
+    std::optional<Instant> delayed_since; ///< the first of the present row of delayed probes
     std::optional<Instant> last_pass;
     bool proved = false; ///< it has passed once: before that a failure may be a mistyped address (L15)
     std::optional<Instant> silent_since; ///< begin of the first silent probe of the present failing row

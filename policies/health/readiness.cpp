@@ -92,6 +92,19 @@ void withdraw_drained(Assessment& a, const Endpoint& e, const BoundEndpoint& bou
         a.healthy[i] = std::ranges::none_of(staying, [&](std::size_t k) { return alike(i, k); });
 }
 
+/// L3: while this name server can probe no IPv6 address of a site that serves, they are all answered.
+void keep_unchecked_v6(Assessment& a, const Service& s, const Endpoint& e, const BoundEndpoint& bound,
+                       std::span<const MemberState> members, Measure measure) {
+    for (std::size_t i = 0; i < e.checked(); ++i) {
+        if (e.addresses[i].family != Family::v6) continue;
+        const bool cannot_probe = std::ranges::any_of(bound.application, [&](const BoundCheck& b) {
+            return b.per_address && members[b.members[i]].health.unknown_since;
+        });
+        a.healthy[i] = cannot_probe &&
+                       tier(*s.application, bound.application, members, i, measure) == Readiness::undecided;
+    }
+}
+
 void judge_addresses(Assessment& a, const Service& s, const Endpoint& e, const BoundEndpoint& bound,
                      std::span<const MemberState> members, Measure measure) {
     if (e.checked() == 0 &&
@@ -116,6 +129,8 @@ void judge_addresses(Assessment& a, const Service& s, const Endpoint& e, const B
     const Readiness by_v4 = v4.at_least(s.min_healthy.of(v4.all)),
                     by_v6 = v6.at_least(s.min_healthy.of(v6.all));
     a.application = v4.all > 0 ? by_v4 : by_v6;
+    if (v4.all > 0 && by_v4 == Readiness::ready && v6.all > 0 && v6.ready == 0)
+        keep_unchecked_v6(a, s, e, bound, members, measure);
     a.lost_v6 = v4.all > 0 && by_v4 == Readiness::ready && v6.all > 0 && by_v6 == Readiness::unready;
     a.lost_v4 = v4.all > 0 && by_v4 == Readiness::unready && v6.all > 0 && by_v6 == Readiness::ready;
     for (std::size_t i = 0; a.lost_v6 && i < e.addresses.size(); ++i) // NODATA is what is answered of it

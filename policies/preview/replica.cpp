@@ -124,22 +124,23 @@ std::vector<std::string> Replica::reload(const ModelPtr& next) {
 
 Report Replica::runs() {
     const Instant end = now_.mono + horizon;
-    for (unsigned i = 0; i < most_fall; ++i) look(250ms); // what fails is looked at again at once
-    while (now_.mono < end) look(beat);
+    std::vector<Observation> batch; // made once: it takes megabytes in a large installation
+    batch.reserve(seen_.size());
+    for (const Seen& s : seen_) {
+        const Observation refusal{
+            .member = s.last.member, .outcome = Outcome::fail, .reason = Reason::refused};
+        batch.push_back(s.lost ? refusal : s.last);
+    }
+    for (unsigned i = 0; i < most_fall; ++i) look(batch, 250ms); // what fails is looked at again at once
+    while (now_.mono < end) look(batch, beat);
     return engine_.report(now_);
 }
 
-void Replica::look(Duration later) {
+void Replica::look(std::span<Observation> batch, Duration later) {
     now_.mono += later;
     now_.wall += std::chrono::duration_cast<std::chrono::milliseconds>(later);
     if (engine_.next_due() <= now_.mono) engine_.tick(now_);
-    std::vector<Observation> batch;
-    for (const Seen& s : seen_) {
-        Observation o = s.last;
-        if (s.lost) o = {.member = o.member, .outcome = Outcome::fail, .reason = Reason::refused};
-        o.begun = o.ended = now_.mono;
-        batch.push_back(std::move(o));
-    }
+    for (Observation& o : batch) o.begun = o.ended = now_.mono;
     engine_.observe(batch, now_);
 }
 

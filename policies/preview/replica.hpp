@@ -31,7 +31,7 @@ class Replica {
         std::string datacenter;
         bool lost = false;
     };
-    void look(Duration later);
+    void look(std::span<Observation> batch, Duration later);
 
     Engine engine_;
     std::vector<Seen> seen_;

@@ -129,7 +129,7 @@ bool damped(Turn& t, EndpointIndex e, EndpointState& state) {
         return true;
     }
     bool returns = state.was_fit && !state.fit && (state.out_since || state.damping.suppressed);
-    if (!returns || seat || t.c.service.follows_primary()) return false;
+    if (!returns || (state.planned && !state.damping.suppressed) || seat || t.c.service.follows_primary()) return false;
     bool was = state.damping.suppressed;
     Instant since = state.calm_since.value_or(t.c.now.mono);
     t.noted |= lets_return(state.damping, since, t.c.now.mono) || !was;
@@ -212,12 +212,31 @@ bool serves(const Turn& t, EndpointIndex e) {
                          std::ranges::find(t.s.last_good, e) != t.s.last_good.end());
 }
 
+/// L3: where this name server can probe no IPv6 address, the AAAA half of `families: independent` goes by the A
+/// half, which precedes it.
+void borrow_ipv4_verdict(const Turn& t, EndpointIndex e, Assessment& own) {
+    if (t.c.service.family != Family::v6 || own.application != Readiness::undecided || !t.c.binding) return;
+    const Service& other = t.c.model.services[t.s.index - 1];
+    const bool blind = t.c.any_member(e, [](const MemberState& m) { return m.health.unknown_since.has_value(); });
+    if (blind && other.endpoints[e].checked() > 0)
+        own.application =
+            assess(other, other.endpoints[e], t.c.binding->services[t.s.index - 1][e], t.c.members, Measure::verdict)
+                .application;
+}
+
+/// A check has failed, and not yet often enough for a verdict.
+bool is_falling(const ServiceContext& c, EndpointIndex e) {
+    return c.any_member(
+        e, [](const MemberState& m) { return m.health.failing() && m.health.ready() != Readiness::unready; });
+}
+
 void assess_endpoint(Turn& t, EndpointIndex e) {
     const Endpoint& endpoint = t.c.service.endpoints[e];
     EndpointState& state = t.s.endpoints[e];
     bool lenient = t.c.service.consistency == Service::Consistency::eventual && serves(t, e);
     Measure measure = lenient ? Measure::lenient : Measure::verdict;
     state.assessment = assess(t.c.service, endpoint, t.c.bound[e], t.c.members, measure);
+    borrow_ipv4_verdict(t, e, state.assessment);
     state.readiness = both(state.assessment);
     const Override* o = ruling_override(t.c, e);
     state.excluded = excludes(o) || !named(t.c.service, e);
@@ -234,10 +253,14 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
                (forced || (!catches_up(t.s, t.c, e) && !damped(t, e, state)));
     bool decided = state.readiness != Readiness::undecided || state.excluded;
     bool changed = fit != state.fit || (state.since == Instant{} && decided);
+    const bool ends_planned_outage = state.planned && state.out_since;
+    if (o) state.planned |= state.readiness != Readiness::unready;
+    else if (state.planned && fit) state.planned = is_falling(t.c, e);
     note_out(t, state, decided, fit);
     expect(!fit || !state.out_since || !decided, "a site that is fit does not count as out");
     if (!changed) return;
-    const bool returns = state.was_fit && state.damping.returned == t.c.now.mono && !forced;
+    const bool returns =
+        state.was_fit && (state.damping.returned == t.c.now.mono || ends_planned_outage) && !forced;
     if (!fit) state.ramp_step.reset();
     else if (returns && !t.c.service.ramp.steps.empty()) {
         state.ramp_step = 0;

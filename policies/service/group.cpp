@@ -27,32 +27,70 @@ bool binds(const Turn& t) {
     return false;
 }
 
-/// What the others say of one of its datacenters.
-void hear(Turn& t, EndpointIndex e, std::span<Turn> turns) {
+/// What the services that bind say of one datacenter. Each service hears this sum without its own part.
+struct Voices {
+    struct Objection {
+        const Turn* by;
+        std::string reason;
+    };
+    std::size_t unready = 0, undecided = 0, unbraked = 0, excused = 0;
+    std::vector<Objection> objections; ///< the first two
+    const Turn* latest = nullptr;      ///< began to pass last
+    Instant latest_since{}, second_since{};
+};
+
+/// The part of one endpoint in Voices.
+struct Voice {
+    bool unready = false, undecided = false, unbraked = false;
+    Voice() = default;
+    Voice(const Turn& t, EndpointIndex e)
+        : unready(verdict(t, e) == Readiness::unready),
+          undecided(verdict(t, e) == Readiness::undecided),
+          unbraked((unready || undecided) && !t.s.endpoints[e].braked) {}
+};
+
+void speak(const Turn& t, EndpointIndex e, Voices& sum) {
+    const Voice voice(t, e);
+    sum.unready += voice.unready;
+    sum.undecided += voice.undecided;
+    sum.unbraked += voice.unbraked;
+    const Instant since = passing_since(t.c, e);
+    sum.second_since = std::max(sum.second_since, std::min(since, sum.latest_since));
+    if (since > sum.latest_since) sum.latest = &t, sum.latest_since = since;
+    if ((voice.unready || voice.undecided) && sum.objections.size() < 2)
+        sum.objections.push_back({&t, t.c.service.title() + ", which moves with it, is not well there: " +
+                                          unfit_reason(t.s, t.c, e)});
+}
+
+void hear(Turn& t, EndpointIndex e, const Voices& sum, const Voice& own) {
     EndpointState& state = t.s.endpoints[e];
-    state.group_verdict = Readiness::ready;
-    state.group_only_braked = true;
-    state.group_reason.clear();
-    state.group_ready_since = {};
+    state.group_verdict = sum.unready > own.unready       ? Readiness::unready
+                          : sum.undecided > own.undecided ? Readiness::undecided
+                                                          : Readiness::ready;
+    state.group_only_braked = sum.unbraked == own.unbraked;
+    state.group_excused = sum.excused > 0;
+    state.group_ready_since = sum.latest == &t ? sum.second_since : sum.latest_since;
+    const auto other = std::ranges::find_if(sum.objections, [&](const auto& o) { return o.by != &t; });
+    state.group_reason = other == sum.objections.end() ? "" : other->reason;
     state.group_risk.reset();
-    for (const Turn& other : turns) {
-        if (&other == &t || !binds(other)) continue;
-        const auto there = other.c.service.endpoint_in(t.c.service.endpoints[e].datacenter);
-        if (!there || other.s.endpoints[*there].excluded) continue;
-        const Readiness r = verdict(other, *there);
-        state.group_ready_since = std::max(state.group_ready_since, passing_since(other.c, *there));
-        if (r == Readiness::ready) continue;
-        state.group_only_braked &= other.s.endpoints[*there].braked;
-        if (state.group_verdict != Readiness::unready) state.group_verdict = r;
-        if (state.group_reason.empty())
-            state.group_reason = other.c.service.title() + ", which moves with it, is not well there: " +
-                                 unfit_reason(other.s, other.c, *there);
-    }
 }
 
 void hear_all(std::span<Turn> turns) {
-    for (Turn& t : turns)
-        for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) hear(t, e, turns);
+    std::vector<Voices> by_datacenter(turns.front().c.model.datacenters.size());
+    for (const Turn& t : turns) {
+        const bool bound = binds(t);
+        for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+            Voices& sum = by_datacenter[t.c.service.endpoints[e].datacenter];
+            t.c.each_stateful(e, [&](const MemberState& m) { sum.excused += m.health.excused; });
+            if (bound && !t.s.endpoints[e].excluded) speak(t, e, sum);
+        }
+    }
+    for (Turn& t : turns) {
+        const bool bound = binds(t);
+        for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
+            hear(t, e, by_datacenter[t.c.service.endpoints[e].datacenter],
+                 bound && !t.s.endpoints[e].excluded ? Voice(t, e) : Voice());
+    }
 }
 
 /// Fit somewhere, but nowhere where the others are.

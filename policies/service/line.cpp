@@ -16,8 +16,10 @@ const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const Service
     };
     if (const auto* own = of(c.service.title())) return own;
     if (!c.service.follows_primary()) return nullptr;
-    for (const ServiceIndex other : sharing_database(s, c))
-        if (const auto* theirs = of(c.model.services[other].title())) return theirs;
+    for (const auto& [service, theirs] : c.votes->switches) {
+        const auto other = c.model.find_titled(service);
+        if (other && c.votes->hears(theirs.node) && share_database(s, c, c.all[*other])) return &theirs;
+    }
     return nullptr;
 }
 

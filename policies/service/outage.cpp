@@ -106,6 +106,7 @@ ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
     its.binding = c.binding;
     its.forgetful = c.forgetful;
     its.votes = c.votes;
+    its.users = c.users;
     return its;
 }
 
@@ -143,12 +144,8 @@ const MemberState* only_inconclusive(const ServiceContext& c, EndpointIndex e) {
 /// Every service that uses this database is down in the site: nobody is served there any more. One that has
 /// no application to look at is served as long as its database is.
 bool all_users_down(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    for (const ServiceIndex other : sharing_database(s, c)) {
-        const ServiceContext its = context_of(c, other);
-        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
-        if (there && (its.bound[*there].application.empty() || !application_fails(its, *there))) return false;
-    }
-    return true;
+    return !c.users || std::ranges::none_of(c.users->served[c.service.endpoints[e].datacenter],
+                                            [&](ServiceIndex o) { return share_database(s, c, c.all[o]); });
 }
 
 /// So long the others may take to see what this node sees, before a person is asked.
@@ -338,18 +335,27 @@ bool site_gone(const ServiceContext& c, EndpointIndex e) {
     return any && !alive && (application || !refuses(c, e));
 }
 
-/// The same database: looked at by both, or the same system followed by both.
-static bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
-    if (other.index == s.index) return false;
-    const bool same_system = s.followed && other.followed && !s.followed->system.empty() &&
-                             s.followed->system == other.followed->system;
-    return same_system || std::ranges::binary_search(c.binding->sharing[s.index], other.index);
+bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
+    if (!c.binding || other.index == s.index) return false;
+    const auto& theirs = c.binding->databases[other.index];
+    const auto probed_by_both = [&](std::uint32_t own) { return std::ranges::binary_search(theirs, own); };
+    return std::ranges::any_of(c.binding->databases[s.index], probed_by_both) ||
+           (s.followed && other.followed && !s.followed->system.empty() &&
+            s.followed->system == other.followed->system);
+}
+
+void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c) {
+    for (EndpointIndex e = 0; c.service.stateful && e < c.bound.size(); ++e) {
+        auto& served = users.served[c.service.endpoints[e].datacenter];
+        if (c.bound[e].application.empty() || !application_fails(c, e)) served.insert(index);
+        else served.erase(index);
+    }
 }
 
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {
     std::vector<ServiceIndex> others;
     for (const ServiceState& o : c.all)
-        if (c.binding && share_database(s, c, o)) others.push_back(o.index);
+        if (share_database(s, c, o)) others.push_back(o.index);
     return others;
 }
 
@@ -357,28 +363,39 @@ bool is_at_work(const Switch& s) {
     return s.step != SwitchStep::awaiting_approval || s.fence_begun || s.stepped.has_value();
 }
 
-const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c) {
-    for (const ServiceState& o : c.all)
-        if (o.running && is_at_work(*o.running) && c.binding && share_database(s, c, o)) return &o;
+static const ServiceState* with_switch(const ServiceState& s, const ServiceContext& c, bool at_work) {
+    if (!c.users) return nullptr;
+    for (const ServiceIndex index : c.users->switching) {
+        const ServiceState& o = c.all[index];
+        if (o.running && (!at_work || is_at_work(*o.running)) && share_database(s, c, o)) return &o;
+    }
     return nullptr;
 }
 
+const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c) {
+    return with_switch(s, c, true);
+}
+
 bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
-    return std::ranges::any_of(sharing_database(s, c), [&](ServiceIndex o) {
-        const ServiceContext its = context_of(c, o);
-        if (!its.service.follows_primary()) return false;
-        const auto claims = claims_of(c.all[o], its);
-        const Outage outage = outage_of(c.all[o], its, claims);
+    if (with_switch(s, c, false)) return true;
+    return std::ranges::any_of(c.all, [&](const ServiceState& other) {
+        const Service& service = c.model.services[other.index];
+        if (service.failover == Service::Failover::approval || !service.follows_primary() ||
+            !share_database(s, c, other))
+            return false;
+        const ServiceContext its = context_of(c, other.index);
+        const auto claims = claims_of(other, its);
+        const Outage outage = outage_of(other, its, claims);
         return outage.kind != Outage::Kind::none && outage.person.empty() &&
-               automatic_is_off(c.all[o], its, claims).empty();
+               automatic_is_off(other, its, claims).empty();
     });
 }
 
 std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c) {
-    for (const ServiceIndex o : sharing_database(s, c)) {
-        const ServiceState& other = c.all[o];
+    for (const ServiceState& other : c.all) {
         if (!other.followed || !other.claimed || other.another_history || !other.primaries.empty()) continue;
-        const DatacenterIndex there = c.model.services[o].endpoints[other.followed->endpoint].datacenter;
+        if (!share_database(s, c, other)) continue;
+        const auto there = c.model.services[other.index].endpoints[other.followed->endpoint].datacenter;
         if (const auto e = c.service.endpoint_in(there)) return e;
     }
     return std::nullopt;
@@ -394,7 +411,8 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
     const bool failed = w.database_down.has_value();
     note(w.database_down, database_fails(c, e));
     const bool others_fail = // others of its group
-        s.endpoints[e].group_verdict == Readiness::unready && !only_inconclusive(c, e);
+        s.endpoints[e].group_verdict == Readiness::unready &&
+        !(s.endpoints[e].group_excused && only_inconclusive(c, e));
     note(w.application_down, others_fail || (application_fails(c, e) && !may_be_ours(c, e)));
     if (w.database_down && !failed && site.known) {
         w.losses.push_back(c.now.mono);

@@ -45,6 +45,12 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
 /// Nothing that the service looks at in the site has answered for `fall` looks.
 bool site_gone(const ServiceContext& c, EndpointIndex e);
 
+/// Whether `other` is one of sharing_database().
+bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
+
+/// Brings a service's part of DatabaseUsers::served up to date with its members.
+void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
+
 /// Other services whose stateful checks look at the same target, or that follow the same system: they share
 /// its database, which has one switch at a time.
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
@@ -55,7 +61,7 @@ const ServiceState* switching_database(const ServiceState& s, const ServiceConte
 /// Has a switch done anything yet, or is it about to? One that only asks for an approval has not.
 bool is_at_work(const Switch& s);
 
-/// Another service of the same database would move it now, without asking anybody.
+/// Another service of the same database has a switch, or would move it now without asking anybody.
 bool another_moves_it(const ServiceState& s, const ServiceContext& c);
 
 /// Where a service of the same database that sees its primary follows it, as an endpoint of this one (L15).

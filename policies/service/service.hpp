@@ -15,6 +15,7 @@
 #include "policies/service/runbook.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,11 +31,14 @@ struct EndpointState : LastingEndpoint {
     std::optional<Instant> calm_since; ///< begin of the unbroken run in which it has been ready
     std::optional<Instant> held_until{}; ///< other nodes of the cluster hold it out until then, because it flaps
     bool hold_told = false;              ///< that this one does
+    /// It was healthy under an override, and has not been since that ended: its return is no flapping (L5).
+    bool planned = false;
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
 
     // What the services it moves with say of this datacenter; `ready` where there is no such service.
     Readiness group_verdict = Readiness::ready;
     bool group_only_braked = true; ///< those that are not fit there are all kept by the brake
+    bool group_excused = false;    ///< one of them has an inconclusive failure there (L1a)
     bool serves_group = false;      ///< the leader of a group that is fit nowhere itself: all others are here
     std::string group_reason;           ///< who is not fit there, and why
     Instant group_ready_since{};    ///< since when all of them pass there
@@ -114,6 +118,12 @@ struct ServiceState : Lasting {
     std::optional<Instant> due;
 };
 
+/// What a service needs to know of all others that may use its database, without visiting them (L15).
+struct DatabaseUsers {
+    std::vector<std::set<ServiceIndex>> served; ///< by datacenter: no application of theirs fails there
+    std::set<ServiceIndex> switching;           ///< had a switch at their last turn
+};
+
 /// Everything a turn may look at.
 struct ServiceContext {
     const Model& model;
@@ -128,6 +138,7 @@ struct ServiceContext {
     const Binding* binding = nullptr;     ///< of all services
     bool forgetful = false;               ///< what is decided cannot be stored
     const Assembly* votes = nullptr;      ///< what the other name servers see; null: this one is alone
+    const DatabaseUsers* users = nullptr; ///< set where `all` is
 
     const std::string& datacenter(EndpointIndex e) const { return model.datacenter_of(service, e).name; }
     std::optional<EndpointIndex> endpoint_in(std::string_view datacenter) const {

@@ -83,11 +83,7 @@ std::string needs_a_person(const ServiceState& s, const ServiceContext& c, Switc
 /// A database has one switch at a time, whichever service began it (L15). One that would only ask for an
 /// approval leaves it to the others to ask, or to go on without.
 bool left_to_another(const ServiceState& s, const ServiceContext& c, bool asks) {
-    if (switching_database(s, c)) return true;
-    if (!asks) return false;
-    const auto others = sharing_database(s, c);
-    return std::ranges::any_of(others, [&](ServiceIndex o) { return c.all[o].running.has_value(); }) ||
-           another_moves_it(s, c);
+    return switching_database(s, c) || (asks && another_moves_it(s, c));
 }
 
 /// Decides about one service's switch. `d_.running` is the switch as it is from now on; the state keeps the

@@ -406,3 +406,24 @@ TEST_CASE("L19: unfreeze of one names the freeze of the other that holds both") 
     CHECK_FALSE(result.accepted);
     CHECK(result.message.find("fairwayctl unfreeze --service shop.gtm.example.com") != std::string::npos);
 }
+
+TEST_CASE("a large group, which pauses between its turns, moves as one within the time of L2") {
+    std::string yaml =
+                    "checks: {web: {type: http, port: 8080}}\ndatacenters: {east: {}, west: {}}\nservices:\n",
+                all;
+    for (int n = 0; n < 48; ++n) {
+        const std::string name = "s" + std::to_string(n) + ".gtm.example.com";
+        yaml += "  " + name + ": {policy: active_passive, failback: auto, application: web, " +
+                "endpoints: {east: {addresses: [10.1.0.1]}, west: {addresses: [10.2.0.1]}}}\n";
+        all += name + ",";
+    }
+    Drill s{yaml + "groups: {all: {services: [" + all + "]}}\n"};
+    const auto all_in = [&](const std::string& site) {
+        for (int n = 0; n < 48; ++n) CHECK(s.answers("s" + std::to_string(n)) == site);
+    };
+    s.runs(5s);
+    all_in("east");
+    s.application("east", saying::refused());
+    s.runs(3s);
+    all_in("west");
+}

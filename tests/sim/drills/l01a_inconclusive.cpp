@@ -96,6 +96,20 @@ TEST_CASE("L1a: an inconclusive failure ends no claim, and the loss of the site 
     }
 }
 
+TEST_CASE("L1a: a check without a role that has recovered no longer counts as unreadable") {
+    Drill s{sites(2, {{"shop", by_order}})};
+    s.runs(1min);
+    s.target(vault_east, saying::about_us());
+    s.runs(2min);
+    s.target_works(vault_east);
+    s.runs(1min);
+    s.target(vault_east, saying::about_us());
+    s.runs(4s);
+    CHECK_FALSE(s.alarm("unreadable")); // its patience begins anew
+    s.runs(2min);
+    CHECK(s.alarm("unreadable"));
+}
+
 TEST_CASE("L20: at a first start an unreadable database does not outrank a site that can take writes") {
     Drill s{sites(2, {{"shop", by_order + "failback: manual\n"}, {"www", weighted + with_vault}})};
     s.target(vault_east, saying::about_us());

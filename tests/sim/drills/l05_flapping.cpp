@@ -222,3 +222,25 @@ TEST_CASE(
     s.runs(1s);
     CHECK(s.answers("www") == "east");
 }
+
+TEST_CASE("L5: a failure that began under an override is no flapping, and one that began before it is") {
+    Drill s{sites(2, {{"www", weighted}})};
+    s.runs(1min);
+    const auto outage = [&](Duration before_drain, Duration drained) {
+        if (before_drain > 0s) s.application("east", saying::refused());
+        s.runs(before_drain);
+        REQUIRE(s.drain("www", "east").accepted);
+        s.application("east", saying::refused());
+        s.runs(drained);
+        s.application_works("east");
+        s.runs(4s); // less than hold_down
+        REQUIRE(s.undrain("www", "east").accepted);
+        s.runs(1min);
+        return s.answers("www");
+    };
+    for (int release = 0; release < 3; ++release) CHECK(outage(0s, 10s) == "east+west");
+    CHECK(outage(10s, 10s) == "east+west"); // the first return that counts
+    CHECK(outage(0s, 10s) == "east+west");
+    CHECK(outage(10s, 10s) == "west");
+    CHECK(s.alarm("suppressed"));
+}

@@ -150,3 +150,44 @@ TEST_CASE("L11: families that are decided together from now on, or apart, keep t
     s.runs(1min);
     CHECK(s.answers("www") == "west");
 }
+
+TEST_CASE(
+    "L3, L11: without an IPv6 route AAAA is answered, also after a restart, and the alarm keeps its time") {
+    Drill s{sites_with(2, {"www", ordered("east, west")}, both)};
+    const Sight no_route = saying::about_us(fairway::Reason::no_route);
+    s.target("[fd00:1::1]:8080", no_route);
+    s.target("[fd00:2::1]:8080", no_route);
+    s.runs(1min);
+    CHECK(s.addresses("www", "east") == Addresses{"10.1.0.1", "fd00:1::1"});
+    CHECK(alarm_text(s, "own_fault").find("IPv6 addresses without a route are not checked") !=
+          std::string::npos);
+    const auto since = [&] {
+        const Report report = s.report();
+        return std::ranges::find(report.alarms, "own_fault", &fairway::policies::Alarm::id)->since;
+    };
+    REQUIRE(s.alarm("own_fault"));
+    const auto first = since();
+    s.runs(1min);
+    CHECK(since() == first);
+    s.restart(10min);
+    s.runs(5s);
+    CHECK(s.addresses("www", "east") == Addresses{"10.1.0.1", "fd00:1::1"});
+    s.target("[fd00:1::1]:8080", saying::refused()); // the route is there, and the address does not work
+    s.runs(10s);
+    CHECK(s.addresses("www", "east") == Addresses{"10.1.0.1"});
+}
+
+TEST_CASE("L3, L11: without an IPv6 route the AAAA half leaves a site with the A half, and returns with it") {
+    Drill s{two("policy: active_passive\nfailback: auto\n")};
+    s.target("[fd00:1::1]:8080", saying::about_us(fairway::Reason::no_route));
+    s.target("[fd00:2::1]:8080", saying::about_us(fairway::Reason::no_route));
+    s.runs(1min);
+    CHECK(s.answers("www AAAA") == "east");
+    s.target("10.1.0.1:8080", saying::status(503));
+    s.runs(5s);
+    CHECK(s.answers("www AAAA") == "west");
+    s.target_works("10.1.0.1:8080");
+    s.runs(10min);
+    CHECK(s.answers("www A") == "east");
+    CHECK(s.answers("www AAAA") == "east");
+}
