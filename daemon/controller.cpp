@@ -46,6 +46,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     Instant due_at{}; ///< what `due` waits for; zero: it waits for nothing
     std::map<Publisher::Ticket, std::vector<HookRequest>> hooks_held; ///< run when their step is on disk
     std::map<Publisher::Ticket, Loop::HandlePtr> patience; ///< one per publication that waits for the store
+    std::size_t unwritten = 0;                             ///< records that the store has not answered for
     bool beat_unanswered = false;
 
     std::map<std::string, StoredService> records; ///< the newest record of each service
@@ -187,10 +188,12 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         const bool overrides = write.overrides.has_value(), aliases = write.aliases.has_value();
         std::vector<std::string> keys;
         for (const auto& r : write.members) keys.push_back(r.key);
+        unwritten += names.size() + keys.size();
         auto done = [weak = weak_from_this(), names, keys, overrides, aliases,
                      after = std::move(after)](const std::string& error) {
             auto self = weak.lock();
             if (!self) return;
+            self->unwritten -= names.size() + keys.size();
             if (!error.empty()) {
                 self->members_owed.insert(keys.begin(), keys.end());
                 self->aliases_owed |= aliases;
@@ -231,9 +234,23 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         for (const auto& h : ready) run_hook(h);
     }
 
-    void lose_patience(Publisher::Ticket ticket) {
-        store_failed(state_part, "the disk is slow (no answer within " + to_string(store_patience) + ")");
-        let_go(ticket);
+    /// Runs `f` after what is queued for this thread, unless the write behind `ticket` is answered by then.
+    void unless_answered(Publisher::Ticket ticket, std::function<void(State&)> f) {
+        loop.post([weak = weak_from_this(), ticket, f = std::move(f)] {
+            if (auto self = weak.lock(); self && self->hooks_held.contains(ticket)) f(*self);
+        });
+    }
+
+    /// The disk is not blamed for the time in which this thread is busy, nor for the size of the job.
+    void await_store(Publisher::Ticket ticket) {
+        const Duration limit =
+            store_patience + 250ms * static_cast<int>(std::min<std::size_t>(unwritten / 1000, 10));
+        patience[ticket] = loop.after(limit, [this, ticket, limit] {
+            unless_answered(ticket, [ticket, limit](State& self) {
+                self.store_failed(state_part, "the disk is slow (no answer within " + to_string(limit) + ")");
+                self.let_go(ticket);
+            });
+        });
     }
 
     // ---- effects
@@ -252,7 +269,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         for (ServiceIndex s : e.latched) latched.insert(engine.model().services[s].title());
         std::vector<LoggedTransition> now, later;
         for (auto& t : e.transitions) (latched.contains(t.service) ? later : now).push_back(report(t));
-        std::erase_if(e.plans, [&](ServiceIndex s) { return std::ranges::count(e.latched, s) > 0; });
+        const std::set<ServiceIndex> held(e.latched.begin(), e.latched.end());
+        std::erase_if(e.plans, [&](ServiceIndex s) { return held.contains(s); });
         publisher.publish(std::move(e.plans), e.urgent, std::move(now), engine);
 
         if (!e.latched.empty() || !e.hooks.empty()) hold(e, std::move(later), stored);
@@ -269,7 +287,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         const Publisher::Ticket ticket = publisher.queue(std::move(e.latched), std::move(causes));
         hooks_held[ticket] = std::move(e.hooks);
         const bool wait = durable(e) && !store_alarms.contains(state_part);
-        if (wait) patience[ticket] = loop.after(store_patience, [this, ticket] { lose_patience(ticket); });
+        if (wait) unless_answered(ticket, [ticket](State& self) { self.await_store(ticket); });
         if (writes(e)) write(e, ticket, stored);
         if (!wait) let_go(ticket);
     }

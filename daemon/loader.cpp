@@ -96,7 +96,11 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     dns::SnapshotPtr names = dns::compile(*model, undecided, 0, signer);
     const bool again = names->fixed->signing || names->fixed->transfers;
     const ModelPtr whole = again ? std::make_shared<const Model>(*model) : nullptr;
-    for (auto& zone : model->zones) zone.records = {}; // the name table has them: no need to have them twice
+    // The name table has the records. A reload that makes a service of a name reads them from the model
+    // (L20), which is not worth a second copy of a large zone.
+    constexpr std::size_t most_kept_records = 20'000;
+    for (auto& zone : model->zones)
+        if (zone.records.size() > most_kept_records) zone.records = {};
     auto joins = std::make_shared<SourceFiles>();
     for (const auto& [path, text] : files.generated()) joins->push_back({path, text, {}});
     return {model,   std::move(names),   std::move(written), std::move(web), std::move(sources), {}, whole,

@@ -121,6 +121,8 @@ class Etcd::Line {
         set(CURLOPT_XFERINFOFUNCTION, &abort_transfer);
         set(CURLOPT_XFERINFODATA, &stop);
         set(CURLOPT_SSL_CTX_FUNCTION, &ignore_dates);
+        set(CURLOPT_CA_CACHE_TIMEOUT, 0L);  // the file may be replaced
+        set(CURLOPT_DNS_CACHE_TIMEOUT, 0L); // and so may resolv.conf
         if (!access_.ca_file.empty()) set(CURLOPT_CAINFO, access_.ca_file.c_str());
         if (!access_.cert_file.empty()) set(CURLOPT_SSLCERT, access_.cert_file.c_str());
         if (!access_.key_file.empty()) set(CURLOPT_SSLKEY, access_.key_file.c_str());

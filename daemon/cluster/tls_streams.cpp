@@ -340,6 +340,7 @@ void TlsStreams::bury() {
 
 std::string TlsStreams::read_again() {
     try {
+        resolver_.reload();
         context_ = std::make_unique<Context>(cluster_);
         return {};
     } catch (const std::runtime_error& e) { return e.what(); }

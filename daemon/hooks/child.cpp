@@ -73,6 +73,7 @@ void HookChild::become(int in, int out) const {
     dup2(in, STDIN_FILENO);
     dup2(out, STDOUT_FILENO);
     dup2(out, STDERR_FILENO);
+    closefrom(STDERR_FILENO + 1); // an HTTP hook does not exec, and would keep the pipes of other hooks open
     if (!job_.url.empty()) {
         const std::string error = post_json(job_.url, job_.input, job_.timeout);
         if (!error.empty()) dprintf(STDOUT_FILENO, "%s\n", error.c_str());

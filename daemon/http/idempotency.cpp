@@ -11,7 +11,7 @@ HttpResponse Idempotency::once(const HttpRequest& request, const Asker& asker,
     const auto given = request.headers.find("idempotency-key");
     if (given == request.headers.end()) return act();
     if (given->second.empty() || given->second.size() > longest_key)
-        return {400, error_json("Idempotency-Key must have 1 to 200 characters")};
+        return {400, error_json("Idempotency-Key must have 1 to 200 bytes")};
     const Key key{asker.who, given->second};
     constexpr std::size_t long_body = 1000; // a list of measurements: a thousand of them are not kept
     const std::string asked =

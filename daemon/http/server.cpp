@@ -242,7 +242,9 @@ struct HttpServer::State {
     }
 
     HttpResponse answer(const Arriving& a) const {
-        if (a.oversize) return {413, R"({"error":"the request is too large"})"};
+        if (a.oversize)
+            return {413, R"({"error":"the request is too large: the limit is )" + std::to_string(a.most) +
+                             R"( bytes"})"};
         if (a.crowded) return {503, R"({"error":"others send large requests now; try again in a moment"})"};
         try {
             return handler(a.request);

@@ -55,7 +55,7 @@ std::string text(const Json& j) {
     if (!j.is_string())
         throw std::runtime_error("a text is needed in place of " + j.dump(-1, ' ', true).substr(0, 40));
     if (j.get_ref<const std::string&>().size() > longest_text)
-        throw std::runtime_error("a text has more than " + std::to_string(longest_text) + " characters");
+        throw std::runtime_error("a text has more than " + std::to_string(longest_text) + " bytes");
     return j;
 }
 

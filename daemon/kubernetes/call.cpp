@@ -84,6 +84,7 @@ bool Call::begin(Instant now) {
     set_pem(easy_, CURLOPT_CAINFO, CURLOPT_CAINFO_BLOB, cluster_.ca);
     if (cluster_.ca) set(CURLOPT_CAPATH, static_cast<const char*>(nullptr)); // and not the system's as well
     set(CURLOPT_CA_CACHE_TIMEOUT, 0L);                                       // the file may be replaced
+    set(CURLOPT_DNS_CACHE_TIMEOUT, 0L);                                      // and so may resolv.conf
     set_pem(easy_, CURLOPT_SSLCERT, CURLOPT_SSLCERT_BLOB, cluster_.cert);
     set_pem(easy_, CURLOPT_SSLKEY, CURLOPT_SSLKEY_BLOB, cluster_.key);
     set(CURLOPT_CONNECTTIMEOUT, 10L);

@@ -103,6 +103,8 @@ Courier::Attempt Courier::attempt(const std::string& url, const std::string& bod
         curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token->c_str());
     }
     if (!target_.ca_file.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, target_.ca_file.c_str());
+    curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, 0L);  // the file may be replaced
+    curl_easy_setopt(curl, CURLOPT_DNS_CACHE_TIMEOUT, 0L); // and so may resolv.conf
     curl_easy_setopt(curl, CURLOPT_URL, url.c_str());
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.list);

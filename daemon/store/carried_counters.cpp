@@ -57,6 +57,12 @@ std::string CarriedCounters::of(std::string_view page) {
     return found;
 }
 
+void CarriedCounters::Family::add(const std::string& labels, double value) {
+    const auto [sum, fresh] = series.try_emplace(labels);
+    if (fresh) order.push_back(labels);
+    sum->second += value;
+}
+
 CarriedCounters::Families CarriedCounters::read(std::string_view page) {
     Families all;
     each_family(page, [&](std::string_view text) {
@@ -70,7 +76,7 @@ CarriedCounters::Families CarriedCounters::read(std::string_view page) {
             double value = 0;
             if (space == std::string_view::npos) return;
             std::from_chars(line.data() + space + 1, line.data() + line.size(), value);
-            family.series[std::string(line.substr(0, space))] = value;
+            family.add(std::string(line.substr(0, space)), value);
         });
     });
     return all;
@@ -84,7 +90,7 @@ void CarriedCounters::add(Families& to, const Families& carried) {
         if (fresh || family->second.type != before.type) continue;
         auto& series = family->second.series;
         if (before.type == "histogram" && !std::ranges::equal(series, before.series, {}, key, key)) continue;
-        for (const auto& [labels, value] : before.series) series[labels] += value;
+        for (const auto& [labels, value] : before.series) family->second.add(labels, value);
     }
 }
 
@@ -125,7 +131,8 @@ std::string CarriedCounters::sum(const std::string& page, const Families& carrie
     add(ours, carried);
     for (const auto& [name, family] : ours) {
         text += family.head;
-        for (const auto& [labels, value] : family.series) text += labels + " " + number(value) + "\n";
+        for (const std::string& labels : family.order)
+            text += labels + " " + number(family.series.at(labels)) + "\n";
     }
     return text;
 }

@@ -13,6 +13,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace fairway::daemon {
 
@@ -43,6 +44,8 @@ class CarriedCounters {
     struct Family {
         std::string head, type; ///< its HELP and TYPE
         std::map<std::string, double> series;
+        std::vector<std::string> order; ///< of `series`, as on the page: buckets have to rise
+        void add(const std::string& labels, double value);
     };
     using Families = std::map<std::string, Family>;
     static Families read(std::string_view page);

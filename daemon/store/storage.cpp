@@ -247,19 +247,18 @@ void Storage::run() {
         work_.wait(hold, [&] { return stop_ || (!paused_ && waits()); });
         if (paused_) return; // what waits is not ours to write any more
         writing_ = true;
-        if (!writes_.empty()) {
-            auto batch = std::exchange(writes_, {});
-            hold.unlock();
-            write_all(std::move(batch));
-        } else if (!entries_.empty() || !answers_.empty()) {
-            const auto entries = std::exchange(entries_, {});
-            const auto answers = std::exchange(answers_, {});
-            const auto lost = std::exchange(lost_, 0);
-            hold.unlock();
-            journal_all(entries, answers, lost);
-        } else {
-            return;
-        }
+        if (!waits()) return;
+        // State and history take turns. Answers wait for the state, so the history's turn is bounded.
+        auto batch = std::exchange(writes_, {});
+        const auto end = entries_.begin() + static_cast<std::ptrdiff_t>(std::min(entries_.size(), lines_a_turn));
+        const std::vector entries(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
+        entries_.erase(entries_.begin(), end);
+        std::vector<JournalAnswer> answers;
+        if (entries_.empty()) answers.swap(answers_); // they refer to lines, which have to be written first
+        const auto lost = std::exchange(lost_, 0);
+        hold.unlock();
+        if (!batch.empty()) write_all(std::move(batch));
+        if (!entries.empty() || !answers.empty()) journal_all(entries, answers, lost);
         hold.lock();
     }
 }

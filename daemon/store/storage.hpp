@@ -43,9 +43,10 @@ void read_again(OpenedState& opened);
 
 class Storage : public StateStore {
   public:
-    /// Writes that may wait: each is a decision; a disk that is 1,024 behind is a failed disk.
-    static constexpr std::size_t most_writes = 1024;
-    static constexpr std::size_t most_lines = 16384;
+    /// Writes that may wait: each is a decision; a disk that is so far behind is a failed disk.
+    static constexpr std::size_t most_writes = 16384;
+    static constexpr std::size_t most_lines = 131072; // a first start has 11 for a service in 4 datacenters
+    static constexpr std::size_t lines_a_turn = 2048;
 
     using Post = std::function<void(std::function<void()>)>; ///< into the control loop
     using Clock = std::function<WallTime()>;                 ///< called in the storage thread

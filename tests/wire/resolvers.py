@@ -316,7 +316,7 @@ class Starting:
         self.east, self.west = lab.address(71), lab.address(72)
         port = lab.free_port(self.east, self.west)
         self.pages = [Page(self.east, port), Page(self.west, port)]
-        self.fairway = Fairwayd(lab, "", name="starting")
+        self.fairway = Fairwayd(lab, "", name="fairwayd-starting")
         self.fairway.dns = (address, DNS_PORT)
         self.fairway.words |= {"dns": f"{address}:{DNS_PORT}", "dns_address": address, "port": port, "east": self.east, "west": self.west}
         self.resolvers = {program: stage(program) for program in RESOLVERS | FORWARDERS}
@@ -386,8 +386,7 @@ def _(stage):
     starting.starts(0)
     starting.fairway.wait_ready()
     starting.expect(starting.ask_all("www{}.start"), "as records")
-    for page in starting.pages:
-        page.after = 1.5
+    starting.pages[0].after = 1.5  # west passes long before east
     starting.configure(["*.shop", *names])
     reload = threading.Thread(target=starting.fairway.reload)
     reload.start()

@@ -64,6 +64,7 @@ TEST_CASE("histograms are carried whole, or not at all where their buckets are o
     c.carry(CarriedCounters::of(page));
     CHECK(has(c.over(page), "fairway_took_bucket{le=\"+Inf\"} 4"));
     CHECK(has(c.over(page), "fairway_took_sum 3"));
+    CHECK(c.over(page).find("le=\"1\"") < c.over(page).find("le=\"+Inf\"")); // buckets rise
     std::string other = page;
     other.replace(other.find("le=\"1\""), 6, "le=\"2\"");
     c.carry(CarriedCounters::of(other));
