@@ -111,7 +111,12 @@ class World:
         return {"status": reply.status, "type": (reply.getheader("Content-Type") or "").partition(";")[0]}, text
 
     def ask_all(self, questions: list[Json], switch: str = "") -> None:
-        fail_for_each(lost for question in questions for lost in self.ask(question, switch))
+        lost: list[str] = []
+        for question in questions:
+            if question.get("command") == ["drill", "abort"] and "FairwayDrill" in self.programs["words"].get("alertname", []):
+                wait_until("the drill's alert is sent", lambda: "FairwayDrill" in json.dumps(self.sites.posts), 10)
+            lost += self.ask(question, switch)
+        fail_for_each(lost)
 
     def names_answered(self, name: str) -> list[str]:
         """All that is answered for a name: a weighted service names one of its sites each time."""

@@ -9,6 +9,7 @@ import contextlib
 import dataclasses
 import json
 import os
+import select
 import socket
 import subprocess
 import threading
@@ -30,6 +31,13 @@ def talks(greeting: str, reply: str) -> Server:
 
 def http(status: int, body: str = "") -> Server:
     return talks("", f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}")
+
+
+def strict_pop3(greeting: str) -> Server:
+    def serve(connection: socket.socket) -> None:
+        if not select.select([connection], [], [], 0.2)[0]:  # a client that speaks first is dropped
+            talks(greeting, "-ERR\r\n")(connection)
+    return serve
 
 
 def smtp(reply: str) -> Server:
@@ -61,6 +69,7 @@ ROWS = [
     Row("starttls", APPLICATION, r'type: tcp, send: "STARTTLS\r\n", expect: "220 2.0.0"', smtp("220 2.0.0 Ready"), smtp("454 No TLS"), "west"),
     Row("imap-reply", APPLICATION, r'type: tcp, send: "a NOOP\r\n", expect: "* OK idle"', talks("* OK IMAP\r\n", "* OK idle\r\n"),
         talks("* OK IMAP\r\n", "* BYE\r\n"), "west"),
+    Row("pop3", APPLICATION, r'type: tcp, expect: "+OK", send: "QUIT\r\n"', strict_pop3("+OK\r\n"), strict_pop3("-ERR\r\n"), "west"),
     Row("no-greeting", APPLICATION, r'type: tcp, send: "STATE\r\n", expect: "220"', talks("", "220\r\n"), talks("", "500\r\n"), "west"),
     Row("program-fails", APPLICATION, EXEC, "true", "exit 1", "west"),
     Row("program-killed", APPLICATION, EXEC, "true", "exec timeout -s KILL 0.1 sleep 20", "west"),

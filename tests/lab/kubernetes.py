@@ -61,7 +61,8 @@ class ApiServer:
             f"--secure-port={self.port}", f"--tls-cert-file={self.home}/server.pem", f"--tls-private-key-file={self.home}/server.key",
             f"--token-auth-file={self.home}/tokens.csv", "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16",
             "--service-account-issuer=https://kubernetes.default.svc", f"--service-account-key-file={key}",
-            f"--service-account-signing-key-file={key}", "--endpoint-reconciler-type=none", f"--cert-dir={self.home}"])
+            f"--service-account-signing-key-file={key}", "--endpoint-reconciler-type=none", f"--cert-dir={self.home}",
+            "--advertise-address=192.0.2.1"])  # unused; without it the server needs a default route
         if wait:
             self.wait_ready()
         return self

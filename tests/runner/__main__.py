@@ -28,7 +28,7 @@ def chosen(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list
         table = [p for p in table if any(fnmatch.fnmatch(p.name, pattern) for pattern in patterns)]
     else:
         table = [p for p in table if TIERS.index(p.tier) <= TIERS.index(options.tier)]
-    return table if options.tier == "quick" else [p.sanitized() for p in table]
+    return [p.sanitized() if options.tier == "all" or (options.tier == "full" and "late-asan" not in p.flags) else p for p in table]
 
 
 def main() -> int:

@@ -5,7 +5,7 @@ import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TIERS = ["quick", "full", "all"]
-FLAGS = {"cpu", "alone", "online", "optional"}
+FLAGS = {"cpu", "alone", "online", "optional", "late-asan"}
 
 
 @dataclasses.dataclass(frozen=True)
