@@ -71,7 +71,16 @@ struct Facts {
     bool agreed = false; ///< a majority has confirmed the role at this look: no epoch makes it stale
     std::string system;                    ///< identity of the replicated system; empty: not reported
     bool synchronous = false;              ///< a write is on several members before it is acknowledged (L12)
-    std::optional<std::uint64_t> position; ///< bytes of log: written (primary) or received (standby)
+    /// How much of the log is written (primary) or received (standby): bytes, or transactions.
+    std::optional<std::uint64_t> position;
+    bool counts_transactions = false; ///< the unit of `position`
+    std::string log;      ///< the log that `position` counts in, if it has a name: two logs are not comparable
+    std::string server;   ///< what its standbys report as `upstream`; empty: they report its address
+    std::string upstream; ///< whom a standby receives from: that one's `server`, or else "host:port"
+    std::optional<bool> receives; ///< a standby is connected to its upstream
+    bool awaits_standby = false;  ///< a primary acknowledges a commit only when a standby has it
+    std::string cannot_commit;    ///< why a primary that is not read-only completes no write; empty: it does
+    bool paused = false;          ///< its manager (Patroni) is in maintenance mode
     /// What a standby was told last of its primary's own position, and how long before the look's end (L16).
     std::optional<std::uint64_t> told_position;
     std::optional<Duration> told_ago;
@@ -100,6 +109,8 @@ struct Observation {
     std::uint32_t addresses = 0;
 
     std::optional<WallTime> clock{}; ///< what time the target has, where it tells
+    /// An answer about us that the absence of the database would cause, too (L1a).
+    bool cause_open = false;
     bool delayed = false;            ///< it waited for its turn so long that its interval was not kept
 
     bool answered() const { return outcome != Outcome::unknown && !is_silence(reason); }
