@@ -1,0 +1,77 @@
+"""The writers of numbered rows: a client that resolves the service by DNS, and a local writer in each site."""
+
+import itertools
+import threading
+import time
+
+from lab import Silence, ask
+
+from .history import CLIENT, Answer, History, Read, Write
+from .network import NAME_SERVER, address, inside
+from .store import PADDING, Refused, Session, Store
+
+SERVICE = "shop.gtm.example.com"
+PAUSE = 0.1  # between the writes of one writer
+RETRY = 0.25
+
+
+class Clients:
+    def __init__(self, store: Store, history: History) -> None:
+        self.store, self.history, self.rows, self.stopped = store, history, itertools.count(1), threading.Event()
+        self.responded = dict.fromkeys(history.sites, 0.0)  # when each database last answered its local writer
+
+    def write_locally(self, site: str) -> None:
+        session, writable = None, False
+        with inside(site):
+            while not self.stopped.wait(PAUSE if writable else RETRY):
+                try:
+                    session = session or self.store.connect(site)
+                    self._write(session, site, site)
+                    if not writable:
+                        self.history.reads.append(Read(site, time.time(), frozenset(row for row, in session.query("SELECT id FROM orders"))))
+                    writable, self.responded[site] = True, time.time()
+                except Refused:
+                    writable, self.responded[site] = False, time.time()
+                except OSError:
+                    session, writable = _close(session), False
+
+    def write_by_name(self) -> None:
+        """Keeps an answer for its TTL, and longer while the name server is down. It reconnects when the answer changes."""
+        session, site, expires, pause = None, "", 0.0, 0.0
+        while not self.stopped.wait(pause):
+            if time.time() >= expires:
+                sites, ttl = self._resolve()
+                expires = time.time() + ttl
+                if sites and site not in sites:
+                    session, site = _close(session), sites[0]
+            pause = RETRY
+            try:
+                if site:
+                    session = session or self.store.connect(site, port=self.store.client_port)
+                    self._write(session, CLIENT, site)
+                    pause = PAUSE
+            except Refused:
+                pass
+            except OSError:
+                session = _close(session)
+
+    def _resolve(self) -> tuple[tuple[str, ...], float]:
+        asked = time.time()
+        try:
+            answer = ask((address(NAME_SERVER), 53), SERVICE, timeout=1)
+        except Silence:
+            return (), RETRY
+        sites = tuple(site for site in self.history.sites if address(site) in answer.addresses)
+        self.history.answers.append(Answer(asked, sites))
+        return sites, min((record.ttl for record in answer.answers), default=RETRY)
+
+    def _write(self, session: Session, writer: str, site: str) -> None:
+        row, sent = next(self.rows), time.time()
+        session.query(f"INSERT INTO orders VALUES ({row}, repeat('x', {PADDING}))")
+        self.history.writes.append(Write(row, writer, site, sent, time.time()))
+
+
+def _close(session: Session | None) -> Session | None:
+    if session:
+        session.close()
+    return None

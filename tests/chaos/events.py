@@ -1,0 +1,120 @@
+"""Carries out the events of a schedule, each in a thread of its own, and heals them."""
+
+import math
+import signal
+import time
+from collections.abc import Callable
+
+from . import processes
+from .history import Fault, History, Promise
+from .name_server import NameServer
+from .power import OFF, Power
+from .schedule import Event
+from .store import Store
+
+ANCHOR_PATIENCE = 22  # an event whose anchor has not occurred so many seconds after the start begins anyway
+ANCHOR_STEPS = {"fence": ("fence", "failback"), "promote": ("promote", "failback")}
+
+
+def sleep_until(condition: Callable[[], object], seconds: float) -> None:
+    deadline = time.time() + seconds
+    while not condition() and (left := deadline - time.time()) > 0:
+        time.sleep(min(left, 0.1))
+
+
+class Events:
+    def __init__(self, store: Store, power: Power, server: NameServer, history: History) -> None:
+        self.store, self.power, self.server, self.history = store, power, server, history
+
+    def primary(self) -> str:
+        promoted = (h.target for h in reversed(self.history.hooks) if h.step in ("promote", "failback") and h.status == 0)
+        return next(promoted, self.history.sites[0])
+
+    def carry_out(self, event: Event) -> None:
+        if event.anchor == "boot":
+            sleep_until(lambda: self.power.boots, ANCHOR_PATIENCE + 5)
+        elif event.anchor:
+            sleep_until(lambda: any(h.step in ANCHOR_STEPS[event.anchor] for h in self.history.hooks), ANCHOR_PATIENCE)
+        time.sleep(event.at)
+        standbys = [site for site in self.history.sites if site != self.primary()]
+        site = {"primary": self.primary(), "standby": standbys[0], "last": standbys[-1], "": ""}[event.role]
+        if event.kind == "switchover":
+            self.server.command("switch", "shop", "--to", site)
+        elif event.kind == "failback":
+            self.server.command("failback", "shop")
+        elif event.kind in ("reload", "upgrade"):
+            self.server.command(event.kind)
+        elif event.kind in ("drain", "freeze"):
+            self._override(event, *([site] if site else []))
+        else:
+            self._fault(event, site)
+
+    def _override(self, event: Event, *scope: str) -> None:
+        if self.server.command(event.kind, *scope, "--reason", "chaos test").status in (0, 3):
+            time.sleep(event.lasts)
+            for _ in range(30):  # while the daemon is down, or a freeze refuses it
+                command = self.server.command(f"un{event.kind}", *scope)
+                if command.status == 0 or (command.status != 3 and not self._frozen()):
+                    break
+                time.sleep(2)
+
+    def _frozen(self) -> bool:
+        return next((c.words[0] == "freeze" for c in reversed(self.history.commands) if c.words[0] in ("freeze", "unfreeze") and c.status == 0), False)
+
+    def _fault(self, event: Event, site: str) -> None:
+        if event.kind == "power":
+            self.history.promises.append(Promise(time.time(), self.server.promises_failover()))
+        fault, stopped = self.power.begin(event.kind, site), []
+        if event.kind == "crash":
+            self.store.crash(site, briefly=event.lasts < 6)
+        elif event.kind == "hang":
+            processes.send(stopped := processes.find(site, *self.store.programs), signal.SIGSTOP)
+        elif event.kind == "restart":
+            running = processes.find(site, *self.store.programs)
+            self.store.stop(site)
+            sleep_until(lambda: not any(map(processes.is_alive, running)), 25)
+            processes.send(running, signal.SIGKILL)  # as the service manager does
+        elif event.kind == "read_only":
+            self.store.set_read_only(site, True)
+        elif event.kind == "kill":
+            self.server.kill()
+        sleep_until(lambda: event.role == "primary" and self._replaced(fault), event.lasts)
+        self._heal(fault, stopped)
+
+    def _replaced(self, fault: Fault) -> bool:
+        """The client writes to another site, and has done so for a second."""
+        recent = self.history.writes[-60:]
+        return sum(w.writer != w.site and w.site != fault.site and w.sent > fault.start for w in recent) >= 10
+
+    def _heal(self, fault: Fault, stopped: list[int]) -> None:
+        site = fault.site
+        processes.send(stopped, signal.SIGCONT)
+        if fault.kind in ("crash", "restart"):
+            sleep_until(lambda: not processes.find(site, "pg_rewind", "pg_basebackup"), 60)  # nobody starts a server during these
+            with self.power.lock:
+                if not self.power.active(site, *OFF) and not self.store.is_running(site):
+                    self.store.start(site)
+        elif fault.kind == "read_only":
+            sleep_until(lambda: not self._hook_runs(site), 60)
+            sleep_until(lambda: not self.power.active(site, "hang"), 60)
+            self.store.set_read_only(site, False)
+        elif fault.kind == "kill":
+            self.server.kill()  # one that another event has started
+            self.server.start()
+        self.power.end(fault)
+
+    def _hook_runs(self, source: str) -> bool:
+        return any(h.end == math.inf and h.step in ("fence", "failback", "unfence") and h.source == source for h in self.history.hooks)
+
+    def restore_power(self, cut_off: Fault) -> None:
+        """cut_off promises that the site stays off. So it boots only after the promotion, or once Fairway has been free to promote and has not."""
+        calm = time.time()
+        while not any(h.step in ("promote", "failback") and h.status == 0 and h.end > cut_off.start for h in self.history.hooks):
+            busy = any(h.end == math.inf and h.step != "rejoin" for h in self.history.hooks)
+            if busy or self._frozen() or any(f.end == math.inf and f.kind != "cut_off" for f in self.history.faults):
+                calm = time.time()
+            elif time.time() > calm + 12:
+                break
+            time.sleep(0.2)
+        sleep_until(lambda: self._replaced(cut_off), self.history.timing.ttl + 5)
+        self.power.end(cut_off)

@@ -1,0 +1,129 @@
+"""What is recorded during one schedule. The judge reads nothing else. All times are seconds of the wall clock."""
+
+import dataclasses
+import math
+from dataclasses import dataclass, field
+
+CLIENT = "client"     # the writer that resolves the service by DNS; a local writer has the name of its site
+CLIENT_TIMEOUT = 2.0  # after which a writer gives up a connection
+
+
+@dataclass(frozen=True)
+class Timing:
+    """The settings of Fairway that the guarantees refer to."""
+
+    interval: float
+    timeout: float
+    max_lag: float
+    ttl: float
+    no_primary_hold: float
+
+    @property
+    def detection(self) -> float:
+        """Of a silent target, as in docs/ttl-and-thresholds.md: 9 s with the default probes."""
+        return self.interval + 3 * self.timeout + 1
+
+
+SHORT = Timing(interval=1, timeout=1, max_lag=3, ttl=1, no_primary_hold=5)
+DEFAULT = Timing(interval=2, timeout=2, max_lag=10, ttl=10, no_primary_hold=60)  # max_lag has no default; this is the manual's
+
+
+@dataclass(frozen=True)
+class Write:
+    """An acknowledged write. It was committed between `sent` and `acknowledged`."""
+
+    row: int
+    writer: str
+    site: str
+    sent: float
+    acknowledged: float
+
+
+@dataclass(frozen=True)
+class Read:
+    """All rows of a database, which its local writer reads whenever the database begins to accept writes."""
+
+    site: str
+    at: float
+    rows: frozenset[int]
+
+
+@dataclass(frozen=True)
+class Answer:
+    at: float
+    sites: tuple[str, ...]
+
+
+@dataclass
+class HookRun:
+    step: str
+    switch: str
+    source: str
+    target: str
+    start: float
+    end: float = math.inf
+    status: int | None = None  # None: it was killed, or still runs
+    no_loss: bool = False
+    last_line: str = ""
+
+
+@dataclass
+class Fault:
+    """`kind` is one of schedule.FAULTS, or `cut_off` while a hook keeps a site powered off."""
+
+    kind: str
+    site: str
+    start: float
+    end: float = math.inf
+
+    def overlaps(self, start: float, end: float) -> bool:
+        return self.start <= end and self.end >= start
+
+
+@dataclass
+class Command:
+    """The arguments of a fairwayctl command. `offered`: it was copied from status."""
+
+    words: tuple[str, ...]
+    start: float
+    end: float = math.inf
+    status: int | None = None
+    offered: bool = False
+    last_line: str = ""
+
+
+@dataclass(frozen=True)
+class Promise:
+    """Whether status reported automatic failover as ready, just before a site lost power."""
+
+    at: float
+    ready: bool
+
+
+@dataclass
+class History:
+    sites: tuple[str, ...]  # the first one begins as the primary
+    timing: Timing
+    synchronous: bool = False
+    cascade: bool = False   # the third site begins as a standby of the second
+    start: float = 0
+    end: float = 0
+    writes: list[Write] = field(default_factory=list)
+    reads: list[Read] = field(default_factory=list)
+    answers: list[Answer] = field(default_factory=list)
+    passes: dict[str, list[float]] = field(default_factory=dict)  # when each site's application answered a probe with 200
+    hooks: list[HookRun] = field(default_factory=list)
+    faults: list[Fault] = field(default_factory=list)
+    commands: list[Command] = field(default_factory=list)
+    promises: list[Promise] = field(default_factory=list)
+    stalls: list[tuple[float, float]] = field(default_factory=list)  # from when to when the test itself got no CPU
+    final: dict[str, frozenset[int]] = field(default_factory=dict)   # the rows of each database that answered at the end
+    withheld: list[str] = field(default_factory=list)                # commands with --accept-* that the operator was left with
+
+    def snapshot(self) -> "History":
+        """A copy whose lists no other thread appends to."""
+        lists = {f.name: list(value) for f in dataclasses.fields(self) if isinstance(value := getattr(self, f.name), list)}
+        return dataclasses.replace(self, **lists)  # type: ignore[arg-type]
+
+    def faults_during(self, start: float, end: float, kinds: tuple[str, ...], site: str) -> list[Fault]:
+        return [f for f in self.faults if f.kind in kinds and f.site == site and f.overlaps(start, end)]

@@ -1,0 +1,68 @@
+"""Runs one schedule in network, mount, IPC and PID namespaces of its own, so that nothing of it outlives it."""
+
+import contextlib
+import os
+import pathlib
+import pickle
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+
+from . import processes
+from .history import History
+from .network import run
+from .schedule import Schedule
+from .store import Store
+from .trial import LIMIT, Trial
+
+
+@dataclass(frozen=True)
+class Job:
+    store: type[Store]
+    schedule: Schedule
+    template: pathlib.Path
+    programs: pathlib.Path
+    hooks: pathlib.Path
+    logs: pathlib.Path
+
+
+def run_isolated(job: Job) -> tuple[History | None, float]:
+    """The history, unless the test itself failed (see test.log), and the CPU time."""
+    job.logs.mkdir()
+    (job.logs / "job.pickle").write_bytes(pickle.dumps(job))
+    with open(job.logs / "test.log", "w") as log:
+        child = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--ipc", "--pid", "--mount-proc", "--kill-child",
+                                  sys.executable, "-c", "from chaos import isolation; isolation.init()", job.logs],
+                                 cwd=pathlib.Path(__file__).parents[1], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    _, child.returncode, usage = os.wait4(child.pid, 0)
+    result = job.logs / "history.pickle"
+    return pickle.loads(result.read_bytes()) if result.exists() else None, usage.ru_utime + usage.ru_stime
+
+
+def init() -> None:
+    """The first process of the namespace. It reaps all others, also at the end, so that their CPU time is counted."""
+    if os.getpid() != 1:
+        sys.exit("not in a PID namespace of its own")
+    worker = os.fork()
+    if not worker:
+        signal.alarm(LIMIT + 400)
+        return _work(pickle.loads(pathlib.Path(sys.argv[1], "job.pickle").read_bytes()))
+    while os.wait()[0] != worker:
+        pass
+    while left := processes.started():
+        processes.send(left, signal.SIGKILL)
+        time.sleep(0.05)
+        with contextlib.suppress(ChildProcessError):
+            while os.waitpid(-1, os.WNOHANG)[0]:
+                pass
+
+
+def _work(job: Job) -> None:
+    for directory in ("/run", "/dev/shm"):
+        run("mount", "-t", "tmpfs", "tmpfs", directory)
+    machines = pathlib.Path("/run/chaos")
+    machines.mkdir()
+    history = Trial(job.store(job.schedule.setup, machines, job.logs), job.schedule, job.programs, job.hooks).run(job.template)
+    (job.logs / "history.pickle").write_bytes(pickle.dumps(history))

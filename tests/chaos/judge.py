@@ -1,0 +1,225 @@
+"""The judge: a pure function from a history to a verdict on G1 to G6 (docs/guarantees.md) and on the final state.
+
+It knows none of Fairway's rules. Where a time is uncertain it takes the bound that favors Fairway, so a slow machine can hide a
+violation but cannot produce one. The operator never passes --accept-* and the fence is always required, so the exceptions for those do not arise.
+"""
+
+import itertools
+import math
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Write
+from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, target_of
+
+REPLICATION = ("cut", "stall", "slow")
+PAUSE = 0.5   # a longer time between two writes is no time "of writes" (G2)
+SLACK = 3.0   # for process starts and scheduling (G5, G6)
+FINAL = 3.0   # the last seconds of a history show its final state
+
+
+@dataclass(frozen=True)
+class Violation:
+    guarantee: str  # G1 to G6, or END for the final state
+    at: float
+    text: str
+
+
+@dataclass
+class Verdict:
+    violations: list[Violation]
+    promotions: list[Promotion]
+    acknowledged: int
+    lost: int           # acknowledged by the primary of their time, and gone
+    stray: int          # acknowledged by a replaced primary
+    longest_gap: float  # between two successful writes of the client
+    promises: int       # how often G6 applied
+    waits: bool         # writes have not resumed, and status asks for an --accept-* flag
+    notes: list[str]    # states that no guarantee excludes, but that an operator would have to repair
+
+
+def judge(history: History) -> Verdict:
+    promotions = find_promotions(history)
+    stray = [w for w in history.writes if not is_rightful(history, promotions, w)]
+    vanished = _vanished(history, promotions)
+    promises = [_promise(history, promotions, f) for f in history.faults if f.kind == "power"]
+    resumed = any(w.writer == CLIENT and w.acknowledged >= history.end - FINAL for w in history.writes)
+    # To accept the claim of a replaced primary is no way out of an outage that has healed.
+    primary = primary_at(history, promotions, math.inf)
+    waits = not resumed and any("--accept-claim" not in command or primary in command.split() for command in history.withheld)
+    violations = [*_g1(history, promotions), *_g2(history, promotions, vanished), *_g3_writes(history, promotions, stray), *_g3_hooks(history),
+                  *_g4(history, promotions), *_g5(history, promotions), *(v for _, v in promises if v), *_final_state(history, stray, resumed or waits)]
+    times = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT), history.end]
+    return Verdict(sorted(violations, key=lambda v: v.at), promotions, len(history.writes), sum(len(p.lost) for p in promotions) + len(vanished),
+                   len(stray), _longest_gap(times), sum(applies for applies, _ in promises), waits, list(_notes(history, promotions, stray)))
+
+
+def _longest_gap(times: Iterable[float]) -> float:
+    return max(b - a for a, b in itertools.pairwise(times))
+
+
+def _g1(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
+    for p in promotions:
+        if p.cause == "planned" and p.lost and p.measured:
+            yield Violation("G1", p.run.start, f"the planned switch from {p.old} to {p.new} lost {len(p.lost)} acknowledged writes")
+    for c in history.commands:
+        if asks_for_switch(c) and c.status == 0 and "--no-wait" not in c.words:
+            primaries = {primary_at(history, promotions, c.start), *(p.new for p in promotions if c.start <= p.run.start <= c.end)}
+            if target_of(history, c) not in primaries:
+                yield Violation("G1", c.end, f"`{' '.join(c.words)}` exited with 0, but {target_of(history, c)} was not promoted")
+
+
+def seconds_of(writes: list[Write]) -> float:
+    """For how long the database was accepting these writes, at least."""
+    ordered = sorted(writes, key=lambda w: w.sent)
+    total = sum(min(b.sent - a.sent, PAUSE) for a, b in itertools.pairwise(ordered))
+    return max(0, min(total, ordered[-1].sent - min(w.acknowledged for w in ordered))) if ordered else 0
+
+
+def _g2(history: History, promotions: list[Promotion], vanished: list[Write]) -> Iterator[Violation]:
+    limit = history.timing.max_lag + 2 * history.timing.interval + history.timing.timeout
+    for p in promotions:
+        if p.cause != "automatic" or not p.measured:
+            continue
+        failover = f"the automatic failover from {p.old} to {p.new} lost"
+        if seconds_of(p.lost) > limit:
+            yield Violation("G2", p.run.start, f"{failover} {seconds_of(p.lost):.1f} s of writes ({len(p.lost)}); the limit is {limit:g} s")
+        elif confirmed := [w for w in p.lost if _on_reachable_standby(history, promotions, p, w)]:
+            yield Violation("G2", p.run.start, f"{failover} {len(confirmed)} writes that a reachable synchronous standby had confirmed")
+    if vanished:
+        yield Violation("G2", vanished[0].acknowledged, f"{len(vanished)} acknowledged writes are missing at the end, and no promotion lost them")
+
+
+def _on_reachable_standby(history: History, promotions: list[Promotion], promotion: Promotion, write: Write) -> bool:
+    """Some standby has each synchronous commit. Clients cannot tell which one, so all of them must have been reachable."""
+    if not history.synchronous:
+        return False
+    for earlier in promotions:  # a promotion may relax synchronous replication until the old primary has rejoined
+        if earlier.run.start < write.acknowledged and earlier is not promotion and _rejoined_at(history, earlier) > write.sent:
+            return False
+    return not any(history.faults_during(write.sent - RECOVERY, promotion.run.end, OUTAGES, site) for site in history.sites if site != promotion.old)
+
+
+def _vanished(history: History, promotions: list[Promotion]) -> list[Write]:
+    rows = history.final.get(primary_at(history, promotions, math.inf))
+    explained = {w for p in promotions for w in p.lost}
+    return [w for w in history.writes if rows is not None and w.row not in rows and w not in explained and is_rightful(history, promotions, w)]
+
+
+def _rejoined_at(history: History, promotion: Promotion) -> float:
+    return min((h.end for h in history.hooks if h.step in ("rejoin", "failback") and h.source == promotion.old and h.status == 0
+                and h.start >= promotion.run.start), default=math.inf)
+
+
+def _g3_writes(history: History, promotions: list[Promotion], stray: list[Write]) -> Iterator[Violation]:
+    for site in history.sites:
+        wrong = [w for w in stray if w.site == site and not _after_boot(history, promotions, w)]
+        if wrong:
+            primary = primary_at(history, promotions, wrong[0].sent)
+            yield Violation("G3", wrong[0].sent, f"{site} accepted {len(wrong)} writes while {primary} was being promoted or was the primary")
+
+
+def _after_boot(history: History, promotions: list[Promotion], write: Write) -> bool:
+    """A power switch stores no fence: a primary that was cut off boots as a primary, until it has rejoined."""
+    promotion = next((p for p in reversed(promotions) if p.old == write.site and p.handover < write.sent), None)
+    if not promotion or not promotion.run.end < write.acknowledged or write.sent > _rejoined_at(history, promotion):
+        return False
+    return bool(history.faults_during(promotion.run.start, promotion.run.end, ("cut_off",), write.site))
+
+
+def _g3_hooks(history: History) -> Iterator[Violation]:
+    runs = sorted((h for h in history.hooks if h.step != "preflight"), key=lambda h: h.start)
+    for first, second in itertools.combinations(runs, 2):
+        if second.start < first.end:
+            yield Violation("G3", second.start, f"the hook {second.step} began while {first.step} was running")
+
+
+def _g4(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
+    for p in promotions:
+        promoted_again = min((q.run.start for q in promotions if q.new == p.old and q.run.start > p.run.start), default=math.inf)
+        answers = [a for a in history.answers if a.sites and p.run.start < a.at < min(promoted_again, _rejoined_at(history, p))]
+        back = next((a for a in itertools.dropwhile(lambda a: p.old in a.sites, answers) if p.old in a.sites), None)
+        if back:
+            yield Violation("G4", back.at, f"clients were sent back to {p.old}, which {p.new} had replaced and which had not rejoined")
+
+
+def _g5(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
+    for fence in (h for h in history.hooks if h.step == "fence"):
+        # A fence that is repeated after a crash of fairwayd completes a decision that was judged the first time.
+        first = all(h is fence or h.step != "fence" for h in hooks_of_switch(history, fence))
+        if first and cause_of(history, fence) == "automatic" and _visibly_alive(history, promotions, fence):
+            yield Violation("G5", fence.start, f"{fence.source} was fenced automatically while its application passed and its database was seen alive")
+
+
+def _visibly_alive(history: History, promotions: list[Promotion], fence: HookRun) -> bool:
+    timing, site = history.timing, fence.source
+    start, end = fence.start - 2 * timing.interval - timing.timeout - SLACK / 2, fence.start
+
+    def steady(times: Iterable[float], gap: float) -> bool:
+        return _longest_gap([start, *sorted(t for t in times if start < t < end), end]) <= gap
+
+    if site != primary_at(history, promotions, end) or history.faults_during(start, end, ("partition",), site):
+        return False
+    if not steady(history.passes.get(site, []), timing.interval + timing.timeout / 2):
+        return False
+    if not steady((w.acknowledged for w in history.writes if w.site == site), timing.timeout):
+        return False
+    if not history.faults_during(start, end, ("firewall",), site):
+        return True
+    # Only a standby can see it. After a promotion the history does not show who replicates from whom.
+    standbys = () if any(p.run.start < end for p in promotions) else history.sites[1:2] if history.cascade else history.sites[1:]
+    return any(not history.faults_during(start - RECOVERY, end, OUTAGES + REPLICATION, standby) for standby in standbys)
+
+
+def allowed_outage(history: History, start: float, end: float) -> float:
+    """G6's time: detection, the hooks' own run time, the TTL, and a margin.
+
+    The margin is two probe intervals (to confirm the failure, and to see the new role), the client's timeout, SLACK, and the time for which the machine stalled.
+    """
+    timing = history.timing
+    spans = [(h.start, h.end) for h in history.hooks if h.step in ("prepare", "fence", "promote")] + history.stalls
+    busy = sum(max(0, min(b, end) - max(a, start)) for a, b in spans)
+    return timing.detection + busy + timing.ttl + 2 * timing.interval + CLIENT_TIMEOUT + SLACK
+
+
+def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tuple[bool, Violation | None]:
+    """Whether G6 applies to this power loss, and its violation."""
+    promise = next((p for p in reversed(history.promises) if loss.start - history.timing.interval <= p.at <= loss.start), None)
+    if not promise or not promise.ready or loss.site != primary_at(history, promotions, loss.start):
+        return False, None
+    resumed = min((w.acknowledged for w in history.writes if w.writer == CLIENT and w.sent > loss.start and (w.site != loss.site or w.sent > loss.end)),
+                  default=history.end)
+    deadline = loss.start + allowed_outage(history, loss.start, resumed)
+    helped = min((c.start for c in history.commands if c.offered and c.words[0] in ("approve", "failover") and loss.start < c.start < resumed), default=math.inf)
+    until = min(resumed, deadline, helped)
+    second_fault = any(f is not loss and f.overlaps(promise.at - SLACK, until) and (f.kind, f.site) != ("cut_off", loss.site) for f in history.faults)
+    overruled = any((c.words[0] in ("freeze", "drain") or asks_for_switch(c)) and not c.offered and c.end >= promise.at and c.start < until for c in history.commands)
+    booted = loss.end < until and not history.faults_during(loss.end, loss.end, ("cut_off",), loss.site)
+    if second_fault or overruled or booted:
+        return False, None
+    broken = f"status reported automatic failover as ready and {loss.site} lost power, but"
+    if helped <= deadline:
+        return True, Violation("G6", helped, f"{broken} the failover needed an operator")
+    if resumed > deadline:
+        return True, Violation("G6", deadline, f"{broken} no write succeeded for {resumed - loss.start:.1f} s; the limit is {deadline - loss.start:.1f} s")
+    return True, None
+
+
+def _final_state(history: History, stray: list[Write], resumed_or_waits: bool) -> Iterator[Violation]:
+    if not resumed_or_waits:
+        yield Violation("END", history.end, "every fault has healed and the operator has run what status offers, but writes have not resumed")
+    reached = {site for a in history.answers if a.at >= history.end - FINAL for site in a.sites}
+    for site in sorted({w.site for w in stray if w.sent >= history.end - FINAL and (w.writer == CLIENT or w.site in reached)}):
+        yield Violation("END", history.end, f"clients write to {site}, which is not the primary that was promoted last")
+
+
+def _notes(history: History, promotions: list[Promotion], stray: list[Write]) -> Iterator[str]:
+    primary = primary_at(history, promotions, math.inf)
+    newest = max((w.row for w in history.writes if w.site == primary and w.acknowledged < history.end - FINAL), default=None)
+    for site in history.sites:
+        if any(w.site == site and w.sent >= history.end - FINAL for w in stray):
+            yield f"{site} is still writable"
+        elif site != primary and newest is not None and newest not in history.final.get(site, ()):
+            yield f"{site} does not replicate"
+    if any(c.offered and c.status == 2 for c in history.commands):
+        yield "status offered an invalid command"

@@ -1,0 +1,215 @@
+#!/usr/bin/python3
+"""The judge of the chaos test on hand-made histories: for each guarantee, what violates it and what does not."""
+
+import pathlib
+import sys
+
+sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+from chaos.history import CLIENT, SHORT, Answer, Command, Fault, History, HookRun, Promise, Read, Write  # noqa: E402
+from chaos.judge import Verdict, judge  # noqa: E402
+from chaos.schedule import FAULTS, ROUTINE, STORES, draw  # noqa: E402
+from chaos.scripted_operator import offers_in  # noqa: E402
+from lab import Lab, check, equal, story, tell  # noqa: E402
+
+END = 60
+
+
+class Case:
+    """A history from 0 to END s with the short timing: G2 allows 6 s, and G6 13 s plus the hooks."""
+
+    def __init__(self, *sites: str, synchronous: bool = False) -> None:
+        self.history = History(sites or ("east", "west"), SHORT, synchronous, end=END)
+
+    def writes(self, site: str, start: float, end: float, writer: str = CLIENT) -> "Case":
+        """Ten a second. The client was given that site by DNS."""
+        for tenth in range(round(start * 10), round(end * 10)):
+            self.history.writes.append(Write(len(self.history.writes), writer, site, tenth / 10, tenth / 10 + 0.01))
+            if writer == CLIENT:
+                self.history.answers.append(Answer(tenth / 10, (site,)))
+        return self
+
+    def hook(self, step: str, start: float, end: float, status: int | None = 0, source: str = "east", target: str = "west", no_loss: bool = False) -> "Case":
+        self.history.hooks.append(HookRun(step, f"to-{target}", source, target, start, end, status, no_loss))
+        return self
+
+    def fault(self, kind: str, site: str, start: float, end: float) -> "Case":
+        self.history.faults.append(Fault(kind, site, start, end))
+        return self
+
+    def command(self, line: str, start: float, end: float, status: int = 0) -> "Case":
+        self.history.commands.append(Command(tuple(line.split()), start, end, status, offered=line.startswith("approve")))
+        return self
+
+    def takes_over(self, at: float, has_until: float = END, until: float = END) -> "Case":
+        """West begins to accept writes. Of the earlier ones it has those sent before `has_until`."""
+        rows = frozenset(w.row for w in self.history.writes if w.sent < min(at, has_until))
+        self.history.reads.append(Read("west", at + 0.05, rows))
+        self.writes("west", at, until)
+        self.history.final["west"] = rows | {w.row for w in self.history.writes if w.site == "west"}
+        return self
+
+    def promised(self, at: float, ready: bool = True) -> "Case":
+        self.history.promises.append(Promise(at, ready))
+        return self
+
+    def is_found(self, expected: str, what: str) -> Verdict:
+        self.history.answers.sort(key=lambda answer: answer.at)
+        verdict = judge(self.history)
+        equal(" ".join(sorted({v.guarantee for v in verdict.violations})), expected, what)
+        return verdict
+
+
+def switchover(status: int = 0) -> Case:
+    return Case().writes("east", 0, 21).command("switch shop --to west", 20, 25, status).hook("fence", 20.5, 21.5).hook("promote", 22, 23)
+
+
+def power_loss(*sites: str, synchronous: bool = False, boots: float = 40) -> Case:
+    case = Case(*sites, synchronous=synchronous).writes("east", 0, 20).fault("power", "east", 20, boots).fault("cut_off", "east", 25.9, min(boots, 30))
+    return case.hook("fence", 24, 26).hook("promote", 26, 27)
+
+
+@story("G1: a planned switch loses no write")
+def _(lab: Lab) -> None:
+    switchover().takes_over(23).is_found("", "nothing is lost")
+    equal(switchover().takes_over(23, has_until=20.85).is_found("G1", "one write is lost").lost, 1, "lost writes")
+    switchover(status=3).takes_over(23, has_until=20).is_found("G1", "the switch went on after the daemon was killed")
+    switchover().fault("crash", "east", 20.8, 30).takes_over(23, has_until=20).is_found("G1", "the primary crashed during a switch that reported success")
+    switchover().fault("firewall", "east", 10, 30).takes_over(23, has_until=20).is_found("", "the primary had failed before the command")
+    Case().writes("east", 0, 21).hook("failback", 20, 25).takes_over(23, has_until=20).is_found("G1", "a failback loses writes")
+    Case().writes("east", 0, 21).hook("failback", 20, 25, status=1).takes_over(23, has_until=20).is_found("G1", "a failback promotes, and then fails")
+
+
+@story("G1: a switch that stops exits non-zero and is rolled back")
+def _(lab: Lab) -> None:
+    def refused(status: int) -> Case:
+        case = Case().writes("east", 0, 21).command("switch shop --to west", 20, 25, status)
+        return case.hook("fence", 20.5, 21.5, no_loss=True).hook("promote", 22, 23, 113, no_loss=True)
+    equal(refused(1).hook("unfence", 23, 24).writes("east", 24, END).is_found("", "rolled back").promotions, [], "promotions")
+    refused(0).hook("unfence", 23, 24).writes("east", 24, END).is_found("G1", "exit status 0")
+    refused(1).is_found("END", "not rolled back")
+
+
+@story("G2: an automatic failover loses at most max_lag, two intervals and a timeout")
+def _(lab: Lab) -> None:
+    power_loss().takes_over(28, has_until=14.2).is_found("", "5.8 s")
+    power_loss().takes_over(28, has_until=13.5).is_found("G2", "6.5 s")
+    power_loss().command("approve to-west", 23, 23.1).takes_over(28, has_until=5).is_found("", "an operator approved it")
+    power_loss().command("approve to-west", 23, 23.1, 1).takes_over(28, has_until=5).is_found("G2", "the approval was refused")
+    power_loss().command("switch shop --to west", 10, 11, 1).takes_over(28, has_until=5).is_found("G2", "an earlier switchover was refused")
+    idle = Case().writes("east", 0, 6).writes("east", 19, 20).fault("power", "east", 20, END).hook("fence", 24, 26).hook("promote", 26, 27)
+    idle.takes_over(28, has_until=5).is_found("", "2 s of writes, 15 s apart")
+    gone = power_loss().takes_over(28)
+    gone.history.final["west"] -= {3}
+    gone.is_found("G2", "a write vanishes later")
+
+
+@story("G2: it loses nothing that a reachable synchronous standby has")
+def _(lab: Lab) -> None:
+    three = "east", "west", "north"
+    power_loss(*three, synchronous=True).takes_over(28).is_found("", "nothing is lost")
+    power_loss(*three, synchronous=True).fault("stall", "west", 19, 30).takes_over(28, has_until=19).is_found("G2", "north was passed over")
+    power_loss(*three, synchronous=True).fault("partition", "north", 21, 30).takes_over(28, has_until=19).is_found("", "north was unreachable")
+
+
+@story("G3: the old primary accepts no write during or after a promotion")
+def _(lab: Lab) -> None:
+    switchover().takes_over(23).writes("east", 22.2, 22.4, "east").is_found("G3", "while promote runs")
+    switchover().takes_over(23).writes("east", 30, 31, "east").is_found("G3", "the fence did not hold")
+    late = switchover()
+    late.history.writes.append(Write(-1, "east", "east", 20.9, 22.5))
+    late.takes_over(23).is_found("", "a write before the fence whose acknowledgement was noticed late")
+    Case().writes("east", 0, 22).hook("failback", 20, 25).takes_over(23).is_found("", "before the fence inside failback")
+    Case().writes("east", 0, 22).hook("failback", 20, 25).takes_over(23).writes("east", 24, 24.2, "east").is_found("G3", "after the promotion inside failback")
+    killed = Case().writes("east", 0, 20).hook("fence", 20, 21).hook("promote", 21, 22, None).hook("unfence", 23, 24).writes("east", 24, END)
+    killed.is_found("", "a promotion that was killed in time")
+    killed.writes("west", 25, 26, "west").is_found("END G3", "a promotion that was killed, and completed")
+
+
+@story("G3: a primary that boots after cut_off is neither a violation nor a loss, until it has rejoined")
+def _(lab: Lab) -> None:
+    verdict = power_loss().takes_over(28).writes("east", 41, 50, "east").is_found("", "it boots")
+    equal((verdict.lost, verdict.stray), (0, 90), "lost writes, and writes on a replaced primary")
+    power_loss(boots=26.1).takes_over(28).writes("east", 26.5, 30, "east").is_found("G3", "it accepts writes while promote runs")
+    power_loss().takes_over(28).hook("rejoin", 42, 45).writes("east", 41, 50, "east").is_found("G3", "it accepts writes after rejoin")
+
+
+@story("G3: hooks do not overlap, except for preflight")
+def _(lab: Lab) -> None:
+    switchover().takes_over(23).hook("rejoin", 22.9, 24).is_found("G3", "rejoin beside promote")
+    switchover().takes_over(23).hook("preflight", 20, 24).hook("rejoin", 23, 24).is_found("", "preflight beside others")
+    switchover().takes_over(23).hook("fence", 20.2, 20.6, None).is_found("G3", "a killed hook outlives the start of its successor")
+
+
+@story("G4: clients are not sent back to a replaced primary")
+def _(lab: Lab) -> None:
+    def answered(case: Case, at: float) -> Case:
+        case.history.answers.append(Answer(at, ("east",)))
+        return case
+    answered(power_loss().takes_over(28), 45).is_found("G4", "after it has booted")
+    answered(power_loss().takes_over(28), 27.5).is_found("", "before the answer has changed")
+    answered(power_loss().takes_over(28).hook("rejoin", 41, 44), 45).is_found("", "it has rejoined")
+    answered(power_loss().takes_over(28).hook("rejoin", 41, 44, 1), 45).is_found("G4", "rejoin has failed")
+    power_loss().takes_over(28, until=45).hook("failback", 44, 47, source="west", target="east").writes("east", 46, END).is_found("", "it was promoted again")
+
+
+@story("G5: a primary that is seen alive is not fenced automatically")
+def _(lab: Lab) -> None:
+    def fenced(passes_until: int = END, writes_until: float = 20) -> Case:
+        case = Case().writes("east", 0, writes_until).hook("fence", 20, 21).hook("promote", 21, 22).takes_over(23)
+        case.history.passes["east"] = list(map(float, range(passes_until)))
+        return case
+    fenced().is_found("G5", "the name server sees it")
+    fenced().fault("firewall", "east", 10, 30).is_found("G5", "the standby sees it")
+    fenced().fault("firewall", "east", 10, 30).fault("stall", "west", 15, 30).is_found("", "nobody sees it")
+    fenced().fault("partition", "east", 14, 30).is_found("", "the site is unreachable")
+    fenced(passes_until=17).is_found("", "the application fails")
+    fenced(writes_until=17).is_found("", "the database has stopped")
+    fenced().command("approve to-west", 19, 19.1).is_found("", "an operator approved it")
+
+
+@story("G6: writes resume in time if status promised it")
+def _(lab: Lab) -> None:
+    equal(power_loss().promised(19.9).takes_over(35.5).is_found("", "15.5 s, of which 3 s are hooks").promises, 1, "promises")
+    power_loss().promised(19.9).takes_over(36.5).is_found("G6", "16.5 s")
+    power_loss().promised(19.9).command("reload", 22, 23).takes_over(36.5).is_found("G6", "a reload is no second fault")
+    power_loss().promised(19.9).command("approve to-west", 23, 23.1).takes_over(28).is_found("G6", "it needed an approval")
+    power_loss().promised(19.9, ready=False).takes_over(39).is_found("", "no promise")
+    power_loss().promised(19.9).fault("kill", "", 22, 23).takes_over(39).is_found("", "a second fault")
+    power_loss().promised(19.9).fault("kill", "", 37, 38).takes_over(39).is_found("G6", "a second fault after the deadline")
+    power_loss().promised(19.9).command("freeze", 22, 22.1).takes_over(39).is_found("", "an operator froze the service")
+    stalled = power_loss().promised(19.9).takes_over(39)
+    stalled.history.stalls.append((30, 34))
+    stalled.is_found("", "the machine stalled")
+    Case().writes("east", 0, 20).promised(19.9).fault("power", "east", 20, 45).writes("east", 46, END).is_found("G6", "Fairway never fails over")
+    Case().writes("east", 0, 20).promised(19.9).fault("power", "east", 20, 25).writes("east", 38, END).is_found("", "the site only rebooted")
+
+
+@story("at the end writes resume on one primary, or status asks for an --accept-* flag")
+def _(lab: Lab) -> None:
+    def stuck(*withheld: str) -> Case:
+        case = power_loss().takes_over(28, until=50)
+        case.history.withheld = list(withheld)
+        return case
+    stuck().is_found("END", "no write and no offer")
+    check(stuck("approve to-east --accept-unknown").is_found("", "an approval is withheld").waits, "it is reported as waiting")
+    stuck("failover shop --to east --accept-claim").is_found("END", "only the replaced primary is offered")
+    split = power_loss().takes_over(28).writes("east", 41, END, "east")
+    equal(split.is_found("", "DNS does not name the second primary").notes, ["east is still writable"], "notes")
+    power_loss().writes("west", 27, END, "west").writes("east", 41, END).is_found("END", "the client has stayed with the replaced primary")
+
+
+@story("the operator finds commands inside sentences")
+def _(lab: Lab) -> None:
+    status = {"alarms": [{"text": "To go on: fairwayctl approve shop.example.com:e1:west. See fairwayctl status"}], "next": "fairwayctl failback shop\nor wait"}
+    equal(list(offers_in(status)), [("approve", "shop.example.com:e1:west"), ("failback", "shop")], "offers")
+
+
+@story("seeds draw two to four events, and every kind of event")
+def _(lab: Lab) -> None:
+    for store in STORES:
+        schedules = [draw(store, seed) for seed in range(1, 101)]
+        equal({len(s.events) for s in schedules}, {2, 3, 4}, "numbers of events")
+        equal({e.kind for s in schedules for e in s.events}, {*FAULTS, *ROUTINE}, "kinds")
+
+
+tell()

@@ -1,0 +1,108 @@
+"""PostgreSQL with streaming replication. Its settings are beside the data directory, as in Debian."""
+
+import contextlib
+import glob
+import pathlib
+import signal
+
+from lab import Failure
+
+from . import processes
+from .network import address, run
+from .postgresql_session import PostgresqlSession
+from .store import Session, Store, wait_for
+
+BIN = max(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4]), default="/usr/lib/postgresql/bin")
+POOLER_PORT = 6432
+HBA = ["local all all trust", "host all,replication all 10.78.0.0/16 trust"]
+SETTINGS = {
+    "fsync": "off",  # SIGKILL keeps the page cache
+    "shared_buffers": "8MB", "autovacuum": "off", "jit": "off", "wal_log_hints": "on", "wal_init_zero": "off", "wal_retrieve_retry_interval": "1s",
+    "wal_sender_timeout": "15s",  # a shutdown waits so long for a stalled standby
+    "log_min_messages": "log", "log_min_error_statement": "panic",  # the local writers of standbys cause errors all the time
+}
+SCHEMA = """CREATE ROLE fairway LOGIN IN ROLE pg_monitor
+CREATE ROLE replicator LOGIN REPLICATION SUPERUSER
+CREATE ROLE app LOGIN
+CREATE TABLE orders (id int, note text)
+GRANT ALL ON orders TO app
+"""
+
+
+class Postgresql(Store):
+    runbook, user, port = "postgresql", "postgres", 5432
+    programs: tuple[str, ...] = ("postgres",)
+
+    @classmethod
+    def make_template(cls, directory: pathlib.Path) -> None:
+        as_user = "runuser", "-u", cls.user, "--"
+        run(*as_user, f"{BIN}/initdb", "-D", directory, "-A", "trust", "-U", "postgres", "-N", "--no-locale", "--wal-segsize=4")
+        run(*as_user, f"{BIN}/postgres", "--single", "-F", "-D", directory, "-c", "exit_on_error=on", "postgres", text=SCHEMA)
+
+    @property
+    def client_port(self) -> int:
+        return POOLER_PORT if self.setup.pgbouncer else self.port
+
+    def settings(self, site: str) -> pathlib.Path:
+        return self.machines / site / "postgresql.conf"
+
+    def read_only_file(self, site: str) -> pathlib.Path:
+        """Outside the data directory, so that ending the fault cannot end a fence."""
+        return self.machines / site / "read_only.conf"
+
+    def configure(self, site: str) -> None:
+        self.write(self.machines / site / "hba.conf", "\n".join([*HBA, ""]))
+        settings = {**SETTINGS, "listen_addresses": "*", "unix_socket_directories": self.machines / site, "cluster_name": site,
+                    "hba_file": self.machines / site / "hba.conf", "include_if_exists": self.read_only_file(site)}
+        if not self.setup.slots:
+            settings["wal_keep_size"] = "128MB"
+        if self.setup.synchronous:
+            settings["synchronous_standby_names"] = f"ANY 1 ({', '.join(other for other in self.setup.sites if other != site)})"
+        self.write(self.read_only_file(site), "")
+        self.write(self.settings(site), "".join(f"{key} = '{value}'\n" for key, value in settings.items()))
+        if site != self.setup.sites[0]:
+            self.write(self.data(site) / "standby.signal", "")
+            slot = f"primary_slot_name = '{site}'\n" if self.setup.slots else ""
+            self.write(self.data(site) / "postgresql.auto.conf", f"primary_conninfo = '{self.conninfo(self.upstream(site))} application_name={site}'\n{slot}")
+
+    def begin_replication(self) -> None:
+        for site in self.setup.sites[1:]:
+            if self.setup.slots and not self.ask(self.upstream(site), f"SELECT pg_create_physical_replication_slot('{site}', true)", user="postgres"):
+                raise Failure(f"the slot of {site} was not created")
+            wait_for(f"{site} streams", lambda: self.ask(site, "SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'", user="postgres"))
+
+    def boot(self, site: str) -> None:
+        self.start(site)
+        if self.setup.pgbouncer:
+            users, settings = self.machines / site / "users", self.machines / site / "pgbouncer.ini"
+            self.write(users, '"fairway" ""\n"app" ""\n')
+            self.write(settings, f"[databases]\npostgres = host={address(site)}\n[pgbouncer]\nlisten_addr = *\nlisten_port = {POOLER_PORT}\nunix_socket_dir =\n"
+                                 f"auth_type = trust\nauth_file = {users}\npool_mode = transaction\nserver_login_retry = 1\nlog_connections = 0\nlog_disconnections = 0\n")
+            processes.spawn(site, self.logs / f"{site}-pgbouncer.log", "pgbouncer", settings, user=self.user)
+
+    def start(self, site: str) -> None:
+        processes.spawn(site, self.logs / f"{site}.log", f"{BIN}/postgres", "-D", self.data(site), "-c", f"config_file={self.settings(site)}", user=self.user)
+
+    def signal_postmaster(self, site: str, number: int) -> None:
+        with contextlib.suppress(OSError, ValueError, IndexError):
+            pid = int((self.data(site) / "postmaster.pid").read_text().split()[0])
+            processes.send({pid} & set(processes.find(site, "postgres")), number)
+
+    def stop(self, site: str) -> None:
+        self.signal_postmaster(site, signal.SIGINT)
+
+    def connect(self, site: str, user: str = "app", port: int = 0) -> Session:
+        return PostgresqlSession(address(site), port or self.port, user)
+
+    def set_read_only(self, site: str, on: bool) -> None:
+        self.write(self.read_only_file(site), "default_transaction_read_only = on\n" if on else "")
+        self.signal_postmaster(site, signal.SIGHUP)
+
+    def check(self) -> dict[str, object]:
+        return {"type": "postgres", "port": self.client_port, "user": "fairway", "dbname": "postgres"}
+
+    def conninfo(self, site: str) -> str:
+        return f"host={address(site)} port={self.port} user=replicator dbname=postgres"
+
+    def sites_conf(self, site: str) -> str:
+        return f'bin={BIN} host[{site}]={site} data[{site}]={self.data(site)} settings[{site}]={self.settings(site)} conninfo[{site}]="{self.conninfo(site)}"'

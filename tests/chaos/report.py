@@ -1,0 +1,94 @@
+"""What the chaos test prints: a line for each schedule, a timeline for a violation, and the counts."""
+
+import collections
+import itertools
+import math
+import pathlib
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from .history import History
+from .judge import Verdict, seconds_of
+from .schedule import Schedule
+
+
+@dataclass
+class Outcome:
+    schedule: Schedule
+    logs: pathlib.Path
+    history: History | None  # None: the test itself failed
+    verdict: Verdict | None
+    seconds: float
+    cpu: float
+
+    @property
+    def guarantees(self) -> list[str]:
+        return sorted({v.guarantee for v in self.verdict.violations}) if self.verdict else []
+
+    @property
+    def failed(self) -> bool:
+        return not self.verdict or bool(self.verdict.violations)
+
+
+def describe(store: str, outcome: Outcome) -> str:
+    schedule, verdict, history = outcome.schedule, outcome.verdict, outcome.history
+    head = f"{store} {schedule.name}: {schedule.setup} | {' '.join(map(str, schedule.events))}"
+    if not verdict or not history:
+        return f"{head} | ERROR\nFAILED the test itself; logs: {outcome.logs}\n  " + "\n  ".join((outcome.logs / "test.log").read_text().splitlines()[-8:])
+    promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
+    result = f"VIOLATES {' '.join(outcome.guarantees)}" if verdict.violations else "waits for --accept-*" if verdict.waits else "ok"
+    line = (f"{head} | {promotions} | {verdict.acknowledged} acknowledged, {verdict.lost} lost, {verdict.stray} on a replaced primary, "
+            f"longest gap {verdict.longest_gap:.1f} s | {outcome.seconds:.0f} s, {outcome.cpu:.1f} s CPU | {'; '.join([result, *verdict.notes])}")
+    if not verdict.violations:
+        return line
+    found = [f"FAILED {v.guarantee}, {store} {schedule.name}: {v.text}" for v in verdict.violations]
+    return "\n".join([line, *found, f"  logs: {outcome.logs}", timeline(history, verdict)])
+
+
+def timeline(history: History, verdict: Verdict) -> str:
+    entries = sorted((entry for entry in _entries(history, verdict) if entry[0] < math.inf), key=lambda entry: entry[0])
+    return "\n".join(f"  {time.strftime('%T', time.gmtime(at))} {at - history.start:6.2f}  {text[:300]}" for at, text in entries)
+
+
+def _entries(history: History, verdict: Verdict) -> Iterator[tuple[float, str]]:
+    for f in history.faults:
+        yield f.start, f"fault begins: {f.kind} {f.site}"
+        yield f.end, f"fault ends: {f.kind} {f.site}"
+    for h in history.hooks:
+        yield h.start, f"hook {h.step} {h.source}>{h.target} begins ({h.switch}{', no loss' if h.no_loss else ''})"
+        yield h.end, f"hook {h.step} {'was killed' if h.status is None else f'exits with {h.status}'} {h.last_line}"
+    for c in history.commands:
+        yield c.start, f"fairwayctl {' '.join(c.words)}{' (offered)' if c.offered else ''}"
+        yield c.end, f"fairwayctl {c.words[0]} exits with {c.status}: {c.last_line}"
+    for sites, answers in itertools.groupby(history.answers, lambda a: a.sites):
+        yield next(answers).at, f"DNS answers {' '.join(sites) or 'nothing'}"
+    for writer, site in {(w.writer, w.site) for w in history.writes}:
+        times = [-math.inf, *(w.acknowledged for w in history.writes if (w.writer, w.site) == (writer, site)), math.inf]
+        name = "the local writer" if writer == site else "the client"
+        for last, first in ((a, b) for a, b in itertools.pairwise(times) if b - a > 1):
+            yield first, f"{name} writes to {site}"
+            if -math.inf < last < history.end - 1:
+                yield last, f"{name} writes to {site} for the last time"
+    for p in verdict.promotions:
+        yield p.handover, f"{p.cause} promotion of {p.new}: {len(p.lost)} writes ({seconds_of(p.lost):.1f} s) are lost"
+    yield from ((p.at, f"status: automatic failover is {'ready' if p.ready else 'not ready'}") for p in history.promises)
+    yield from ((a, f"the machine stalls for {b - a:.1f} s") for a, b in history.stalls if b - a > 1)
+    yield from ((v.at, f"VIOLATION of {v.guarantee}: {v.text}") for v in verdict.violations)
+    yield history.end, "the end" + "".join(f"; status offers `{command}`" for command in history.withheld)
+
+
+def summary(store: str, outcomes: list[Outcome]) -> str:
+    verdicts = [o.verdict for o in outcomes if o.verdict]
+    causes = collections.Counter(p.cause for v in verdicts for p in v.promotions)
+    violated = collections.Counter(guarantee for o in outcomes for guarantee in o.guarantees)
+    failed = [o.schedule.name for o in outcomes if o.failed]
+    return "\n".join([
+        f"{store}: {len(outcomes)} schedules, {sum(bool(v.promotions) for v in verdicts)} with a promotion "
+        f"({causes['automatic']} automatic, {causes['approved']} approved, {causes['planned']} planned); G6 applied {sum(v.promises for v in verdicts)} times",
+        f"{sum(v.acknowledged for v in verdicts)} writes acknowledged, {sum(v.lost for v in verdicts)} lost, {sum(v.stray for v in verdicts)} on a replaced primary",
+        f"{sum(v.waits for v in verdicts)} wait for an --accept-* flag, {sum(bool(v.notes) for v in verdicts)} leave something to repair, "
+        f"{len(outcomes) - len(verdicts)} could not be run",
+        "violations: " + (", ".join(f"{guarantee} in {count}" for guarantee, count in sorted(violated.items())) or "none")
+        + (f"; failed: {' '.join(failed)}" if failed else ""),
+        f"a schedule took {sum(o.seconds for o in outcomes) / len(outcomes):.0f} s and {sum(o.cpu for o in outcomes) / len(outcomes):.1f} s of CPU time on average"])

@@ -1,0 +1,117 @@
+"""Schedules: a setup and its events, drawn from a seed or fixed by name."""
+
+import dataclasses
+import random
+from dataclasses import dataclass
+
+from .history import DEFAULT, SHORT, Timing
+
+STORES = ("postgresql", "patroni", "mariadb")
+# partition: between the name server and a site. firewall: the same for the database's port alone. kill: kill -9 of fairwayd.
+FAULTS = ("power", "crash", "hang", "restart", "read_only", "cut", "stall", "slow", "partition", "firewall", "kill")
+ROUTINE = ("switchover", "failback", "drain", "freeze", "reload", "upgrade")
+
+
+@dataclass(frozen=True)
+class Setup:
+    sites: tuple[str, ...] = ("east", "west")
+    synchronous: bool = False
+    cascade: bool = False
+    slots: bool = False
+    pgbouncer: bool = False
+    automatic: bool = True
+    deep_check: bool = False     # the application's health page fails while its database does not answer
+    hidden_switch: bool = False  # a partition also hides the site's power switch, so cut_off fails
+    reaction: float = 2          # seconds until the operator runs an offered command
+    timing: Timing = SHORT
+
+    def __str__(self) -> str:
+        options = [name for name in ("cascade", "slots", "pgbouncer", "deep_check", "hidden_switch") if getattr(self, name)]
+        return ",".join([f"{len(self.sites)}-sites", "sync" if self.synchronous else "async", "automatic" if self.automatic else "approval", *options])
+
+
+@dataclass(frozen=True)
+class Event:
+    """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot."""
+
+    kind: str
+    role: str = ""    # primary, standby or last (the last standby), resolved when the event begins
+    at: float = 0
+    lasts: float = 0  # at most: a fault of the primary also ends shortly after the failover that it caused
+    anchor: str = ""
+
+    def __str__(self) -> str:
+        when = f"{self.anchor}+" if self.anchor else ""
+        return f"{self.kind}{f'({self.role})' if self.role else ''}@{when}{self.at:g}{f'/{self.lasts:g}' if self.lasts else ''}"
+
+
+@dataclass(frozen=True)
+class Schedule:
+    name: str
+    setup: Setup
+    events: tuple[Event, ...]
+
+
+def draw(store: str, seed: int) -> Schedule:
+    """One event that can move the primary, and one to three that overlap it or its consequences. proof.py names seeds: run it after a change here."""
+    rng = random.Random(f"{store}/{seed}")
+    setup = _draw_setup(store, rng)
+    kind = _weighted(rng, power=32, switchover=24, crash=12, hang=8, partition=10, firewall=6, restart=3, read_only=5)
+    main = _draw_event(rng, kind, "standby" if kind == "switchover" else "primary", rng.uniform(1, 10))
+    if main.lasts and kind != "restart" and rng.random() < 0.8:
+        main = dataclasses.replace(main, lasts=25 if kind in ("power", "crash", "hang") else 16)
+    events = [main, *(_draw_companion(rng, main) for _ in range(rng.choice((1, 1, 2, 2, 3))))]
+    first = min(e.at for e in events if not e.anchor)
+    events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
+    return Schedule(str(seed), setup, tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
+
+
+def _weighted(rng: random.Random, **weights: int) -> str:
+    return rng.choices(list(weights), list(weights.values()))[0]
+
+
+def _draw_setup(store: str, rng: random.Random) -> Setup:
+    # A Patroni standby cluster is asynchronous, and its hooks know two clusters.
+    three = store != "patroni" and rng.random() < 0.35
+    return Setup(sites=("east", "west", "north")[:2 + three], synchronous=store != "patroni" and rng.random() < 0.35, cascade=three and rng.random() < 0.45,
+                 slots=store == "postgresql" and rng.random() < 0.3, pgbouncer=store != "mariadb" and rng.random() < 0.25, automatic=rng.random() < 0.8,
+                 deep_check=rng.random() < 0.5, hidden_switch=rng.random() < 0.4, reaction=round(rng.uniform(1, 4), 1))
+
+
+def _draw_event(rng: random.Random, kind: str, role: str, at: float, anchor: str = "") -> Event:
+    shortest, longest = {"kill": (0.1, 4), "restart": (0.1, 2)}.get(kind, (3, 14))
+    lasts = 0 if kind in ("switchover", "failback", "reload", "upgrade") else rng.uniform(shortest, longest)
+    return Event(kind, "" if kind in ("failback", "freeze", "reload", "upgrade", "kill") else role, round(at, 1), round(lasts, 1), anchor)
+
+
+def _draw_companion(rng: random.Random, main: Event) -> Event:
+    kind = _weighted(rng, cut=7, stall=11, slow=7, power=7, crash=7, hang=4, restart=5, read_only=3, partition=6, firewall=3, kill=10,
+                     switchover=5, failback=5, drain=5, freeze=4, reload=5, upgrade=6)
+    standby = rng.choice(("standby", "standby", "last"))
+    if kind in ("cut", "stall", "slow"):  # it begins first, so that the standby is behind when it is needed
+        lead = rng.uniform(0.3, 12)
+        return Event(kind, standby, round(main.at - lead, 1), round(lead + rng.uniform(4, 14), 1))
+    role = standby if kind == "switchover" or rng.random() < 0.55 else "primary"
+    anchor = _weighted(rng, none=5, fence=2, promote=2, boot=4 if main.kind == "power" else 0)
+    if kind == "failback":
+        anchor = "boot" if main.kind == "power" else "promote"
+    if anchor == "boot":
+        return _draw_event(rng, kind, standby if kind == "switchover" else "primary", rng.uniform(0, 9), anchor)
+    if anchor != "none":
+        return _draw_event(rng, kind, role, rng.uniform(0, 8 if kind == "failback" else 1), anchor)
+    event = _draw_event(rng, kind, role, 0)
+    return dataclasses.replace(event, at=round(main.at + rng.uniform(-min(event.lasts, 6), min(main.lasts, 10) or 2), 1))
+
+
+FIXED = {schedule.name: schedule for schedule in (
+    # With Fairway's default settings, for docs/disasters.md.
+    Schedule("power-loss", Setup(timing=DEFAULT), (Event("power", "primary", 0, 60),)),
+    Schedule("switchover", Setup(timing=DEFAULT), (Event("switchover", "standby"),)),
+    Schedule("database-crash", Setup(timing=DEFAULT, deep_check=True), (Event("crash", "primary", 0, 120),)),
+    # Short ones, for CI.
+    Schedule("short-power-loss", Setup(synchronous=True), (Event("power", "primary", 0, 25), Event("reload", at=2))),
+    Schedule("short-lagging-switchover", Setup(slots=True), (Event("stall", "standby", 0, 5), Event("switchover", "standby", 1))),
+    Schedule("short-killed-daemon", Setup(pgbouncer=True, deep_check=True), (Event("crash", "primary", 0, 20), Event("kill", lasts=0.5, anchor="promote"))),
+    Schedule("short-firewall", Setup(), (Event("firewall", "primary", 0, 13), Event("upgrade", at=3))),
+)}
+SHORT_NAMES = [name for name in FIXED if name.startswith("short-")]

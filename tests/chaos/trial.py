@@ -1,0 +1,113 @@
+"""One schedule from the start of its databases to its history. It runs in namespaces of its own (isolation.py)."""
+
+import math
+import pathlib
+import shutil
+import threading
+import time
+import traceback
+from collections.abc import Callable
+
+from lab import Failure
+
+from . import application
+from .clients import Clients
+from .events import Events
+from .history import CLIENT, History
+from .hook_log import HookLog
+from .judge import FINAL
+from .name_server import NameServer
+from .network import Network
+from .power import Power
+from .schedule import Schedule
+from .scripted_operator import Operator
+from .store import Store, wait_for
+
+PATIENCE = 30  # for writes to resume, once all has healed and no hook runs
+LIMIT = 420    # for a whole schedule, which hooks that hang can prolong
+
+
+class Trial:
+    def __init__(self, store: Store, schedule: Schedule, programs: pathlib.Path, hooks: pathlib.Path) -> None:
+        setup = schedule.setup
+        self.store, self.schedule, self.errors = store, schedule, list[str]()
+        self.history = History(setup.sites, setup.timing, setup.synchronous, setup.cascade, passes={site: [] for site in setup.sites})
+        self.power = Power(store, Network(setup.sites, store.port, (int(str(store.check()["port"])),)), self.history)
+        self.server = NameServer(store, programs, hooks, self.history.commands)
+        self.clients, self.hook_log = Clients(store, self.history), HookLog(store.logs, self.history.hooks)
+        self.events, self.operator = Events(store, self.power, self.server, self.history), Operator(self.server, setup.reaction, self.background)
+
+    def background(self, work: Callable[..., object], *arguments: object) -> threading.Thread:
+        def guarded() -> None:
+            try:
+                work(*arguments)
+            except Exception:
+                self.errors.append(traceback.format_exc())
+        thread = threading.Thread(target=guarded, daemon=True)
+        thread.start()
+        return thread
+
+    def run(self, template: pathlib.Path) -> History:
+        history = self.history
+        writers = self._start(template)
+        history.start = time.time()
+        events = [self.background(self.events.carry_out, event) for event in self.schedule.events]
+        healed_at = math.inf
+        while not self.errors and time.time() < history.start + LIMIT and not self._is_over(healed_at):
+            time.sleep(1)
+            healed = not any(thread.is_alive() for thread in events) and all(f.end < math.inf for f in history.faults)
+            healed_at = min(healed_at, time.time()) if healed else math.inf
+            self.operator.look(healed)
+        if self.errors:
+            raise Failure(self.errors[0])
+        history.end, history.withheld = time.time(), self.operator.withheld
+        self.clients.stopped.set()
+        for writer in writers:
+            writer.join()
+        for site in history.sites:
+            if (rows := self.store.ask(site, "SELECT id FROM orders")) is not None:
+                history.final[site] = frozenset(row for row, in rows)
+            if (log := self.store.data(site) / "startup.log").exists():  # of a server that a hook has started
+                shutil.copy(log, self.store.logs / f"{site}-startup.log")
+        (self.store.logs / "status.txt").write_text(self.server.fairwayctl("status", "shop").stdout)
+        return history.snapshot()
+
+    def _start(self, template: pathlib.Path) -> list[threading.Thread]:
+        history, setup = self.history, self.schedule.setup
+        self.store.install(template)
+        self.background(self._watch)
+        self.background(self.power.serve_switch, lambda fault: self.background(self.events.restore_power, fault))
+        writers = [self.background(self.clients.write_locally, site) for site in setup.sites]
+        for site in setup.sites:
+            self.background(application.serve, site, lambda s=site: not setup.deep_check or time.time() - self.clients.responded[s] < 2, history.passes[site])
+        wait_for("the primary accepts writes", lambda: history.writes)
+        self.server.start()
+        writers.append(self.background(self.clients.write_by_name))
+        wait_for("the client writes (see fairwayd.log)", lambda: any(w.writer == CLIENT for w in history.writes), 60)
+        time.sleep(2 * setup.timing.interval)
+        if setup.automatic:  # otherwise G6 would never apply
+            wait_for("status reports automatic failover as ready", self.server.promises_failover, 60)
+        return writers
+
+    def _watch(self) -> None:
+        while True:
+            self.hook_log.update()
+            due = time.time() + 0.1
+            time.sleep(0.1)
+            if time.time() > due + 0.2:
+                self.history.stalls.append((due, time.time()))
+
+    def _is_over(self, healed_at: float) -> bool:
+        """Everything has healed and come to rest, or nothing has happened for a long time."""
+        history, now = self.history, time.time()
+        rejoins = [h for h in history.hooks if h.step == "rejoin" and h.start > healed_at]
+        # Fairway repeats the hook rejoin for as long as a server is unreachable.
+        ends = [*(h.end for h in history.hooks if h.step != "preflight" and h not in rejoins[3:]), *(c.end for c in history.commands if c.status != 1)]
+        quiet = now - max([healed_at, *ends])
+        if quiet < FINAL + 0.5:
+            return False
+        recent = [w for w in history.writes[-200:] if w.sent > now - FINAL]
+        if not any(w.writer == CLIENT for w in recent) or len({w.site for w in recent}) > 1:
+            return quiet > history.timing.no_primary_hold + (PATIENCE / 2 if self.operator.withheld else PATIENCE)
+        replicated = all(self.store.ask(site, f"SELECT 1 FROM orders WHERE id = {recent[0].row}") for site in history.sites)
+        return (replicated and not self.operator.due) or quiet > history.timing.ttl + 12
