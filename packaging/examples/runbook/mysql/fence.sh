@@ -1,0 +1,19 @@
+#!/bin/bash
+# Hook `fence`: after it, the server of the old site accepts no write, also after a restart.
+#
+# A server that answers becomes read-only and keeps running, so that its replicas can fetch the rest of its binary log.
+# One that hangs is killed. The site is cut off only if its machine does not answer or the server cannot be killed.
+set -euo pipefail
+# shellcheck source=common.sh
+. "$(dirname "$(readlink -f "$0")")/common.sh"
+[ -n "$from" ] || { echo "no site is left: nothing to fence"; exit 0; }
+
+status=0
+at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss" || status=$?
+((status != 0)) || { echo "$said"; exit 0; }
+((status == SILENT || status == HUNG)) || fail "$said"
+[ -z "$no_loss" ] || fail "$said; a planned switch cuts nothing off"
+declare -F cut_off >/dev/null || fail "$said, and $configuration has no cut_off: make sure that the server is off"
+echo "$said"
+cut_off "$from" || fail "$from could not be cut off: make sure that its server is off"
+echo "cut off $from"

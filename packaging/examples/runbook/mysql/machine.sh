@@ -1,0 +1,471 @@
+# shellcheck shell=bash disable=SC2154,SC2016
+# The part of the hooks that runs on a database machine. `at` in common.sh sends it, after the site's settings.
+set -euo pipefail
+export LC_ALL=C
+echo '--- fairway'
+
+fail() { echo "$site: $*"; exit 1; }
+hung() { echo "$site: $*"; exit 70; }
+
+[ -d "$data/mysql" ] || fail "$data is not a data directory that $(id -un) can read: correct data[$site]"
+[ -O "$data" ] || fail "$data does not belong to $(id -un): correct host[$site]"
+version=$(eval "$server --version" 2>&1) || fail "cannot run server[$site]: $version"
+if [[ $version == *MariaDB* ]]; then
+    mariadb=1 REPLICA=SLAVE READ_ONLY=read_only
+else
+    mariadb='' REPLICA=REPLICA READ_ONLY=super_read_only
+fi
+
+# ---- SQL
+
+run_client() { # STATEMENTS OPTION...
+    local statements=$1
+    shift
+    printf '%s;\n' "$statements" | timeout -s KILL "${patience:-10}" bash -c "$client --batch $*"
+}
+
+sql() { run_client "$1" --skip-column-names 2> >(grep -v -i 'warning' >&2); }
+
+quote() { local text=${1//\\/\\\\}; printf "'%s'" "${text//\'/\'\'}"; }
+
+# The server's process, also while it is starting and has written no pid file.
+processes() {
+    local process name inodes
+    inodes=$(stat -c %i "$data/ibdata1" "$data/aria_log_control" 2>/dev/null | paste -sd '|') || true
+    for process in /proc/[0-9]*; do
+        read -r name 2>/dev/null <"$process/comm" || continue
+        [[ $name == mysqld || $name == mariadbd ]] || continue
+        # The working directory of a process that has changed its user is hidden, but its file locks are not.
+        if [[ $process/cwd -ef $data ]] || grep -Eq " ${process#/proc/} [0-9a-f:]+:($inodes) " /proc/locks; then echo "${process#/proc/}"; fi
+    done
+}
+
+# Status 0: the server answers. 1: it does not run. 2: it runs and does not answer. A refused login ends the script.
+answers() {
+    local output status=0
+    output=$(run_client 'SELECT @@datadir' --skip-column-names 2>&1) || status=$?
+    if ((status == 0)); then
+        [[ ${output##*$'\n'} -ef $data ]] || fail "client[$site] reaches the server of ${output##*$'\n'}, not that of $data"
+        return 0
+    fi
+    # 1040: too many connections; 1053: shutting down; 2002, 2003: nothing listens; 2006, 2013: connection lost.
+    [[ $status == 137 || $output =~ ERROR\ (1040|1053|2002|2003|2006|2013) ]] || fail "client[$site] cannot log in: ${output//$'\n'/ }"
+    [ -n "$(processes)" ] || return 1
+    return 2
+}
+
+declare -A replica
+read_replica() {
+    local line name='' output
+    replica=()
+    output=$(run_client "SHOW $REPLICA STATUS" --vertical --column-names 2>&1) || fail "cannot read the replication status: $output"
+    while read -r line; do
+        if [[ $line =~ ^([A-Z][A-Za-z_]+):\ ?(.*) ]]; then
+            name=${BASH_REMATCH[1]/Slave/Replica} name=${name/Master/Source}
+            replica[$name]=${BASH_REMATCH[2]}
+        elif [ -n "$name" ]; then
+            replica[$name]+=$line # a GTID set has a line for each server
+        fi
+    done < <(echo "$output")
+}
+
+# MariaDB and MySQL's two plugins differ in these names. The output is empty without semi-synchronous replication.
+semi_variable() { sql "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE '^rpl_semi_sync_($1)$'"; }
+SOURCE_SIDE='(master|source)_enabled' REPLICA_SIDE='(slave|replica)_enabled'
+
+# ---- The stored role: fairway.cnf has the server's options, and the state of the hooks as comments.
+
+# role             fenced, replica, promoting or primary
+# events           event_scheduler before the fence
+# source_side      an option that overrides semi-synchronous replication as a primary; replica_side: as a replica
+# semi_wanted      ON while semi-synchronous replication has to be restored here
+# semi_as_standby  whether the source side was enabled here before the promotion
+# token            the highest FAIRWAY_TOKEN that changed this server
+declare -A state
+load() {
+    local mark entry
+    state=([role]='' [events]='' [source_side]='' [replica_side]='' [semi_wanted]='' [semi_as_standby]='' [token]='')
+    [ -e "$data/fairway.cnf" ] || return 0
+    while read -r mark entry; do
+        [ "$mark" != '#:' ] || state[${entry%%=*}]=${entry#*=}
+    done <"$data/fairway.cnf"
+}
+load
+
+replace() { cat >"$1.new" && chmod 640 "$1.new" && sync "$1.new" && mv "$1.new" "$1" && sync "$data"; } # FILE
+
+option_file() {
+    local name
+    echo "# Written by Fairway's hooks. To lift a fence, run unfence.sh or rejoin.sh."
+    for name in "${!state[@]}"; do echo "#: $name=${state[$name]}"; done
+    echo '[mysqld]'
+    case ${state[role]} in
+    primary) printf '%s=OFF\n' read_only "$READ_ONLY" | uniq ;;
+    fenced | replica) printf '%s=ON\n' read_only "$READ_ONLY" | uniq && echo event_scheduler=OFF ;;
+    promoting) printf '%s=ON\n' read_only "$READ_ONLY" | uniq ;;
+    esac
+    if [ "${state[role]}" = fenced ]; then
+        [ -z "$mariadb" ] || echo "init_file=$data/fairway.sql"
+        # SET PERSIST outranks option files.
+        ! grep -qs 'read_only"' "$data/mysqld-auto.cnf" || echo persisted_globals_load=OFF
+    fi
+    for name in source_side replica_side; do echo "${state[$name]:+loose_${state[$name]}}"; done
+}
+
+store() { option_file | replace "$data/fairway.cnf"; }
+
+# The value that the option files give to an option; ON for one without a value.
+configured() { # PATTERN
+    eval "$server --print-defaults" | tr ' ' '\n' | sed -En "s/^--(loose[-_])?$1\$/ON/p; s/^--(loose[-_])?$1=//p" | tail -n 1
+}
+
+# Fails unless the server will read fairway.cnf when it starts.
+check_included() {
+    local process first files=(/etc/my.cnf /etc/my.cnf.d /etc/mysql ~/.my.cnf)
+    for process in $(processes); do
+        first=$(tr '\0' '\n' <"/proc/$process/cmdline" | sed -n 2p)
+        [[ $first != --no-defaults && ($first != --defaults-* || $server == *"${first#*=}"*) ]] ||
+            fail "the server was started with $first, so server[$site] does not describe it and a fence would not survive a restart"
+    done
+    if [[ $server =~ --defaults-(extra-)?file=[\"\']?([^\ \"\']+) ]]; then
+        [ -n "${BASH_REMATCH[1]}" ] || files=()
+        files+=("${BASH_REMATCH[2]}")
+    fi
+    [[ $(eval "$server --print-defaults") == *"$data/fairway.sql"* ]] || grep -REqs '^!include +.*/fairway\.cnf *$' "${files[@]}" ||
+        fail "a fence would not survive a restart: end the server's option file with \"!include $data/fairway.cnf\""
+}
+
+# Every change begins here. It waits for a change that a killed hook left running, and yields to a later hook.
+begin_change() {
+    exec 9<"$data"
+    flock -w 15 9 || fail "another hook is changing this server: run the step again"
+    load
+    [ -n "$token" ] || return 0
+    ((${state[token]:-0} <= token)) || fail "hook number ${state[token]} has changed this server, so number $token does nothing (see $data/fairway.cnf)"
+    state[token]=$token
+}
+
+# ---- Accounts that write in spite of read_only (MariaDB has no super_read_only)
+
+# Fills a temporary table with the accounts that have SUPER (bit 15) or READ ONLY ADMIN (bit 33), or that may execute
+# (bit 18) a routine which runs with such rights; directly, through roles, or through PUBLIC. One statement a line.
+find_privileged() {
+    local name own exempt="'mariadb.sys'"
+    own=$(eval "$client --help" | sed -n 's/^user  *//p')
+    [[ -n $own && $own != '(No default value)' ]] || own=$(id -un)
+    for name in $administrators "$own"; do exempt+=", $(quote "$name")"; done
+    local access="CAST(JSON_VALUE(Priv, '\$.access') AS UNSIGNED)"
+    local inherit="UNION SELECT m.User, m.Host FROM mysql.roles_mapping m JOIN r ON m.Role = r.User AND r.Host = ''
+        UNION SELECT g.User, g.Host FROM mysql.global_priv g JOIN r ON r.User = 'PUBLIC' AND r.Host = '') SELECT * FROM r"
+    local statements=(
+        "SET SESSION sql_log_bin = 0"
+        "CREATE TEMPORARY TABLE mysql.fairway_admins ENGINE=MEMORY WITH RECURSIVE r AS (
+            SELECT User, Host FROM mysql.global_priv WHERE $access & (1 << 15 | 1 << 33) $inherit"
+        "CREATE TEMPORARY TABLE mysql.fairway_routines ENGINE=MEMORY SELECT db, name FROM mysql.proc JOIN mysql.fairway_admins
+            ON BINARY definer = CONCAT(User, '@', Host)
+            WHERE security_type = 'DEFINER' AND db NOT IN ('mysql', 'sys') AND sql_data_access NOT IN ('NO_SQL', 'READS_SQL_DATA')"
+        "INSERT INTO mysql.fairway_admins WITH RECURSIVE r AS (
+            SELECT User, Host FROM mysql.global_priv, mysql.fairway_routines WHERE $access & 1 << 18
+            UNION SELECT User, Host FROM mysql.db d JOIN mysql.fairway_routines f ON f.db LIKE d.Db WHERE Execute_priv = 'Y'
+            UNION SELECT User, Host FROM mysql.procs_priv p JOIN mysql.fairway_routines f ON f.db = p.Db AND f.name = p.Routine_name
+            $inherit"
+        "DELETE FROM mysql.fairway_admins WHERE User IN ($exempt) OR JSON_EXISTS((SELECT Priv FROM mysql.global_priv g
+            WHERE g.User = fairway_admins.User AND g.Host = fairway_admins.Host), '\$.is_role')"
+    )
+    printf '%s;\n' "${statements[@]//$'\n'/}"
+}
+
+lock_privileged() {
+    find_privileged
+    echo "UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '\$.account_locked', true, '\$.fairway_locked', true)" \
+        "WHERE (User, Host) IN (SELECT * FROM mysql.fairway_admins) AND IFNULL(JSON_EXTRACT(Priv, '\$.account_locked'), '') NOT LIKE 'true';"
+    echo "FLUSH LOCAL PRIVILEGES;"
+}
+
+CLIENTS="FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND COMMAND NOT LIKE 'Binlog Dump%' AND COMMAND <> 'Daemon'
+    AND USER NOT IN ('system user', 'event_scheduler')"
+
+# A commit that waits for a replica is never acknowledged once its connection is closed.
+end_sessions() {
+    sessions=$(sql "SELECT ID $CLIENTS") || return
+    # shellcheck disable=SC2086 # one statement for each number
+    [ -z "$sessions" ] || run_client "$(printf 'KILL %s;' $sessions) DO 0" --force >/dev/null 2>&1 || true
+}
+
+stop_writes() {
+    local patience=5 round
+    [ -z "$mariadb" ] || sql "$(cat "$data/fairway.sql") DO 0" || return
+    [ "$(sql 'SELECT @@event_scheduler')" != ON ] || sql 'SET GLOBAL event_scheduler = OFF' || return
+    for round in 1 2 3; do
+        ((round < 3)) && end_sessions || return
+        ! sql "SET SESSION lock_wait_timeout = 3; SET GLOBAL $READ_ONLY = ON" || break
+    done
+    [ -n "$mariadb" ] || sql 'RESET PERSIST IF EXISTS read_only; RESET PERSIST IF EXISTS super_read_only' || return
+    end_sessions || return
+    for round in {1..15}; do
+        [ "$(sql "SELECT @@$READ_ONLY + 0, COUNT(*) $CLIENTS AND ID IN (0${sessions:+, ${sessions//$'\n'/,}})")" != $'1\t0' ] || return 0
+        sleep 0.2
+    done
+    return 1
+}
+
+# SIGKILL, because an orderly shutdown would release the commits that wait for a replica.
+kill_server() {
+    local round running
+    for round in {1..25}; do
+        running=$(processes)
+        [ -n "$running" ] || return 0
+        # shellcheck disable=SC2086 # a list of numbers
+        kill -KILL $running 2>/dev/null || true
+        sleep 0.2
+    done
+    hung "the server cannot be killed"
+}
+
+# ---- What the hooks call
+
+ping() { :; }
+
+facts() {
+    local status=0 name values output
+    answers || status=$?
+    ((status != 2)) || hung "the server runs but does not answer client[$site]"
+    for name in role semi_wanted semi_as_standby; do echo "$name=${state[$name]}"; done
+    ((status == 0)) || { printf '%s\n' running=no source= read_only=; return 0; }
+    if [ -n "$mariadb" ]; then
+        values="@@server_id, CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos), @@gtid_current_pos"
+    else
+        values="@@server_uuid, REPLACE(@@gtid_executed, '\\n', ''), REPLACE(@@gtid_executed, '\\n', '')"
+    fi
+    output=$(sql "SELECT CONCAT_WS('|', @@read_only + 0, $values)")
+    IFS='|' read -r -a values < <(echo "$output")
+    read_replica
+    printf '%s\n' running=yes "read_only=${values[0]}" "id=${values[1]}" "history=${values[2]:-}" "position=${values[3]:-}" \
+        "source=${replica[Source_Host]:+${replica[Source_Host]}:${replica[Source_Port]}}" \
+        "threads=${replica[Replica_IO_Running]:-} ${replica[Replica_SQL_Running]:-}" \
+        "error=${replica[Last_IO_Error]:-}${replica[Last_SQL_Error]:-}" "semi=$(semi_variable "$SOURCE_SIDE" | cut -f 2)"
+}
+
+fence() { # PLANNED
+    local status=0
+    begin_change
+    answers || status=$?
+    [[ -z $1 || $status == 0 ]] || fail "the server does not answer, so a switch without loss is impossible"
+    check_included
+    [[ $status != 0 || ${state[role]} == fenced || ${state[role]} == replica ]] || state[events]=$(sql 'SELECT @@event_scheduler')
+    state[role]=fenced
+    if ! { [ -z "$mariadb" ] || lock_privileged | replace "$data/fairway.sql"; } || ! store; then
+        [ -z "$1" ] || fail "cannot store the fence in $data"
+        kill_server
+        hung "the server was killed, but the fence cannot be stored in $data"
+    fi
+    [ "$(configured 'read[-_]only')" = ON ] || fail "a later option overrides the fence: move \"!include $data/fairway.cnf\" to the end"
+    if ((status == 0)) && stop_writes; then
+        echo "the server of $site is read-only, and stays so after a restart"
+        return 0
+    fi
+    [ -z "$1" ] || fail "the server did not become read-only: a commit may be waiting for a replica"
+    kill_server
+    echo "the server of $site is stopped, and will start read-only"
+}
+
+start_server() {
+    local status=0
+    answers || status=$?
+    if ((status == 1)); then
+        [ "${state[role]}" = fenced ] || fail "the server does not run: start it"
+        setsid -w bash -c "$start" >"$data/fairway.start.log" 2>&1 || fail "start[$site] failed: $(tail -n 1 "$data/fairway.start.log")"
+    fi
+    until answers; do sleep 1; done
+}
+
+# Prints the transactions of another server that this one lacks.
+missing() { # HISTORY POSITION ID
+    if [ -z "$mariadb" ]; then
+        sql "SELECT REPLACE(GTID_SUBTRACT('$1', @@gtid_executed), '\\n', '')"
+        return
+    fi
+    # The sequence numbers of two branches overlap, so each writer's last transaction is compared. A server that began
+    # as a backup has never heard of earlier writers; these count only at the end of the other history.
+    local own gtid
+    local -A last
+    own=$(sql "SELECT CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos)") || return
+    for gtid in ${own//,/ }; do ((${last[${gtid%-*}]:-0} > ${gtid##*-})) || last[${gtid%-*}]=${gtid##*-}; done
+    for gtid in ${1//,/ }; do
+        [[ -n ${last[${gtid%-*}]:-} || $gtid == *-$3-* || ,$2, == *,$gtid,* ]] || continue
+        ((${last[${gtid%-*}]:-0} >= ${gtid##*-})) || echo "$gtid"
+    done | sort -u | paste -sd ,
+}
+
+await_history() { # HISTORY POSITION ID SECONDS
+    local lacks deadline=$((SECONDS + $4))
+    while :; do
+        lacks=$(missing "$1" "$2" "$3") || hung "the server does not answer"
+        [ -n "$lacks" ] || return 0
+        ((SECONDS < deadline)) || { echo "$lacks"; exit 3; }
+        sleep 0.3
+    done
+}
+
+# Applies everything in the relay log.
+apply_received() { # SECONDS
+    local received wait deadline=$((SECONDS + $1)) started=''
+    read_replica
+    if [ -n "$mariadb" ]; then
+        received=${replica[Gtid_IO_Pos]:-} wait=MASTER_GTID_WAIT
+    else
+        received=${replica[Retrieved_Gtid_Set]:-} wait=WAIT_FOR_EXECUTED_GTID_SET
+    fi
+    until [[ -z $received || $(sql "SELECT $wait('$received', 1)") == 0 ]]; do
+        read_replica
+        if [ "${replica[Replica_SQL_Running]}" != Yes ]; then
+            [ -z "$started" ] || fail "the relay log cannot be applied: ${replica[Last_SQL_Error]}"
+            # In GTID mode MariaDB discards the relay log when a thread starts after both were stopped.
+            [[ -z $mariadb || ${replica[Replica_IO_Running]} != No ]] || sql "CHANGE MASTER TO MASTER_USE_GTID = no,
+                RELAY_LOG_FILE = '${replica[Relay_Log_File]}', RELAY_LOG_POS = ${replica[Relay_Log_Pos]}"
+            sql "START $REPLICA SQL_THREAD"
+            started=1
+        fi
+        ((SECONDS < deadline)) || fail "the relay log was not applied up to $received within $1 s"
+    done
+}
+
+# Stops receiving and applies what has arrived. If that fails, the server goes on replicating.
+drain() { # SECONDS
+    apply_received "$1"
+    trap 'sql "START $REPLICA IO_THREAD"' EXIT
+    sql "STOP $REPLICA IO_THREAD"
+    apply_received 10
+    trap - EXIT
+}
+
+resume() { sql "START $REPLICA"; }
+
+set_semi() { # source_side|replica_side PATTERN ON|OFF
+    local name
+    name=$(semi_variable "$2" | cut -f 1)
+    [[ -n $name || $3 == OFF ]] || fail "semi-synchronous replication is not installed: load its plugins for both roles"
+    [ -n "$name" ] || return 0
+    state[$1]=$name=$3
+    store
+    sql "SET GLOBAL $name = $3"
+}
+
+follow() { # ADDRESS PORT ACKNOWLEDGE
+    begin_change
+    sql "STOP $REPLICA"
+    [ "$3" != ON ] || set_semi replica_side "$REPLICA_SIDE" ON
+    local source
+    source="@_HOST = $(quote "$1"), @_PORT = $2"
+    if [ -n "$mariadb" ]; then
+        sql "SET GLOBAL gtid_slave_pos = @@gtid_current_pos; CHANGE MASTER TO ${source//@_/MASTER_}, MASTER_USE_GTID = slave_pos,
+            MASTER_USER = $(quote "$user"), MASTER_PASSWORD = $(quote "$password")${options:+, $options}"
+    else
+        sql "CHANGE REPLICATION SOURCE TO ${source//@_/SOURCE_}, SOURCE_AUTO_POSITION = 1,
+            SOURCE_USER = $(quote "$user"), SOURCE_PASSWORD = $(quote "$password")${options:+, $options}"
+    fi
+    resume
+}
+
+# The point of no return of a promotion. The server stays read-only.
+detach() {
+    begin_change
+    if [ "${state[role]}" != promoting ]; then
+        [[ ${state[role]} == fenced || ${state[role]} == replica ]] || state[events]=$(sql 'SELECT @@event_scheduler')
+        state[role]=promoting
+        state[semi_as_standby]=$(semi_variable "$SOURCE_SIDE" | cut -f 2)
+    fi
+    store
+    sql "STOP $REPLICA; RESET $REPLICA ALL"
+}
+
+want_semi() {
+    begin_change
+    state[semi_wanted]=ON
+    store
+}
+
+# Enables semi-synchronous replication if enough replicas acknowledge within that time. Otherwise disables it (status 3).
+restore_semi() { # SECONDS
+    local needed clients deadline=$((SECONDS + $1))
+    needed=$(semi_variable '(master|source)_wait_for_(slave|replica)_count' | cut -f 2)
+    while :; do
+        clients=$(sql "SHOW GLOBAL STATUS WHERE Variable_name RLIKE '^Rpl_semi_sync_(master|source)_clients$'" | cut -f 2)
+        ((${clients:-0} < ${needed:-1} && SECONDS < deadline)) || break
+        sleep 0.3
+    done
+    begin_change
+    if ((${clients:-0} < ${needed:-1})); then
+        set_semi source_side "$SOURCE_SIDE" OFF
+        exit 3
+    fi
+    set_semi source_side "$SOURCE_SIDE" ON
+}
+
+semi_restored() {
+    begin_change
+    state[semi_wanted]=''
+    store
+}
+
+become_replica() { # SOURCE-SIDE
+    begin_change
+    state[role]=replica state[semi_wanted]=''
+    [ "$(semi_variable "$SOURCE_SIDE" | cut -f 2)" = "$1" ] || set_semi source_side "$SOURCE_SIDE" "$1"
+    store
+}
+
+become_primary() {
+    local before
+    begin_change
+    before=${state[role]} state[role]=primary
+    if [ -n "$mariadb" ]; then
+        sql "SET SESSION sql_log_bin = 0; UPDATE mysql.global_priv SET Priv = JSON_REMOVE(Priv, '\$.account_locked', '\$.fairway_locked')
+            WHERE JSON_EXISTS(Priv, '\$.fairway_locked'); FLUSH LOCAL PRIVILEGES"
+    else
+        sql 'RESET PERSIST IF EXISTS read_only; RESET PERSIST IF EXISTS super_read_only'
+    fi
+    store
+    sql 'SET GLOBAL read_only = OFF'
+    if [[ -z ${state[events]} && $before == fenced ]]; then
+        state[events]=$(configured 'event[-_]scheduler')
+        [[ -n ${state[events]} || -n $mariadb ]] || state[events]=ON # MySQL's default
+    fi
+    [[ ${state[events]^^} != ON && ${state[events]} != 1 ]] || sql 'SET GLOBAL event_scheduler = ON'
+    state[events]=''
+    store
+    # This changes no data, but it gets a GTID and waits for semi-synchronous replicas like any commit.
+    patience=20 sql 'DROP DATABASE IF EXISTS `fairway commit probe`' || fail "the server is writable, but a commit did not complete: check its replicas and its disk"
+}
+
+preflight() { # OTHER-ADDRESS OTHER-PORT
+    local name grants problem program
+    answers || fail "the server does not answer client[$site]"
+    check_included
+    [[ -w $data && -r $data/fairway.cnf ]] || fail "$data must be writable and contain fairway.cnf, which may be empty"
+    for name in flock setsid "${start%% *}"; do command -v "$name" >/dev/null || fail "the program $name is missing"; done
+    if [ -n "$mariadb" ]; then
+        problem=$(sql "SELECT CASE WHEN NOT @@log_bin THEN 'log_bin' WHEN NOT @@log_slave_updates THEN 'log_slave_updates' ELSE '' END")
+    else
+        problem=$(sql "SELECT CASE WHEN NOT @@log_bin THEN 'log_bin' WHEN NOT @@log_replica_updates THEN 'log_replica_updates'
+            WHEN @@gtid_mode <> 'ON' THEN 'gtid_mode' ELSE '' END")
+    fi
+    [ -z "$problem" ] || fail "enable $problem"
+    read_replica
+    [[ ${replica[Using_Gtid]:-} != No && ${replica[Auto_Position]:-} != 0 ]] || fail "replication does not use GTIDs: enable MASTER_USE_GTID or SOURCE_AUTO_POSITION"
+    grants=$(sql 'SHOW GRANTS' | grep -F ' ON *.* ') || true
+    [[ $grants == *'ALL PRIVILEGES'* || ($grants == *SUPER* && $grants == *RELOAD* && $grants == *PROCESS* && $grants == *DROP*) ]] ||
+        fail "the account of client[$site] needs all privileges"
+
+    # The replication account, as this server would use it.
+    program=$(command -v mariadb || command -v mysql) || true
+    [[ ! ${client%% *} =~ (^|/)(mariadb|mysql)$ ]] || program=${client%% *}
+    [ -n "$program" ] || fail "the program mariadb or mysql is missing"
+    grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" -NBe 'SHOW GRANTS' 2>&1) ||
+        # MariaDB's client uses TLS only on request before version 11.4.
+        grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --loose-ssl --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" \
+            -NBe 'SHOW GRANTS' 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
+    [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
+
+    [ -z "$mariadb" ] || sql "$(find_privileged) SELECT DISTINCT CONCAT('$site: a fence locks the account ', User, '@', Host) FROM mysql.fairway_admins"
+}

@@ -1,0 +1,67 @@
+#!/bin/bash
+# Hook `rejoin`, or by hand as rejoin.sh FROM TO: makes the server of the old site a replica of the new primary.
+#
+# Transactions cannot be taken back. A server that has some which the primary lacks stays fenced, and the hook fails.
+if [ $# -eq 2 ]; then export FAIRWAY_FROM=$1 FAIRWAY_TO=$2; fi
+set -euo pipefail
+# shellcheck source=common.sh
+. "$(dirname "$(readlink -f "$0")")/common.sh"
+[ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
+
+look "$to" || fail "$said"
+{ writable "$to" && ! is_replica "$to"; } || fail "the server of $to is not a primary: check the order of the arguments"
+
+deadline=$((SECONDS + $(at_most 60 30)))
+until at "$from" 12 ping; do
+    status=$?
+    # A machine that is booting refuses connections.
+    [[ $status == "$SILENT" || $status == "$HUNG" || $said == *'Connection refused'* ]] || fail "$said"
+    ((SECONDS < deadline)) || refuse "$said; nothing was changed"
+    sleep 2
+done
+
+status=0
+look "$from" || status=$?
+((status == 0 || status == HUNG)) || fail "$said"
+if ((status != 0)) || writable "$from"; then
+    if [ -z "${FAIRWAY_SUPERSEDED:-}" ]; then
+        ((status == 0)) || fail "$said: fence it first"
+        { has_all_of "$to" "$from" && ! has_all_of "$from" "$to"; } ||
+            fail "the server of $from is a writable primary, and $to does not continue its history: fence it first"
+    fi
+fi
+if is "$from" threads 'Yes Yes' && is "$from" read_only 1 && ! is "$from" role fenced &&
+    is "$from" source "${address[$to]}:${port[$to]:-3306}" && ! is "$to" semi_wanted ON && await_stream "$from" "$to" 20; then
+    echo "the server of $from replicates from $to already"
+    exit 0
+fi
+
+must "$from" 45 fence ''
+must "$from" "$(at_most 3600 15)" start_server
+look "$from" || fail "$said"
+if is_replica "$from"; then
+    # The relay log may be the only copy of some transactions.
+    at "$from" 75 drain 60 || echo "$said"
+    look "$from" || fail "$said"
+fi
+has_all_of "$to" "$from" || {
+    (($? == 3)) || fail "$said"
+    fail "$from has errant transactions that $to lacks ($said) and stays fenced: save them from its binary log, then restore it from a backup of $to"
+}
+
+# The servers exchange their semi-synchronous settings along with their roles.
+semi=${fact[$to.semi_wanted]} source_side=${fact[$from.semi]:-OFF}
+if ! is_replica "$from"; then
+    source_side=${fact[$to.semi_as_standby]:-OFF}
+    if is "$from" semi ON || is "$from" semi_wanted ON; then semi=ON; fi
+fi
+if is "$to" semi ON; then semi=ON; fi
+[ -z "$semi" ] || must "$to" 20 want_semi
+must "$from" 30 become_replica "$source_side"
+follow "$from" "$to" "$semi" || fail "$said"
+await_stream "$from" "$to" "$(at_most 120 15)" || fail "$from does not replicate from $to: $said"
+if [ -n "$semi" ]; then
+    at "$to" 30 restore_semi 10 || fail "semi-synchronous replication stays off in $to: ${said:-too few replicas acknowledge commits}"
+    must "$to" 20 semi_restored
+fi
+echo "the server of $from replicates from $to"

@@ -1,0 +1,158 @@
+# shellcheck shell=bash disable=SC2154
+# The part of the hooks that runs on a member's machine. `at` in common.sh sends it, after the machine's settings.
+set -euo pipefail
+export LC_ALL=C PGCONNECT_TIMEOUT=5
+echo '--- fairway'
+
+fail() { echo "$machine: $*"; exit 1; }
+
+data=${data%/}
+control=$data/global/pg_control copy=$data.fairway-copy
+[ -x "$bin/pg_ctl" ] || fail "there is no $bin/pg_ctl: correct bin"
+# A fresh copy that is complete may have been interrupted while it replaced the data directory.
+[[ -O $data/PG_VERSION || -e $copy.complete ]] || fail "$data is not a data directory of $(id -un): correct data"
+
+psql() { "$bin/psql" -XAtqw -v ON_ERROR_STOP=1 "$@"; }
+control_value() { "$bin/pg_controldata" -D "$data" | sed -n "s/^$1: *//p"; }
+
+# Also finds backends that have outlived their postmaster.
+processes() {
+    local process name
+    for process in /proc/[0-9]*; do
+        [[ $process/cwd -ef $data ]] && read -r name 2>/dev/null <"$process/comm" || continue
+        [[ $name != postgres && $name != postmaster ]] || echo "${process#/proc/}"
+    done
+}
+
+kill_server() {
+    local running
+    for _ in {1..25}; do
+        running=$(processes)
+        [ -n "$running" ] || return 0
+        # shellcheck disable=SC2086 # a list of numbers
+        kill -KILL $running 2>/dev/null || true
+        sleep 0.2
+    done
+    echo "$machine: PostgreSQL cannot be killed"
+    exit 70
+}
+
+stop_server() { "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true; }
+
+stored() { "$@" && sync "$data" "$data/global" || { kill_server; echo "$machine: cannot store the fence in $data"; exit 70; }; }
+
+# ---- What the hooks call
+
+ping() { :; }
+
+# For a cluster whose configuration has the fence: covers a PostgreSQL that runs, or is started, without Patroni.
+hold() {
+    [ -e "$control" ] || return 0
+    stored touch "$data/standby.signal"
+    if [[ -n $(processes) && $(psql -d "$conninfo" -c 'SELECT pg_is_in_recovery()' 2>/dev/null) == f ]] ||
+        [[ -n $(processes) && $(control_value 'Database cluster state') == 'in production' ]]; then
+        stop_server
+        kill_server
+        echo "stopped PostgreSQL on $machine"
+    fi
+}
+
+# For a cluster whose configuration cannot be changed. Patroni would promote a standby, so PostgreSQL must not start at
+# all. pg_upgrade disables a data directory in the same way.
+disable() {
+    stop_server
+    [ ! -e "$control" ] || stored mv "$control" "$control.fenced"
+    kill_server
+    stored touch "$data/standby.signal"
+    echo "stopped PostgreSQL on $machine, and renamed pg_control to pg_control.fenced"
+}
+
+is_disabled() { [ -e "$control.fenced" ] || fail "it is not fenced"; }
+
+enable() { [ ! -e "$control.fenced" ] || { mv "$control.fenced" "$control" && sync "$data/global"; }; }
+
+# A transactional message changes no data, but its commit waits for synchronous standbys like any other.
+commit() {
+    local answer
+    answer=$(timeout 4 "$bin/psql" -XAtqw -d "$conninfo" -c "SELECT current_setting('transaction_read_only'),
+        pg_logical_emit_message(true, 'fairway', '')" 2>&1) && [[ $answer == off* ]] || fail "${answer:-the commit did not complete}"
+}
+
+walsender() { psql -d "host=$1 port=$2 $replication replication=true" -c "$3"; } # HOST PORT COMMAND
+
+switch_points() { awk '$1 ~ /^[0-9]+$/ { print $1, $2 }'; }
+
+# Copies the WAL from the point where this server's history leaves the primary's. Says "needs a copy" if pg_rewind cannot
+# work, because this server has a timeline whose number the primary has used as well.
+save_wal() { # HOST PORT FENCED
+    local system timeline theirs='' own=1 ours='' file line fork='' foreign='' saved size first
+    [ ! -e "$copy.complete" ] || { echo "$machine needs a copy"; return 0; }
+    line=$(walsender "$1" "$2" IDENTIFY_SYSTEM 2>&1) || fail "$line"
+    IFS='|' read -r system timeline _ < <(echo "$line")
+    [ "$system" = "$(control_value 'Database system identifier')" ] || fail "the primary is another database system"
+    ((timeline == 1)) || theirs=$(walsender "$1" "$2" "TIMELINE_HISTORY $timeline" | sed '1s/^[^|]*|//' | switch_points)
+    for file in "$data"/pg_wal/*.history; do
+        [ -e "$file" ] || continue
+        own=${file##*/} own=$((16#${own%.history})) ours=$(switch_points <"$file")
+    done
+
+    # The first line in which the histories differ holds the fork, in the one that left the common timeline earlier.
+    local -a a b
+    mapfile -t a < <(printf %s "$ours")
+    mapfile -t b < <(printf %s "$theirs")
+    local i=0 point
+    while [[ -n ${a[i]:-} && ${a[i]} == "${b[i]:-}" ]]; do i=$((i + 1)); done
+    [[ -z ${a[i]:-} && (${b[i]:-} == "$own "* || (-z ${b[i]:-} && -z $3)) ]] || foreign=1
+    for line in "${a[i]:-}" "${b[i]:-}"; do
+        [ -n "$line" ] || continue
+        point=${line#* } point=$((16#${point%/*} << 32 | 16#${point#*/}))
+        [[ -n $fork && $fork -lt $point ]] || fork=$point
+    done
+    # Two timelines of one number can even begin at the same position. Then all WAL is saved.
+    size=$(control_value 'Bytes per WAL segment')
+    printf -v first %08X%08X $((${fork:-0} >> 32)) $(((${fork:-0} & 0xFFFFFFFF) / size))
+
+    saved=$data.diverged-$(date -u +%Y%m%dT%H%M%SZ)
+    rm -rf "$data.diverged-partial"
+    mkdir -m 700 "$data.diverged-partial" || fail "cannot save the divergent WAL beside $data"
+    for file in "$data"/pg_wal/*; do
+        line=${file##*/}
+        [[ $line == *.history || ($line =~ ^[0-9A-F]{24}(\.partial)?$ && ! ${line:8:16} < $first) ]] || continue
+        # Skips segments that were only allocated for later use.
+        [[ $line == *.history || -n $(head -c 2 "$file" | tr -d '\0') ]] || continue
+        cp -p "$file" "$data.diverged-partial/" || fail "cannot save the divergent WAL beside $data"
+    done
+    { sync -f "$data.diverged-partial" && mv -T "$data.diverged-partial" "$saved"; } || fail "cannot save the divergent WAL in $saved"
+    echo "the divergent WAL of $machine is in $saved${foreign:+; it needs a copy}"
+}
+
+fetch_copy() { # HOST PORT
+    local file output
+    [ ! -e "$copy.complete" ] || return 0
+    [ -z "$(ls -A "$data/pg_tblspc")" ] && [[ ! -L $data && ! -L $data/pg_wal && $(stat -c %d "$data") == "$(stat -c %d "$data/..")" ]] ||
+        fail "it needs a fresh copy of the primary, which the hook cannot put in place with tablespaces, links or a mount point: use pg_basebackup"
+    rm -rf "$copy"
+    output=$("$bin/pg_basebackup" -w -d "host=$1 port=$2 $replication" -D "$copy" -c fast -X stream 2>&1) || fail "$output"
+    for file in "$data"/*.conf "$data"/*.conf.backup "$data"/*.{crt,key} "$data/patroni.dynamic.json"; do
+        [ ! -e "$file" ] || cp -p "$file" "$copy/"
+    done
+    touch "$copy/standby.signal" "$copy.complete"
+}
+
+swap_copy() {
+    local saved
+    saved=$data.replaced-$(date -u +%Y%m%dT%H%M%SZ)
+    if [ -d "$copy" ]; then
+        [ ! -e "$data" ] || { mv -T "$data" "$saved" && echo "the old data directory of $machine is $saved"; }
+        mv -T "$copy" "$data"
+    fi
+    rm "$copy.complete"
+}
+
+preflight() { # OTHER-HOST OTHER-PORT
+    local output
+    [[ -w $data && -w ${data%/*} ]] || fail "$data and its parent must be writable, for the fence and for divergent WAL"
+    output=$(psql -d "$conninfo" -c 'SHOW data_directory' 2>&1) || fail "conninfo does not work: $output"
+    [[ $output -ef $data ]] || fail "conninfo reaches the server of $output, not that of $data"
+    output=$(walsender "$1" "$2" IDENTIFY_SYSTEM 2>&1) || fail "cannot connect to $1 with \"$replication\": $output"
+}

@@ -1,0 +1,25 @@
+#!/bin/bash
+# Hook `preflight`: checks the logins, paths and settings that a switch needs. It changes nothing.
+set -euo pipefail
+# shellcheck source=common.sh
+. "$(dirname "$(readlink -f "$0")")/common.sh"
+[ -n "$from" ] || fail "no site to come from"
+
+for site in "$from" "$to"; do
+    look "$site" || fail "Patroni of $site does not answer: $said"
+    ! paused "$site" || fail "the cluster of $site is paused: run patronictl resume"
+    [ -n "$(leader_report "$site")" ] || fail "the cluster of $site has no leader that answers: see patronictl list and api[$site]"
+    # Only changes need a login. Patroni checks it first, and a null for an absent key changes nothing.
+    ask "${door[$site]}/config" --request PATCH --header 'Content-Type: application/json' --data '{"fairway_preflight": null}' ||
+        fail "the configuration of $site cannot be changed: $said"
+    if has_shell "$site"; then
+        other=$([ "$site" = "$from" ] && echo "$to" || echo "$from")
+        at_all "$site" 20 preflight "${stream_host[$other]}" "$stream_port" || fail "$said"
+    else
+        echo "$configuration has no host[$site]: after a failover with lost writes, $site has to be rejoined by hand"
+    fi
+done
+[ "$(of_leader "$from" database_system_identifier)" = "$(of_leader "$to" database_system_identifier)" ] || fail "$from and $to are different database systems"
+{ is_standby "$to" && ! is_fenced "$to" && is_recovering "$to"; } || fail "$to is not a running standby cluster: run rejoin.sh $to $from"
+declare -F cut_off >/dev/null || echo "$configuration has no cut_off: a site that does not answer cannot be fenced"
+echo "$from and $to are ready for a switch"

@@ -1,0 +1,75 @@
+#!/bin/bash
+# Hook `rejoin`, or by hand as rejoin.sh FROM TO: makes the old cluster a standby cluster of the new primary.
+#
+# WAL that only the old cluster has is first saved beside each data directory, which needs a shell on the machines. Then
+# Patroni rewinds the members. Where pg_rewind cannot work, they get a fresh copy and the old directories are kept.
+if [ $# -eq 2 ]; then export FAIRWAY_FROM=$1 FAIRWAY_TO=$2; fi
+unset FAIRWAY_NO_LOSS
+set -euo pipefail
+# shellcheck source=common.sh
+. "$(dirname "$(readlink -f "$0")")/common.sh"
+[ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
+
+await 10 look "$to" || fail "Patroni of $to does not answer: $said"
+is_primary "$to" || fail "the cluster of $to is not a primary: check the order of the arguments"
+await "$(at_most 60 30)" look "$from" || {
+    [ "$verdict" != local ] || fail "cannot ask Patroni of $from: $said"
+    # Its PostgreSQL may run as a primary all the same.
+    if [ -n "${FAIRWAY_SUPERSEDED:-}" ] && has_shell "$from" && at_all "$from" 20 disable; then echo "$said"; fi
+    refuse "Patroni of $from does not answer: start it"
+}
+
+is_continued() {
+    look "$from" && read_history "$from" && read_history "$to" && is_primary "$from" && continues "$to" "$from" "$(leader_report "$from")"
+}
+
+if ! is_standby "$from" && [ -z "${FAIRWAY_SUPERSEDED:-}" ] && ! is_continued && ! { has_shell "$from" && at_all "$from" 15 is_disabled; }; then
+    fail "$from is a primary cluster, and $to does not continue its history: fence it first"
+fi
+if ! is_standby "$from" || has_writable_member "$from" || paused "$from"; then
+    FAIRWAY_SECONDS_LEFT=$(left) "$here/fence.sh" --no-cut-off || exit 1
+    look "$from" || fail "$said"
+fi
+
+has_settled() { look "$from" && is_recovering "$from"; }
+source=("${stream_host[$to]}" "$stream_port")
+
+if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
+    if has_shell "$from"; then
+        at_all "$from" 15 enable || fail "$said; $from stays fenced, because every member's WAL must be saved"
+    fi
+    await "$(at_most 45 30)" has_settled || true
+    if ! can_follow "$from" "$to"; then
+        has_shell "$from" ||
+            fail "$from may have writes that $to lacks, and stays fenced: set host[$from] in $configuration, so that the hook can save its WAL"
+        { read_history "$from" && read_history "$to"; } || fail "$said"
+        at_all "$from" 3600 save_wal "${source[@]}" "$(! is_fenced "$from" || echo 1)" || fail "$said; $from stays fenced"
+        saved=$said timeline=$(of_leader "$from" timeline)
+        echo "$saved"
+        if [[ $saved == *'needs a copy'* ]] || ! enabled "${config[$from]}" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
+            # All members stop before any starts again, so that none follows a member with the old data.
+            { at_all "$from" 86400 fetch_copy "${source[@]}" && at_all "$from" 30 disable && at_all "$from" 30 swap_copy; } || fail "$said; $from stays fenced"
+            echo "$said"
+        fi
+    fi
+    { look "$from" && point_at "$from" "$to"; } || fail "cannot change the configuration of $from: $said"
+fi
+
+all_stream() {
+    local name
+    streams "$from" "$to" || return
+    for name in ${members[$from]}; do
+        [[ -z ${report[$from/$name]:-} || $(value "${report[$from/$name]}" timeline) == "$(of_leader "$to" timeline)" ]] || return 1
+    done
+}
+await "$(at_most 86400 5)" all_stream || fail "not every member of $from streams from $to: see patronictl list and Patroni's log"
+
+! is_relaxed "$from" || restore "$from" || fail "cannot restore synchronous replication in $from: $said"
+if is_relaxed "$to"; then
+    restore "$to" || fail "cannot restore synchronous replication in $to: $said"
+    if ! await "$(at_most 25 3)" is_confirmed "$to"; then
+        relax "$to" || true
+        fail "$from streams, but synchronous replication stays off in $to: its settings name no standby that is connected"
+    fi
+fi
+echo "the cluster of $from streams from $to"
