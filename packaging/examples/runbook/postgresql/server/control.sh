@@ -1,0 +1,250 @@
+# shellcheck shell=bash disable=SC2154,SC2034
+# Runs on the database machine: inspects, stops and starts the server. `at` in ../common.sh sends it with each call, and passes the
+# site's entries of sites.conf in the environment.
+
+# The name server may be gone, and a step must not stop halfway for that reason.
+say() { echo "$*" 2>/dev/null || true; }
+report() { say "@$1 ${2//$'\n'/ }"; }
+fail() { report outcome "${2:-failed}"; report error "$1"; exit 1; } # MESSAGE [OUTCOME]
+
+main() {
+    set -euo pipefail
+    shopt -s nullglob
+    trap '' HUP PIPE
+    export -n site data bin settings conninfo admin start_command saved_wal token seconds
+    export PGCONNECT_TIMEOUT=5
+    report reached 1
+    cd /
+    data=${data%/} saved_wal=${saved_wal:-$data.diverged} login=''
+    [[ -e $data/PG_VERSION && -O $data ]] || fail "$data is not a data directory of the user $(id -un). Check data and host in the configuration."
+    [[ -x $bin/pg_ctl ]] || fail "$bin/pg_ctl does not exist. Check bin in the configuration."
+    [[ -e /proc/self/cwd ]] || fail "the hooks need the /proc file system of Linux."
+    read -r version <"$data/PG_VERSION"
+    "$@"
+    report 'done' 1
+}
+
+# Waits for the end of any other step on this server, which may have outlived its hook. Fails if a later step has been here.
+begin_change() {
+    report doing "waiting for an earlier step"
+    exec 9<"$data"
+    flock 9
+    report doing ''
+    if [[ $token ]]; then
+        local newest=0 file=$data.fairway-token
+        [[ ! -s $file ]] || read -r newest <"$file"
+        ((newest <= token)) || fail "a later step than number $token has changed this database, so this one does nothing."
+        if ((newest < token)); then
+            # A full disk must not prevent a fence.
+            { echo "$token" >"$file.new" && mv -f "$file.new" "$file"; } || [[ -w ${file%/*} ]] ||
+                fail "cannot write $file. Make its directory writable."
+        fi
+    fi
+    inspect
+}
+
+# Repeats a command until it succeeds, for at most so many seconds, and never beyond the time of this call.
+within() { # SECONDS COMMAND...
+    local end=$((SECONDS + $1)) pause=0.05
+    ((end < seconds - 2)) || end=$((seconds - 2))
+    until "${@:2}"; do
+        ((SECONDS <= end)) || return 1
+        sleep "$pause"
+        case $pause in 0.05) pause=0.1 ;; 0.1) pause=0.2 ;; *) pause=0.3 ;; esac
+    done
+}
+
+# ---- Processes
+
+# Sets `processes` to all processes of this server, including backends that have lost their postmaster, and $postmaster if it lives.
+find_processes() {
+    local path pid name state parent
+    processes=() postmaster='' pid_file=()
+    { mapfile -t pid_file <"$data/postmaster.pid"; } 2>/dev/null || true
+    for path in /proc/[0-9]*; do
+        [[ $path/cwd -ef $data || (! -e $path/cwd && ${pid_file[0]:-}) ]] || continue
+        { read -r pid name state parent _ <"$path/stat"; } 2>/dev/null || continue
+        [[ ($name == '(postgres)' || $name == '(postmaster)') && $state != Z ]] || continue
+        if [[ ! $path/cwd -ef $data ]]; then # the kernel hides the directory of a program that has capabilities
+            [[ $pid == "${pid_file[0]:-}" || $parent == "${pid_file[0]:-}" ]] || continue
+            kill -0 "$pid" 2>/dev/null || continue
+        fi
+        processes+=("$pid")
+        [[ $pid != "${pid_file[0]:-}" ]] || postmaster=$pid
+    done
+}
+
+stopped() { find_processes; ((${#processes[@]} == 0)); }
+stopping() { stopped || [[ ${pid_file[7]:-} == stopping* ]]; }
+checkpointed() { stopped || { read_control; [[ $state == 'shut down'* ]]; }; }
+killed() { stopped || { kill -KILL "${processes[@]}" 2>/dev/null; false; }; }
+reload() { [[ ! $postmaster ]] || kill -HUP "$postmaster"; }
+
+# Ends every process of the server. A fast shutdown comes first, because it sends the standbys all WAL.
+stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint]
+    stopped && return
+    report doing "stopping the database"
+    if [[ $postmaster ]]; then
+        kill -INT "$postmaster" 2>/dev/null || true
+        if within 2 stopping && within $((seconds < 40 ? seconds / 2 : 20)) checkpointed && within "${1:-1}" stopped; then return; fi
+    fi
+    stopped && return
+    say "the database of $site did not shut down in time: ending its processes"
+    kill -QUIT "${processes[@]}" 2>/dev/null || true
+    within 1 stopped || within 5 killed || fail "processes of the database survive SIGKILL (${processes[*]})." hung
+}
+
+pg_ctl_start() { # OPTIONS for postgres, which pg_ctl passes to a shell
+    local quote="'\\''" options=$1
+    [[ ! $settings ]] || options+=" -c config_file='${settings//\'/"$quote"}'"
+    "$bin/pg_ctl" start -D "$data" -w -t "$seconds" -s -l "$data/startup.log" -o "$options" 9<&- >/dev/null
+}
+
+start_server() {
+    report doing "starting the database"
+    if [[ $start_command ]]; then
+        bash -c "$start_command" 9<&- || fail "start_command failed. Read the server's log."
+    else
+        pg_ctl_start '' || fail "the database does not start: $(tail -n 3 "$data/startup.log"). See $data/startup.log."
+    fi
+    login=''
+    find_processes
+}
+
+# ---- Role and WAL position
+
+number() { printf -v "$1" %d $(((0x${2%/*} << 32) + 0x${2#*/})); } # VARIABLE LSN
+lsn() { printf '%X/%X' $(($1 >> 32)) $(($1 & 0xffffffff)); }
+
+# Reads the control file. $history is the ancestry of $timeline: "TIMELINE:END " for each ancestor. WAL positions are numbers.
+read_control() {
+    local output key text file
+    output=$(LC_ALL=C "$bin/pg_controldata" -D "$data") || fail "pg_controldata cannot read $data. Check data and bin in the configuration."
+    while IFS=: read -r key text; do
+        text=${text#"${text%%[! ]*}"}
+        case $key in
+        'Database system identifier') system=$text ;;
+        'Database cluster state') state=$text ;;
+        'Latest checkpoint location') number checkpoint "$text" ;;
+        "Latest checkpoint's TimeLineID") checkpoint_timeline=$text ;;
+        'Minimum recovery ending location') number recovered "$text" ;;
+        "Min recovery ending loc's timeline") timeline=$text ;;
+        'Bytes per WAL segment') segment_size=$text ;;
+        esac
+    done <<<"$output"
+    ((timeline > checkpoint_timeline)) || timeline=$checkpoint_timeline
+    history=''
+    printf -v file '%s/pg_wal/%08X.history' "$data" "$timeline"
+    [[ -e $file ]] || return 0
+    while read -r key text _; do
+        if [[ $key == [0-9]* ]]; then
+            number text "$text"
+            history+="$key:$text "
+        fi
+    done <"$file"
+}
+
+# Sets $fork to the position at which a history leaves a timeline. Fails if that is no ancestor.
+find_fork() { # HISTORY TIMELINE
+    [[ " $1" =~ \ $2:([0-9]+) ]] && fork=${BASH_REMATCH[1]}
+}
+
+# Sets $role to what the server is, or will be when it starts: primary, promoting or standby.
+inspect() {
+    find_processes
+    read_control
+    load_settings
+    role=standby
+    if [[ ! -e $data/standby.signal || ($postmaster && $state == 'in production') ]]; then
+        role=primary
+    elif [[ $postmaster ]] && { [[ -e $data/promote ]] || { get fairway.promoting && [[ $value == "$postmaster ${pid_file[2]}" ]]; }; }; then
+        role=promoting
+    fi
+}
+
+# Does pg_wal hold a complete record at or after this position?
+has_record() { # TIMELINE POSITION
+    [[ $("$bin/pg_waldump" -p "$data/pg_wal" -t "$1" -s "$(lsn "$2")" -n 1 2>/dev/null) == *rmgr:* ]]
+}
+
+# Sets $last and $last_length for the last WAL record. The control file names it only after a clean shutdown of a primary.
+find_last_record() {
+    local start=$checkpoint line pattern='/ *([0-9]+), tx: .* lsn: ([0-9A-F]+/[0-9A-F]+), prev'
+    last=$checkpoint last_length=256
+    [[ $state != 'shut down' ]] || return 0
+    if ((timeline > checkpoint_timeline)); then start=${history##*:}; fi
+    line=$(LC_ALL=C "$bin/pg_waldump" -p "$data/pg_wal" -t "$timeline" -s "$(lsn "$start")" 2>/dev/null | grep -a '^rmgr:' | tail -n 1) || true
+    [[ ${line%%desc:*} =~ $pattern ]] || fail "pg_waldump cannot read the WAL from $(lsn "$start") on, so the final position is unknown."
+    last_length=${BASH_REMATCH[1]}
+    number last "${BASH_REMATCH[2]}"
+}
+
+# ---- SQL
+
+query() { "$bin/psql" -XAtqw -v ON_ERROR_STOP=1 -d "$1" -c "$2" 9<&-; } # CONNINFO STATEMENT
+
+# Sets $quoted to a value as a connection string needs it.
+quote_conninfo() {
+    quoted=${1//\\/\\\\}
+    quoted="'${quoted//\'/\\\'}'"
+}
+
+# Chooses how to log in to this site's server: `admin`, else a superuser on the local socket, else `conninfo`.
+log_in() {
+    login=${login:-$admin}
+    [[ ! $login ]] || return 0
+    if [[ ${pid_file[4]:-} ]]; then
+        [[ ${pid_file[4]} == [/@]* ]] || pid_file[4]=$data/${pid_file[4]}
+        quote_conninfo "${pid_file[4]}"
+        login="host=$quoted port=${pid_file[3]} dbname=postgres"
+        [[ $(query "$login" 'SHOW is_superuser' 2>/dev/null) != on ]] || return 0
+    fi
+    login=$conninfo
+}
+
+# Runs a statement on this site's server and sets $result. After a failure that is the error message.
+sql() {
+    log_in
+    result=$(query "$login" "$1" 2>&1) && return
+    [[ $result != *'database system is'* ]] || login='' # choose again when it accepts connections
+    return 1
+}
+
+sql_true() { sql "$1" && [[ ${result##*$'\n'} == t ]]; }
+
+# Commits a transaction that writes WAL and changes no table. Without WAL a commit would not wait for synchronous standbys.
+commits() { # SECONDS [STATEMENT to run first]
+    log_in
+    result=$(timeout --foreground "$1" "$bin/psql" -XAtqw -v ON_ERROR_STOP=1 -d "$login" 9<&- 2>&1 \
+        -c "${2:-} SELECT current_setting('transaction_read_only'), pg_logical_emit_message(true, 'fairway', '')") &&
+        [[ ${result##*$'\n'} == off* ]] && return
+    case $result in
+    '') result='the commit waits, probably for a synchronous standby' ;;
+    on*) result='default_transaction_read_only is on' ;;
+    esac
+    return 1
+}
+
+# ---- The fence
+
+store_fence() {
+    add_fence_settings
+    store_settings || say "cannot write postgresql.auto.conf of $site: only standby.signal holds the fence"
+    : >>"$data/standby.signal" && sync "$data/standby.signal" "$data"
+}
+
+# The fence is stored first, so that it holds even if this step is interrupted or something restarts the server.
+fence_server() { # [SECONDS for the standbys]
+    local stored=1
+    report doing "storing the fence"
+    store_fence || stored=''
+    if [[ $postmaster ]]; then
+        # The shutdown checkpoint must already know wal_keep_size, or it removes WAL that pg_rewind needs.
+        reload 2>/dev/null || true
+        sleep 0.2
+    fi
+    stop_server "$@"
+    # A promotion that was under way has removed the file.
+    [[ $stored && -e $data/standby.signal ]] || store_fence || fail "the database is stopped, but the fence cannot be stored in $data." hung
+    inspect
+}

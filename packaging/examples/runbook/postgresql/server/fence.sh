@@ -1,0 +1,72 @@
+# shellcheck shell=bash disable=SC2154
+# Runs on the database machine: sets, examines and removes the fence.
+
+describe() {
+    local streaming=''
+    inspect
+    if [[ $postmaster && $role == standby ]] && sql_true 'SELECT count(*) > 0 FROM pg_stat_wal_receiver'; then streaming=1; fi
+    get fairway.fenced || true
+    report fenced "$value"
+    report role "$role"
+    report running "$postmaster"
+    report streaming "$streaming"
+}
+
+# If `data` names another data directory, stopping its server proves nothing.
+no_primary_answers() {
+    [[ $(PGCONNECT_TIMEOUT=2 query "$conninfo" 'SELECT pg_is_in_recovery()' 2>/dev/null) != f ]] ||
+        fail "no server runs in $data, but a primary answers at this site's conninfo. Check data in the configuration."
+}
+
+fence() { # NO_LOSS
+    begin_change
+    if stopped; then
+        no_primary_answers
+        fence_server
+        say "the database of $site does not run, and is fenced"
+    else
+        fence_server $((${1:+4} + 1))
+        no_primary_answers
+        say "stopped and fenced the database of $site"
+    fi
+}
+
+# Reports "SYSTEM TIMELINE POSITION" of the last WAL record of a fenced server.
+final_position() {
+    begin_change
+    [[ $role == standby ]] || fail "the database is not fenced. Run the hook fence first."
+    [[ $postmaster ]] || stopped || fail "processes of the database still run. Run the hook fence again."
+    if ! get fairway.fenced && [[ $state != 'shut down' && $state != 'in production' ]]; then
+        report final standby
+        return
+    fi
+    find_last_record
+    report final "$system $timeline $last"
+}
+
+confirm_standby() {
+    begin_change
+    [[ $role == standby ]] || fail "the database is a primary, or is being promoted." refused
+    report timeline "$timeline"
+}
+
+unfence() { # NEWEST_TIMELINE of the other sites
+    begin_change
+    (($1 <= timeline)) || fail "another site is on timeline $1, so it has been promoted since. Rejoin $site instead of unfencing it."
+    get fairway.fenced || true
+    [[ $role == primary || $value == primary || $state == 'shut down' || $state == 'in production' ]] ||
+        fail "the database is a standby, not a fenced primary. Check FAIRWAY_FROM."
+    # A restart, unlike a promotion, keeps the timeline.
+    if [[ $role != primary || ! $postmaster ]] || stopping; then stop_server; fi
+    rm -f "$data/standby.signal"
+    if get fairway.fenced; then
+        remove_fence_settings
+        store_settings
+    fi
+    sync "$data"
+    if stopped; then start_server; else reload; fi
+    within "$seconds" sql_true 'SELECT NOT pg_is_in_recovery()' || fail "the database is unfenced, but does not answer as a primary: $result"
+    commits $(((seconds - SECONDS) / 2 < 15 ? (seconds - SECONDS) / 2 + 1 : 15)) ||
+        fail "the database runs as the primary again, but does not commit: $result. Check its standbys and settings."
+    say "the database of $site is the primary and accepts writes"
+}

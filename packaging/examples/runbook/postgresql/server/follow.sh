@@ -1,0 +1,130 @@
+# shellcheck shell=bash disable=SC2154
+# Runs on the machine of an old primary or of a further standby: makes it stream from the new primary.
+
+# The arguments come from `remember_primary` in ../common.sh.
+meet_primary() {
+    leader=$1 source=$2 leader_system=$3 leader_timeline=$4 leader_history=$5 leader_position=$6 leader_names=$7 leader_slot=$8
+    begin_change
+}
+
+# Does the primary's history continue this server's timeline? Sets $fork if so.
+superseded() { [[ $system == "$leader_system" && $leader_history == "$history"* ]] && find_fork "$leader_history" "$timeline"; }
+same_timeline() { [[ $system == "$leader_system" && $timeline == "$leader_timeline" && $history == "$leader_history" ]]; }
+diverged() { superseded && { ((checkpoint >= fork || recovered > fork)) || has_record "$timeline" "$fork"; }; }
+
+# The status alone is not enough: it is briefly "streaming" before the primary reports a missing segment.
+streams() {
+    sql_true "SELECT count(*) > 0 FROM pg_stat_wal_receiver WHERE status = 'streaming' AND received_tli = $leader_timeline
+              AND latest_end_lsn >= '$leader_position' AND flushed_lsn >= '$leader_position'"
+}
+
+# Sets $name to the application_name of this standby: one that the primary waits for, else the one it had, else the site's.
+choose_name() {
+    local pattern="application_name *= *('([^']*)'|([^ ]+))" own='' candidate
+    get fairway.was_primary_conninfo || value=$(configured primary_conninfo)
+    if [[ $value =~ $pattern ]]; then own=${BASH_REMATCH[2]}${BASH_REMATCH[3]}; fi
+    name=${own:-$site}
+    [[ $leader_names ]] || return 0
+    parse_standby_names "$leader_names"
+    for candidate in "$name" "$site" "$(configured cluster_name)"; do
+        if listed "$candidate"; then name=$candidate; return; fi
+    done
+}
+
+# Replaces the fence, if there is one, by the settings of a standby, and starts or reloads the server.
+attach() { # SLOT to use if the server names none
+    choose_name
+    slot=$(configured primary_slot_name)
+    if [[ ! $slot && $1 ]]; then
+        slot=$1
+        put primary_slot_name "$slot"
+    fi
+    if [[ $slot ]]; then
+        result=$(query "$source" "SELECT pg_create_physical_replication_slot('$slot', true)
+                                  WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '$slot')" 2>&1) ||
+            fail "cannot create the replication slot $slot in $leader: $result"
+    fi
+    remove_fence_settings
+    remove_promotion_settings
+    quote_conninfo "$name"
+    put primary_conninfo "$source application_name=$quoted"
+    store_settings
+    if stopped; then start_server; else reload; fi
+}
+
+rewind_if_diverged() {
+    diverged || return 0
+    fence_server
+    rewind
+}
+
+rejoin() { # PRIMARY... SUPERSEDED
+    local default_slot=''
+    meet_primary "$@"
+    if rewind_interrupted; then
+        resume_rewind
+    elif [[ $role != standby ]]; then
+        [[ $9 ]] || superseded ||
+            fail "the database is a primary, and the history of $leader does not continue it. Nothing was changed. Check the order: rejoin.sh FROM TO."
+        fence_server
+        say "the database of $site was a primary, and is fenced"
+    fi
+    get fairway.fenced || true
+    superseded || { [[ $value != primary ]] && same_timeline; } ||
+        fail "the history of $leader does not continue this database, so it cannot be rewound. Save its data, then use pg_basebackup."
+
+    if [[ $postmaster ]] && ! get fairway.fenced && streams; then
+        say "the database of $site is a standby already"
+        choose_name
+        if get fairway.replaced || get fairway.standby_names; then # it is a copy of the new primary
+            remove_promotion_settings
+            store_settings
+            reload
+        fi
+    else
+        rewind_if_diverged
+        [[ $postmaster ]] || stop_server
+        if [[ $leader_slot ]]; then # the new primary used a slot when it was a standby
+            default_slot=${site,,}
+            default_slot=${default_slot//[^a-z0-9_]/_}
+        fi
+        attach "$default_slot"
+        report doing "waiting for it to stream"
+        within $((seconds - SECONDS - 5)) streams_or_died || fail "the database is a standby, but does not stream from $leader. Read its log ($data/startup.log)."
+    fi
+    say "the database of $site streams from $leader"
+    report name "$name"
+    if sql_true "SELECT count(*) > 0 FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT active"; then report idle_slots 1; fi
+}
+
+streams_or_died() {
+    streams && return
+    ! stopped || fail "the database has stopped instead of streaming. Read its log ($data/startup.log)."
+    return 1
+}
+
+# For a further standby. One that gets the new timeline through a cascade keeps its upstream server.
+redirect() { # PRIMARY...
+    meet_primary "$@"
+    [[ $role == standby ]] || fail "the database is not a standby."
+    [[ $postmaster ]] || fail "the database does not run."
+    ! get fairway.fenced || fail "the database is fenced."
+    superseded || same_timeline || fail "the history of $leader does not continue this database."
+    if ! diverged && sql_true 'SELECT count(*) > 0 FROM pg_stat_wal_receiver' && within 2 streams; then
+        report slot "$(configured primary_slot_name)"
+        return
+    fi
+    rewind_if_diverged
+    attach ''
+    report slot "$slot"
+    within 10 streams || fail "the database is redirected, but does not stream."
+    say "the database of $site streams from $leader"
+}
+
+drop_slots() { # NAME...
+    local IFS=,
+    begin_change
+    sql "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
+         WHERE slot_type = 'physical' AND NOT active AND slot_name = ANY (string_to_array('$*', ','))" ||
+        fail "cannot drop the replication slots that are no longer used: $result"
+}

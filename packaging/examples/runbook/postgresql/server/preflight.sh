@@ -1,0 +1,49 @@
+# shellcheck shell=bash disable=SC2154
+# Runs on the database machine: checks what the other hooks will need there. Takes no lock and changes nothing.
+
+check_files() {
+    local program parent=$saved_wal
+    ((version >= 13)) || fail "PostgreSQL $version is too old for the hook rejoin, which needs version 13."
+    for program in "$bin"/{postgres,psql,pg_controldata,pg_waldump,pg_rewind} flock sync base64 realpath find; do
+        command -v "$program" >/dev/null || fail "$program is missing. Install it."
+    done
+    [[ -w $data ]] || fail "$data is not writable, so a fence cannot be stored. Check the file system."
+    [[ ! $token || -w ${data%/*}/ ]] || fail "$data.fairway-token cannot be written. Make its directory writable."
+    until [[ -e $parent/ || $parent != */* ]]; do parent=${parent%/*}; done
+    [[ $saved_wal == /* && -w $parent/ ]] || fail "divergent WAL cannot be saved in $saved_wal. Create that directory, or set saved_wal."
+    result=$(configured data_directory 2>&1) || fail "the server could not be started: $result. Check settings in the configuration."
+    [[ $result -ef $data ]] || fail "its configuration file names the data directory $result. Check data and settings in the configuration."
+}
+
+# Fails with a message unless a condition holds on this site's server.
+require() { sql_true "SELECT $1" || fail "$2"; }
+
+check_server() {
+    [[ $postmaster ]] || fail "no server runs in $data. Start it, or check data in the configuration."
+    sql 'SHOW is_superuser' || fail "cannot log in: $result. Check admin and conninfo in the configuration."
+    [[ $result == *on ]] || fail "the hooks have no superuser login on this machine. Allow one on the local socket, or set admin."
+    sql 'SHOW data_directory'
+    [[ ${result##*$'\n'} -ef $data ]] || fail "the login reaches the server in $result, not in $data. Check the configuration."
+    require "(current_setting('wal_log_hints')::bool OR current_setting('data_checksums')::bool) AND current_setting('full_page_writes')::bool" \
+        "pg_rewind needs full_page_writes, and data checksums or wal_log_hints. Turn them on."
+    require "count(*) = 0 FROM pg_settings WHERE name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' AND setting <> ''
+             OR name = 'recovery_target_timeline' AND setting <> 'latest'" "a recovery target is set, so it could not follow a new primary. Remove it."
+}
+
+check_peer() { # SITE CONNINFO
+    result=$(query "$2" "SELECT bool_and(has_function_privilege(f, 'EXECUTE')) FROM unnest(ARRAY['pg_ls_dir(text, boolean, boolean)',
+        'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)', 'pg_read_binary_file(text, bigint, bigint, boolean)']) f" 2>&1) ||
+        fail "cannot log in to $1: $result. Check conninfo, pg_hba.conf and .pgpass."
+    [[ ${result##*$'\n'} == t ]] || fail "the role in conninfo of $1 may not execute the functions that pg_rewind needs. Grant them."
+    result=$(query "$2 replication=true" IDENTIFY_SYSTEM 2>&1) ||
+        fail "cannot open a replication connection to $1: $result. Check the role's REPLICATION attribute and pg_hba.conf."
+    [[ ${result##*$'\n'} == "$system|"* ]] || fail "conninfo of $1 leads to another database system. Check the configuration."
+}
+
+preflight() { # OTHER_SITE ITS_CONNINFO
+    check_files
+    inspect
+    check_server
+    check_peer "$@"
+    say "$site is ready ($role)"
+}

@@ -1,0 +1,101 @@
+# shellcheck shell=bash disable=SC2154
+# Runs on the machine of a fenced server that has WAL beyond $fork: saves that WAL, then runs pg_rewind.
+#
+# pg_rewind removes standby.signal and overwrites the configuration, so the usual fence does not hold while it runs. Instead the data
+# directory gets the mode bit o+w, with which PostgreSQL refuses to start. Without o+x that bit grants nothing.
+
+rewind_interrupted() { [[ -L $saved_wal/unfinished && $(stat -L -c %a "$data") == *2 ]]; }
+
+segment_name() { # NUMBER
+    local per_id=$((0x100000000 / segment_size))
+    printf -v segment '%08X%08X%08X' "$timeline" $(($1 / per_id)) $(($1 % per_id))
+}
+
+# Creates $copy with the divergent WAL and this site's configuration files.
+save_wal() {
+    local n files=() file
+    find_last_record
+    for ((n = fork / segment_size; n <= (last + 2 * last_length) / segment_size; n++)); do
+        segment_name "$n"
+        if [[ -e $data/pg_wal/$segment ]]; then
+            files+=("$data/pg_wal/$segment")
+        elif ((n <= last / segment_size)); then
+            fail "the divergent WAL cannot be saved: segment $segment has been removed. The server stays fenced. Save its data, then use pg_basebackup."
+        fi
+    done
+    local own=()
+    for file in "$data"/*.{conf,crt,key,pem,crl} "$data/conf.d" "$data/postmaster.opts"; do [[ ! -e $file ]] || own+=("$file"); done
+    [[ $(realpath -m "$saved_wal")/ != "$(realpath "$data")"/* ]] || fail "saved_wal lies inside the data directory. The server stays fenced. Change it."
+    printf -v copy '%s/%(%Y%m%dT%H%M%S)T-timeline-%s' "$saved_wal" -1 "$timeline"
+    report doing "saving the divergent WAL"
+    { (umask 077 && mkdir -p "$copy/pg_wal" "$copy/configuration") && cp "${files[@]}" "$data"/pg_wal/*.history "$copy/pg_wal" &&
+        cp -a "${own[@]}" "$copy/configuration" && ln -sfn "$copy" "$saved_wal/unfinished" &&
+        find "$saved_wal" "$copy" "$copy"/{pg_wal,configuration} -maxdepth 1 \( -type f -o -type d \) -exec sync {} +; } ||
+        fail "the divergent WAL cannot be copied to $saved_wal. The server stays fenced. Make room there or set saved_wal, and run rejoin again."
+}
+
+replayed_all() { read_control; [[ $state == 'in archive recovery' ]] || stopped; }
+
+# pg_rewind needs a clean shutdown beyond the fork. Its own crash recovery would need the fence removed, and would recycle the WAL
+# that it reads next. So the server recovers as a fenced standby that accepts no connections.
+recover() {
+    local pause
+    for pause in 0 1 2 4 8 16 32; do
+        [[ $state == 'shut down'* ]] && ((checkpoint >= fork || recovered > fork)) && return
+        report doing "recovering the database"
+        pg_ctl_start "-c hot_standby=off -c recovery_min_apply_delay=0 -c recovery_target_timeline=current" || break
+        within "$seconds" replayed_all || break
+        sleep "$pause"
+        "$bin/pg_ctl" stop -D "$data" -m fast -w -t "$seconds" -s 9<&- || break
+        read_control
+    done
+    fail "the database does not recover. It stays fenced. See $data/startup.log."
+}
+
+# A server that ran as a primary again may have recycled WAL from before the fork. The new primary has the same segments.
+fetch_segment() { # NAME
+    local new=$data/pg_wal/fairway.tmp
+    query "$source" "SELECT encode(pg_read_binary_file('pg_wal/$1'), 'base64')" 2>/dev/null | base64 -d >"$new" && mv "$new" "$data/pg_wal/$1"
+}
+
+run_pg_rewind() { # [OPTION]
+    local missing='could not open file "[^"]*/pg_wal/([0-9A-F]{24})"'
+    until output=$(LC_ALL=C "$bin/pg_rewind" -D "$data" --source-server="$source" --no-ensure-shutdown "$@" 2>&1); do
+        [[ $output =~ $missing && ! -e $data/pg_wal/${BASH_REMATCH[1]} ]] && fetch_segment "${BASH_REMATCH[1]}" || return 1
+    done
+    [[ $output != *'no rewind required'* ]]
+}
+
+rewind() {
+    save_wal
+    say "the WAL that only $site had, from $(lsn "$fork") on, is saved in $copy/pg_wal"
+    recover
+    report doing "running pg_rewind"
+    run_pg_rewind --dry-run || fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or use pg_basebackup."
+    chmod o=w "$data"
+    sync "$data"
+    finish_rewind
+}
+
+resume_rewind() {
+    copy=$(readlink "$saved_wal/unfinished")
+    say "continuing an interrupted rewind; the WAL that only $site had is saved in $copy/pg_wal"
+    [[ $state != 'shut down'* ]] || cp "$copy"/pg_wal/* "$data/pg_wal"
+    finish_rewind
+}
+
+finish_rewind() {
+    if [[ $state == 'shut down'* ]]; then # pg_rewind changes the control file last
+        run_pg_rewind || fail "pg_rewind failed: $output. The server cannot start. Run rejoin again, or use pg_basebackup."
+    fi
+    cp -a --remove-destination "$copy"/configuration/* "$data"
+    : >>"$data/standby.signal"
+    sync -f "$data"
+    chmod o= "$data"
+    rm "$saved_wal/unfinished"
+    inspect
+    # Its history is the new primary's from now on.
+    put fairway.fenced standby
+    store_settings
+    say "rewound the database of $site"
+}
