@@ -53,14 +53,18 @@ def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path
             home.rmdir()
 
 
+def find_program(build: pathlib.Path, name: str) -> pathlib.Path:
+    for place in (build / "daemon", build / "daemon" / "ctl", build):
+        if (place / name).is_file():
+            return place / name
+    raise Failure(f"{name} is not built in {build}")
+
+
 def _prepare(store: type[Store], common: pathlib.Path, build: pathlib.Path, hooks: pathlib.Path) -> None:
     """Programs and hooks are copied, so that work on them does not change a run that has begun."""
     (common / "template").mkdir(parents=True)
     for name in ("fairwayd", "fairwayctl"):
-        found = [place / name for place in (build / "daemon", build / "daemon" / "ctl", build) if (place / name).is_file()]
-        if not found:
-            raise Failure(f"{name} is not built in {build}")
-        shutil.copy(found[0], common)
+        shutil.copy(find_program(build, name), common)
     if not (hooks / store.runbook / "promote.sh").exists():
         raise Failure(f"{hooks} has no {store.runbook}/promote.sh")
     shutil.copytree(hooks, common / "hooks")

@@ -60,7 +60,7 @@ def draw(store: str, seed: int) -> Schedule:
     main = _draw_event(rng, kind, "standby" if kind == "switchover" else "primary", rng.uniform(1, 10))
     if main.lasts and kind != "restart" and rng.random() < 0.8:
         main = dataclasses.replace(main, lasts=25 if kind in ("power", "crash", "hang") else 16)
-    events = [main, *(_draw_companion(rng, main) for _ in range(rng.choice((1, 1, 2, 2, 3))))]
+    events = [main, *(_draw_companion(rng, setup, main) for _ in range(rng.choice((1, 1, 2, 2, 3))))]
     first = min(e.at for e in events if not e.anchor)
     events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
     return Schedule(str(seed), setup, tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
@@ -84,12 +84,14 @@ def _draw_event(rng: random.Random, kind: str, role: str, at: float, anchor: str
     return Event(kind, "" if kind in ("failback", "freeze", "reload", "upgrade", "kill") else role, round(at, 1), round(lasts, 1), anchor)
 
 
-def _draw_companion(rng: random.Random, main: Event) -> Event:
+def _draw_companion(rng: random.Random, setup: Setup, main: Event) -> Event:
     kind = _weighted(rng, cut=7, stall=11, slow=7, power=7, crash=7, hang=4, restart=5, read_only=3, partition=6, firewall=3, kill=10,
                      switchover=5, failback=5, drain=5, freeze=4, reload=5, upgrade=6)
     standby = rng.choice(("standby", "standby", "last"))
     if kind in ("cut", "stall", "slow"):  # it begins first, so that the standby is behind when it is needed
         lead = rng.uniform(0.3, 12)
+        if setup.synchronous and lead < 7:  # so shortly before that no probe sees it
+            lead = 0.15 + lead / 25
         return Event(kind, standby, round(main.at - lead, 1), round(lead + rng.uniform(4, 14), 1))
     role = standby if kind == "switchover" or rng.random() < 0.55 else "primary"
     anchor = _weighted(rng, none=5, fence=2, promote=2, boot=4 if main.kind == "power" else 0)
