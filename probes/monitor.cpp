@@ -101,6 +101,7 @@ Task<Observation> Monitor::observe() {
     seen.detail = std::move(found.detail);
     seen.facts = std::move(found.facts);
     seen.perhaps_ours = found.perhaps_ours;
+    seen.cause_open = found.cause_open;
     seen.clock = found.clock;
     seen.begun = begun;
     seen.ended = loop_.now().mono;

@@ -81,8 +81,9 @@ constexpr std::array connection{
 constinit const AnswerTable connection_answers{"every stateful check", connection};
 
 std::string_view to_string(Speaks s) {
-    static constexpr std::array<std::string_view, 4> words{"it names its role", "it serves nobody",
-                                                           "nothing answers", "it speaks about us"};
+    static constexpr std::array<std::string_view, 5> words{"it names its role", "it serves nobody",
+                                                           "nothing answers", "it speaks about us",
+                                                           "the cause is open"};
     return words[static_cast<std::size_t>(s)];
 }
 
@@ -106,8 +107,11 @@ Finding finding_of(const KnownAnswer& answer, std::string detail, Facts facts) {
     if (answer.role) facts.role = answer.role;
     Outcome outcome = Outcome::fail;
     if (answer.speaks == Speaks::of_its_role) outcome = Outcome::pass;
-    if (answer.speaks == Speaks::of_us) outcome = Outcome::unknown;
-    return {outcome, answer.reason, printable(detail), std::move(facts)};
+    const bool open = answer.speaks == Speaks::of_open_cause;
+    if (answer.speaks == Speaks::of_us || open) outcome = Outcome::unknown;
+    Finding found{outcome, answer.reason, printable(detail), std::move(facts)};
+    found.cause_open = open;
+    return found;
 }
 
 Finding by_table(const AnswerTable& table, std::string_view said, std::string detail, Facts facts) {
@@ -127,7 +131,7 @@ namespace {
 constexpr std::string_view introduction =
     R"(# What the answers of a database mean
 
-A check of a database asks one question: which role has this server, and does it serve? Each answer is of one of four kinds.
+A check of a database asks one question: which role has this server, and does it serve? Each answer is of one of five kinds.
 
 | kind | what follows |
 |---|---|
@@ -135,6 +139,7 @@ A check of a database asks one question: which role has this server, and does it
 | it serves nobody | The check fails. After `fall` such answers the server is down. It may name its role on the way. |
 | nothing answers | The check fails. Silence is examined first: the fault may be in Fairway's own network. |
 | it speaks about us | The result is `unknown`: the last role and the last verdict stay, nothing is fenced or promoted, and an alarm quotes the answer. |
+| the cause is open | A proxy or a login fails, and the text does not say whether the database is absent. While the application's check fails too, the answer counts as a failure of the database. Otherwise it speaks about us. |
 
 The tables below list what each type of check knows. An answer that is not in the table of its check speaks about us, too.
 The reason is the word in the log, in `fairwayctl` and in metrics.
@@ -142,6 +147,19 @@ The reason is the word in the log, in `fairwayctl` and in metrics.
 Two results are *inconclusive failures*: an HTTP status that speaks about us, if the `http` or `https` check names its `status`; and the
 program of an `exec` check that is killed by a signal, unless the kernel killed it for lack of memory. After `fall` of them the target is
 ineligible. They start no hook and end no claim to be the primary: a service with hooks needs approval to leave the datacenter.
+
+## A primary that cannot commit
+
+A primary can pass its check and still complete no write. Probes never write, so Fairway knows only what a server shows to a reader.
+
+| check | reported | not observable |
+|---|---|---|
+| `postgres` | Read-only mode. Fewer synchronous standbys are connected than `synchronous_standby_names` requires. A commit has waited for a standby for more than 5 s. The last two need `pg_monitor`. | A full data disk. (A full WAL disk stops the server.) Read-only mode that is set only for the application's role or database. |
+| `patroni` | Nothing. Patroni's API does not show it: add a `postgres` check. | Waiting commits, read-only mode, a full disk. |
+| `mysql` | Read-only mode. With semi-synchronous replication: commits wait and none was acknowledged for more than 5 s, or too few replicas are connected and the timeout is a minute or more. | A full disk. A global read lock. |
+| `redis` | `MISCONF`, which includes a full disk. No replica satisfies `min-replicas-to-write`. `maxmemory` is reached with the policy `noeviction`. | Some replicas satisfy `min-replicas-to-write`, but too few. A `volatile-*` policy has no key left to evict. `CLIENT PAUSE WRITE`. |
+
+A wait is measured from the first probe that sees it.
 )";
 
 std::string section(const AnswerTable& table) {

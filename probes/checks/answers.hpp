@@ -17,6 +17,7 @@ enum class Speaks : std::uint8_t {
     of_no_service, ///< it serves nobody at the moment: a failure, which may name a role as well
     of_no_answer,  ///< refused connection, unreachable host, silence: a failure
     of_us,         ///< our account, host, connection or trust: unknown, the last role and verdict stay
+    of_open_cause, ///< us, or the absence of the database: as `of_us`, with `cause_open`
 };
 std::string_view to_string(Speaks s); ///< as the manual says it: "it serves nobody"
 

@@ -38,8 +38,23 @@ constexpr std::array cassandra_known{
                 Reason::bad_response},
     KnownAnswer{"0x000A", "the node speaks neither version 4 nor 5 of the protocol", Speaks::of_us,
                 Reason::bad_response},
-    KnownAnswer{"0x0100", "the user or the password is refused, or nobody can look it up", Speaks::of_us,
-                Reason::auth_failure},
+    KnownAnswer{"0x0100: Cannot achieve consistency level",
+                "too few replicas of system_auth are alive to check the login", Speaks::of_no_service,
+                Reason::no_quorum},
+    KnownAnswer{"0x0100: Operation timed out",
+                "too few replicas of system_auth answered in time to check the login", Speaks::of_no_service,
+                Reason::no_quorum},
+    KnownAnswer{"0x0100: Unable to perform", "the login could not be checked for another reason",
+                Speaks::of_open_cause, Reason::auth_failure},
+    KnownAnswer{"0x2100: Cannot achieve consistency level",
+                "too few replicas of system_auth are alive to check the permission", Speaks::of_no_service,
+                Reason::no_quorum},
+    KnownAnswer{"0x2100: Operation timed out",
+                "too few replicas of system_auth answered in time to check the permission",
+                Speaks::of_no_service, Reason::no_quorum},
+    KnownAnswer{"0x2100: Unable to perform", "the permission could not be checked for another reason",
+                Speaks::of_open_cause, Reason::auth_failure},
+    KnownAnswer{"0x0100", "the user or the password is refused", Speaks::of_us, Reason::auth_failure},
     KnownAnswer{"0x2100", "the user may not read this table", Speaks::of_us, Reason::auth_failure},
     KnownAnswer{"0x1400", "a function in `query` failed", Speaks::of_us, Reason::bad_response},
     KnownAnswer{"0x2000", "`query` is no CQL", Speaks::of_us, Reason::bad_response},
@@ -61,13 +76,21 @@ constinit const AnswerTable cassandra_answers{"cassandra", cassandra_known};
 
 namespace {
 
+/// A failed read of system_auth has the code of a refused login or permission. Only the message names the
+/// cause, behind words that differ between versions (PasswordAuthenticator, CassandraAuthorizer).
+std::string code_and_cause(const CqlError& e) {
+    for (const char* cause : {"Cannot achieve consistency level", "Operation timed out", "Unable to perform"})
+        if (e.message.find(cause) != e.message.npos) return code_of(e) + ": " + cause;
+    return code_of(e);
+}
+
 Finding of_answer(const CassandraAnswer& a, Facts facts = {}) {
     if (a.problem) return *a.problem;
     const CqlError& e = *a.error;
     std::string text = e.message + " (" + code_of(e);
     if (e.replicas)
         text += ", " + std::to_string(*e.replicas) + " of " + std::to_string(*e.needed) + " replicas";
-    Finding found = by_table(cassandra_answers, code_of(e), text + ")", std::move(facts));
+    Finding found = by_table(cassandra_answers, code_and_cause(e), text + ")", std::move(facts));
     if (found.reason == Reason::no_quorum) found.facts.quorum = false;
     return found;
 }

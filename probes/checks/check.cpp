@@ -19,6 +19,11 @@ std::string printable(std::string_view text) {
     return out;
 }
 
+std::string host_and_port(std::string_view host, std::string_view port) {
+    const std::string name(host);
+    return printable((name.find(':') == name.npos ? name : '[' + name + ']') + ':' + std::string(port));
+}
+
 bool is_own_fault(Reason r) {
     return r == Reason::resolve_failure || r == Reason::no_route || r == Reason::local_limit ||
            r == Reason::no_data || r == Reason::internal;

@@ -23,6 +23,7 @@ struct Finding {
     Facts facts;
     bool perhaps_ours = false; ///< as in Observation
     std::optional<WallTime> clock{};
+    bool cause_open = false; ///< as in Observation
 };
 
 Finding pass(std::string detail = {}, Facts facts = {});
@@ -35,6 +36,9 @@ Finding about_us(Reason reason, std::string detail);
 
 /// For people, at most 200 bytes of ASCII, all else replaced: what a target sends ends up in logs and JSON.
 std::string printable(std::string_view text);
+
+/// For Facts::upstream: "host:port", with an IPv6 address in brackets.
+std::string host_and_port(std::string_view host, std::string_view port);
 
 /// A pass over TLS: tells when the other side's certificate ends, and that it soon does or already has.
 Finding beside_certificate(Finding found, std::optional<WallTime> ends, const TlsSettings& tls, Loop& loop);

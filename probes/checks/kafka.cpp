@@ -2,13 +2,14 @@
 // three or four questions (manual: packaging/recipes/kafka.yaml, with the grants).
 //
 // No broker is the primary: each leads some partitions, and the controller is nobody that clients go to. So
-// no role is named. A cluster without a controller still serves its clients, and cannot react to the next
-// failure: that is worth less traffic, and no failure.
+// no role is named. Only a controller with a quorum changes the metadata. Without one, a broker goes on
+// listing dead brokers as leaders and as in sync, so its metadata prove nothing.
 #include "probes/async/race.hpp"
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
 #include "probes/checks/kafka_session.hpp"
 #include "probes/checks/password.hpp"
+#include "probes/checks/waits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -28,6 +29,10 @@ constexpr std::array kafka_known{
                 "partitions of `topics`, or without it at least half of all, have no leader or fewer "
                 "replicas in sync than min.insync.replicas",
                 Speaks::of_no_service, Reason::no_quorum},
+    KnownAnswer{
+        "no controller",
+        "for more than 10 s no controller has answered, or a majority of the voters has not followed it",
+        Speaks::of_no_service, Reason::no_quorum},
     KnownAnswer{"3", "UNKNOWN_TOPIC_OR_PARTITION: there is none of this name in `topics`", Speaks::of_us,
                 Reason::bad_response},
     KnownAnswer{"29", "TOPIC_AUTHORIZATION_FAILED: the user needs Describe and DescribeConfigs on it",
@@ -50,6 +55,8 @@ constexpr std::array kafka_known{
 constexpr std::int16_t unknown_topic = 3, listener_not_found = 72;
 constexpr std::size_t most_minima = 100; // topics whose min.insync.replicas is asked for in one look
 constexpr Duration spared_for = 10min;
+constexpr Duration longest_election = 10s;   // it takes some 3 s with Kafka's defaults
+constexpr std::int64_t voter_silence = 5000; // ms; a live voter fetches at least twice a second
 
 /// What a broker says of DescribeQuorum that it could not hand on: NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT,
 /// BROKER_NOT_AVAILABLE, NETWORK_EXCEPTION, NOT_CONTROLLER.
@@ -97,6 +104,7 @@ struct Cluster {
         behind; ///< topic: partitions with replicas out of sync
     std::string any_topic;
     std::optional<std::int32_t> controller;
+    std::string no_controller = "no controller"; ///< for people
     Facts facts;
 
     std::size_t closed() const { return offline + few; } ///< to writes
@@ -148,7 +156,7 @@ std::optional<Finding> hear(const std::vector<KafkaMinimum>& minima, Cluster& c)
 
 std::string described(const Cluster& c) {
     std::string text = "brokers up: " + std::to_string(c.up) + " of " + std::to_string(c.nodes.size()) + ", ";
-    text += c.controller ? "controller " + std::to_string(*c.controller) : "no controller";
+    text += "controller " + std::to_string(*c.controller);
     if (!c.seen_all) return text + ", too many partitions to look at each: name `topics`";
     text += ", partitions: " + std::to_string(c.partitions);
     if (c.offline) text += ", without a leader: " + std::to_string(c.offline);
@@ -156,14 +164,34 @@ std::string described(const Cluster& c) {
     return c.closed() ? text + " (" + c.example + ")" : text;
 }
 
-Finding judge(Cluster c, const KafkaCheck& check) {
-    const std::string text = described(c);
+Finding judge(Cluster c, const KafkaCheck& check, const Look& at) {
+    const Duration leaderless =
+        note_waits(at, c.controller ? std::vector<std::string>{} : std::vector<std::string>{"controller"});
+    const std::string text =
+        c.controller ? described(c) : c.no_controller + ": the state of brokers and partitions is unknown";
     if (c.seen_all)
         c.facts.quorum =
             check.topics.empty() ? 2 * c.closed() < c.partitions || c.partitions == 0 : c.closed() == 0;
     if (c.facts.quorum == false) return by_table(kafka_answers, "partitions", text, std::move(c.facts));
-    if (c.closed() > 0 || !c.controller) return degraded(Reason::no_quorum, text, std::move(c.facts));
+    if (!c.controller) {
+        c.facts.quorum.reset();
+        if (leaderless <= longest_election) return degraded(Reason::no_quorum, text, std::move(c.facts));
+        c.facts.quorum = false;
+        return by_table(kafka_answers, "no controller", text, std::move(c.facts));
+    }
+    if (c.closed() > 0) return degraded(Reason::no_quorum, text, std::move(c.facts));
     return pass(text, std::move(c.facts));
+}
+
+/// The leader and the voters that have fetched from it lately; all of them if no times are reported. A leader
+/// without a majority resigns only since Kafka 3.7 (LeaderState, the check-quorum timer), and answers until
+/// then.
+std::size_t live_voters(const KafkaQuorum& q) {
+    std::int64_t now = -1;
+    for (const KafkaVoter& v : q.voters) now = std::max({now, v.fetched, v.caught_up});
+    if (now < 0) return q.voters.size();
+    return static_cast<std::size_t>(std::ranges::count_if(
+        q.voters, [&](const KafkaVoter& v) { return v.id == q.leader || v.fetched >= now - voter_silence; }));
 }
 
 /// With KRaft the controllers say who leads them. A broker waits for them for longer than we do.
@@ -174,11 +202,16 @@ Task<std::optional<Finding>> find_controller(KafkaSession& session, Cluster& c, 
     const std::optional<KafkaAnswer> a = co_await limited;
     if (!a) co_return std::nullopt;
     if (a->problem) co_return a->problem;
-    const std::optional<KafkaQuorum> q = kafka_quorum_in(a->body);
+    const std::optional<KafkaQuorum> q = kafka_quorum_in(a->version, a->body);
     if (!q) co_return not_understood("no answer to DescribeQuorum");
     if (q->error != 0 && !controller_is_away(q->error))
         co_return of_kafka_error(q->error, "DescribeQuorum", c.facts);
     if (q->error != 0 || q->leader < 0) co_return std::nullopt;
+    if (const std::size_t live = live_voters(*q); live < q->voters.size() && 2 * live <= q->voters.size()) {
+        c.no_controller = "no controller quorum, voters alive: " + std::to_string(live) + " of " +
+                          std::to_string(q->voters.size());
+        co_return std::nullopt;
+    }
     c.controller = q->leader;
     if (q->epoch >= 0) c.facts.epoch = static_cast<std::uint64_t>(q->epoch);
     co_return std::nullopt;
@@ -220,7 +253,7 @@ Task<std::optional<Finding>> converse(KafkaSession& session, const KafkaCheck& c
         std::optional<Finding> problem = co_await finding;
         if (problem) co_return problem;
     }
-    co_return judge(std::move(c), check);
+    co_return judge(std::move(c), check, at);
 }
 
 } // namespace

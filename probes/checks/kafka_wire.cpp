@@ -88,8 +88,8 @@ KafkaVersions spoken(KafkaApi api) {
     case KafkaApi::metadata: return {4, 7}; // below 4 a topic is created by asking for it
     case KafkaApi::describe_configs: return {0, 2};
     case KafkaApi::sasl_handshake: return {1, 1}; // with 0 the login goes without Kafka's messages
+    case KafkaApi::describe_quorum: return {0, 1}; // 1, since Kafka 3.3, has the times of the voters
     case KafkaApi::sasl_authenticate:
-    case KafkaApi::describe_quorum:
     case KafkaApi::api_versions: return {0, 0};
     }
     return {};
@@ -193,7 +193,7 @@ std::string kafka_quorum() { // one topic of one partition, each with its length
     return out + std::string("\x02\0\0\0\0\0\0\0", 8);
 }
 
-std::optional<KafkaQuorum> kafka_quorum_in(std::string_view body) {
+std::optional<KafkaQuorum> kafka_quorum_in(std::int16_t version, std::string_view body) {
     BigEndian b(body);
     KafkaQuorum q;
     q.error = b.int16();
@@ -205,7 +205,18 @@ std::optional<KafkaQuorum> kafka_quorum_in(std::string_view body) {
     q.error = b.int16();
     q.leader = b.int32();
     q.epoch = b.int32();
-    return whole(b, q); // of the voters nothing is needed
+    b.octets(8); // the high watermark
+    for (std::size_t n = compact_length_in(b); n > 0 && !b.broken(); --n) {
+        KafkaVoter& voter = q.voters.emplace_back();
+        voter.id = b.int32();
+        b.octets(8); // the end of its log
+        if (version >= 1) {
+            voter.fetched = static_cast<std::int64_t>(b.number(8));
+            voter.caught_up = static_cast<std::int64_t>(b.number(8));
+        }
+        pass_tags(b);
+    }
+    return whole(b, q);
 }
 
 std::string kafka_minima(std::int16_t version, const std::vector<std::string>& topics) {

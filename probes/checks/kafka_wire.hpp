@@ -93,12 +93,18 @@ struct KafkaMetadata {
 std::string kafka_metadata(const std::vector<std::string>* topics);
 std::optional<KafkaMetadata> kafka_metadata_in(std::int16_t version, std::string_view body);
 
+struct KafkaVoter {
+    std::int32_t id = 0;
+    /// In ms, by the leader's clock; -1: never, or not reported (version 0). The leader is always caught up.
+    std::int64_t fetched = -1, caught_up = -1;
+};
 struct KafkaQuorum {
     std::int16_t error = 0;
     std::int32_t leader = -1, epoch = -1;
+    std::vector<KafkaVoter> voters;
 };
 std::string kafka_quorum();
-std::optional<KafkaQuorum> kafka_quorum_in(std::string_view body);
+std::optional<KafkaQuorum> kafka_quorum_in(std::int16_t version, std::string_view body);
 
 /// min.insync.replicas of topics.
 struct KafkaMinimum {

@@ -1,12 +1,14 @@
-// mysql: who are you, how far, and does the cluster still stand? One session of two to four questions
+// mysql: who are you, how far, and does the cluster still stand? One session of two to five questions
 // (manual: packaging/recipes/mysql.yaml, with the grants).
 //
 // All is asked by SHOW where there is one: a Galera node that is cut off still answers those. No system
 // identifier is told: that of a cluster or a group ends where a replica of it, in another site, begins.
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
+#include "probes/checks/gtid.hpp"
 #include "probes/checks/mysql_session.hpp"
 #include "probes/checks/password.hpp"
+#include "probes/checks/waits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -44,6 +46,17 @@ constexpr std::array mysql_known{
     KnownAnswer{"2003", "MySQL Router does not reach its server", Speaks::of_no_service,
                 Reason::reported_down},
     KnownAnswer{"9001", "ProxySQL does not reach its server", Speaks::of_no_service, Reason::reported_down},
+    KnownAnswer{"9002", "ProxySQL: all attempts to connect to its server have failed", Speaks::of_no_service,
+                Reason::reported_down},
+    KnownAnswer{"9004", "ProxySQL has found its server offline", Speaks::of_no_service,
+                Reason::reported_down},
+    KnownAnswer{"1927: Lost connection to", "MaxScale has lost its server", Speaks::of_no_service,
+                Reason::closed},
+    KnownAnswer{"1815: Internal error: Session creation failed",
+                "MaxScale has no server for the session, or lacks memory", Speaks::of_open_cause,
+                Reason::not_admitted},
+    KnownAnswer{"1045: Session creation failed", "the same, of an older MaxScale", Speaks::of_open_cause,
+                Reason::not_admitted},
     KnownAnswer{"1040", "all connections are in use", Speaks::of_us, Reason::not_admitted},
     KnownAnswer{"1203", "the account has reached max_user_connections", Speaks::of_us, Reason::not_admitted},
     KnownAnswer{"1226", "the account has reached another limit of its own", Speaks::of_us,
@@ -73,7 +86,14 @@ constexpr std::array mysql_known{
 constexpr const char* variables_question =
     "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'version', 'offline_mode', 'wsrep_on',"
     " 'wsrep_provider', 'wsrep_reject_queries', 'pxc_maint_mode', 'group_replication_group_name',"
-    " 'server_uuid', 'server_id', 'gtid_binlog_pos')";
+    " 'server_uuid', 'server_id', 'log_bin', 'gtid_binlog_pos', 'gtid_slave_pos', 'gtid_mode',"
+    " 'rpl_semi_sync_master_enabled', 'rpl_semi_sync_master_timeout', "
+    "'rpl_semi_sync_master_wait_for_slave_count',"
+    " 'rpl_semi_sync_source_enabled', 'rpl_semi_sync_source_timeout', "
+    "'rpl_semi_sync_source_wait_for_replica_count')";
+constexpr std::size_t longest_variable = 1023; // SHOW VARIABLES may have cut a longer value
+constexpr const char* executed_question = "SELECT @@GLOBAL.gtid_executed";
+constexpr const char* semi_sync_question = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%'";
 constexpr const char* galera_question =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_cluster_status', 'wsrep_ready', 'wsrep_local_state',"
     " 'wsrep_local_state_comment')";
@@ -133,9 +153,14 @@ class Row {
 
 Finding of_answer(const MysqlAnswer& a) {
     if (a.code == 0) return by_connection(a.reason, a.detail);
-    Finding found = by_table(mysql_answers, std::to_string(a.code), a.detail);
+    Finding found = by_table(mysql_answers, std::to_string(a.code) + ": " + a.detail, a.detail);
     if (found.reason == Reason::no_quorum) found.facts.quorum = false;
     return found;
+}
+
+/// The session has ended, or the server serves nobody.
+bool is_fatal(const MysqlAnswer& a) {
+    return a.reason != Reason::ok && (a.code == 0 || of_answer(a).outcome == Outcome::fail);
 }
 
 /// What is known by and by; `over` once nothing more is to be asked.
@@ -204,23 +229,113 @@ void hear_group(const MysqlAnswer& members, const Settings& s, Said& said) {
     said.facts.role = said.leads && said.facts.read_only == false ? Role::primary : Role::standby;
 }
 
-/// How many transactions of its own a MariaDB has logged: of "0-1-1270,2-2-31" those whose second number is
-/// its own.
-std::optional<std::uint64_t> own_writes(const Settings& s) {
-    std::optional<std::uint64_t> sum;
-    std::string_view rest = value(s, "gtid_binlog_pos");
-    const std::string_view own = value(s, "server_id");
-    while (!rest.empty()) {
-        const std::string_view one = rest.substr(0, rest.find(','));
-        rest.remove_prefix(std::min(rest.size(), one.size() + 1));
-        const auto first = one.find('-'), last = one.rfind('-');
-        if (first == last || one.substr(first + 1, last - first - 1) != own) continue;
+/// Facts::log of all positions that count every transaction. GTIDs have no name for a history.
+constexpr const char* all_transactions = "gtid";
+
+void set_position(Facts& facts, const GtidCounts& counts, std::string log = all_transactions) {
+    facts.position = total(counts);
+    facts.counts_transactions = true;
+    facts.log = std::move(log);
+}
+
+/// A primary that also follows another server counts only its own transactions, because their growth tells
+/// that it takes writes (policies/service/divergence.cpp). Its replicas are comparable only if there are no
+/// others.
+void set_primary_position(Facts& facts, const std::optional<GtidCounts>& all,
+                          const std::optional<GtidCounts>& own) {
+    if (all && !facts.replicates.has_value()) set_position(facts, *all);
+    else if (own && !own->empty())
+        set_position(facts, *own,
+                     all && total(*all) == total(*own) ? all_transactions : "writes of " + facts.server);
+}
+
+/// A promoted replica without log_slave_updates has what it received in gtid_slave_pos only.
+void hear_mariadb_primary(const Settings& s, bool clustered, Facts& facts) {
+    const std::string logged(value(s, "gtid_binlog_pos")), applied(value(s, "gtid_slave_pos"));
+    const bool whole = !clustered && value(s, "log_bin") == "ON" && s.contains("gtid_binlog_pos") &&
+                       std::max(logged.size(), applied.size()) < longest_variable;
+    if (whole || facts.replicates.has_value())
+        set_primary_position(facts, whole ? mariadb_counts(logged + ',' + applied) : std::nullopt,
+                             mariadb_counts(logged, facts.server));
+}
+
+void hear_mariadb_replica(const Row& link, const Settings& s, Facts& facts) {
+    const std::string mode = link.text({"Using_Gtid"});
+    std::string held(value(s, "gtid_slave_pos"));
+    if (mode.empty() || mode == "No" || held.size() >= longest_variable) return;
+    // Once both threads have stopped, the next start discards the relay log.
+    if (link.text({"Slave_IO_Running"}) != "No" || link.text({"Slave_SQL_Running"}) != "No")
+        held += ',' + link.text({"Gtid_IO_Pos"});
+    const auto all = mariadb_counts(held), own = mariadb_counts(held, facts.server);
+    if (!all || !own) return;
+    // Error 1236: the source does not have the replica's position. Transactions of its own count once the
+    // source has accepted it. But a source ignores a domain that it does not know, and Current_Pos takes in
+    // local writes.
+    if (link.text({"Last_IO_Errno"}) == "1236") return;
+    if (!own->empty() && (facts.upstream.empty() || (mode == "Current_Pos" && all->size() > 1))) return;
+    set_position(facts, *all);
+}
+
+void hear_mysql_primary(const MysqlAnswer& executed, Facts& facts) {
+    if (executed.rows.size() != 1 || executed.rows[0].size() != 1) return;
+    const std::string set = executed.rows[0][0].value_or("");
+    const auto all = mysql_counts(set);
+    if (all) remember_holdings(facts.server, *all);
+    set_primary_position(facts, all, mysql_counts(set, facts.server));
+}
+
+/// Without automatic positioning a replica may lack the GTIDs of the backup that it began with.
+void hear_mysql_replica(const Row& link, Facts& facts) {
+    if (link.text({"Auto_Position"}) != "1") return;
+    const std::string received = link.text({"Retrieved_Gtid_Set"});
+    const auto held = mysql_counts(link.text({"Executed_Gtid_Set"}) + ',' + received),
+               retrieved = mysql_counts(received);
+    if (!held || !retrieved) return;
+    const auto shared = shared_with_source(*held, *retrieved, facts.server, facts.upstream);
+    if (!shared) return;
+    remember_holdings(facts.server, *shared);
+    set_position(facts, *shared);
+}
+
+/// Whether a replica is connected to all of its sources, and which source it has if there is only one.
+void hear_links(const MysqlAnswer& a, Facts& facts) {
+    if (a.rows.empty()) facts.receives = false;
+    for (std::size_t i = 0; i < a.rows.size(); ++i)
+        if (const auto state = Row(a, i).of({"Slave_IO_Running", "Replica_IO_Running"}))
+            facts.receives = facts.receives.value_or(true) && state == "Yes";
+    if (a.rows.size() != 1) return;
+    const std::string source = Row(a, 0).text({"Source_UUID", "Master_UUID", "Master_Server_Id"});
+    if (source != "0") facts.upstream = printable(source); // 0: it has not connected yet
+}
+
+/// MySQL has a second plugin since 8.0.26, whose names say "source". Empty: neither is enabled.
+std::string semi_sync_side(const Settings& s) {
+    if (value(s, "rpl_semi_sync_source_enabled") == "ON") return "source";
+    return value(s, "rpl_semi_sync_master_enabled") == "ON" ? "master" : "";
+}
+
+/// After its timeout the primary goes on without replicas, so their absence matters only with a long timeout.
+void hear_semi_sync(const Settings& status, const Settings& s, const Look& at, Facts& facts) {
+    constexpr std::uint64_t long_timeout = 60'000; // ms
+    const std::string side = semi_sync_side(s);
+    const auto shown = [&](const char* name) { return value(status, "Rpl_semi_sync_" + side + name); };
+    const auto set_to = [&](const char* name) { return value(s, "rpl_semi_sync_" + side + name); };
+    const auto count = [](std::string_view text) {
         std::uint64_t n = 0;
-        const std::string_view number = one.substr(last + 1);
-        if (std::from_chars(number.data(), number.data() + number.size(), n).ec == std::errc())
-            sum = sum.value_or(0) + n;
-    }
-    return sum;
+        std::from_chars(text.data(), text.data() + text.size(), n);
+        return n;
+    };
+    facts.awaits_standby = shown("_status") == "ON";
+    std::vector<std::string> waits; // one wait lasts until the number of acknowledged commits changes
+    if (facts.awaits_standby && count(shown("_wait_sessions")) > 0) waits.emplace_back(shown("_yes_tx"));
+    if (note_waits(at, waits) > longest_commit_wait)
+        facts.cannot_commit = "commits wait for a semi-synchronous replica";
+    const std::uint64_t connected = count(shown("_clients"));
+    const std::uint64_t required = std::max<std::uint64_t>(
+        1, count(set_to(side == "source" ? "_wait_for_replica_count" : "_wait_for_slave_count")));
+    if (facts.awaits_standby && connected < required && count(set_to("_timeout")) >= long_timeout)
+        facts.cannot_commit = std::to_string(connected) + " of " + std::to_string(required) +
+                              " required semi-synchronous replicas are connected";
 }
 
 /// Whom a server follows, on every connection it has. A thread that stands makes its lag unknown. One that
@@ -229,6 +344,7 @@ void hear_replication(const MysqlAnswer& a, Said& said) {
     const bool writable = said.facts.read_only == false;
     if (writable) said.facts.role = Role::primary;
     else if (!a.rows.empty()) said.facts.role = Role::standby;
+    if (!writable) hear_links(a, said.facts);
     if (a.rows.empty()) return;
     said.facts.synchronous = false; // a cluster that follows another is behind it
 
@@ -282,7 +398,7 @@ Finding judge(Said said) {
 namespace {
 
 /// The whole conversation; a session that it ends without is not gone on with.
-Task<Finding> converse(MysqlSession& session) {
+Task<Finding> converse(MysqlSession& session, Look at) {
     Task<MysqlAnswer> about = session.ask(variables_question);
     const MysqlAnswer variables = co_await about;
     if (variables.reason != Reason::ok) co_return of_answer(variables);
@@ -290,6 +406,7 @@ Task<Finding> converse(MysqlSession& session) {
     if (value(s, "read_only").empty()) co_return not_understood("no variable read_only");
     Said said;
     said.facts.read_only = value(s, "read_only") != "OFF";
+    said.facts.server = printable(value(s, s.contains("server_uuid") ? "server_uuid" : "server_id"));
 
     if (value(s, "offline_mode") == "ON") {
         said.end("offline_mode", "in offline mode");
@@ -333,7 +450,30 @@ Task<Finding> converse(MysqlSession& session) {
     }
     if (replicas.reason != Reason::ok) co_return of_answer(replicas);
     hear_replication(replicas, said);
-    if (said.facts.replicates) said.facts.position = own_writes(s);
+
+    const bool clustered = said.facts.quorum.has_value();
+    const bool mysql_gtids = !mariadb && !clustered && value(s, "gtid_mode") == "ON";
+    if (said.facts.role != Role::primary) {
+        if (replicas.rows.size() != 1)
+            co_return judge(std::move(said)); // several sources have no common position
+        if (mariadb && !clustered) hear_mariadb_replica(Row(replicas, 0), s, said.facts);
+        if (mysql_gtids) hear_mysql_replica(Row(replicas, 0), said.facts);
+        co_return judge(std::move(said));
+    }
+    // If the server refuses one of these questions, only its facts are missing.
+    if (mariadb) hear_mariadb_primary(s, clustered, said.facts);
+    if (mysql_gtids) {
+        Task<MysqlAnswer> reading = session.ask(executed_question);
+        const MysqlAnswer executed = co_await reading;
+        if (is_fatal(executed)) co_return of_answer(executed);
+        hear_mysql_primary(executed, said.facts);
+    }
+    if (!semi_sync_side(s).empty()) {
+        Task<MysqlAnswer> reading = session.ask(semi_sync_question);
+        const MysqlAnswer status = co_await reading;
+        if (is_fatal(status)) co_return of_answer(status);
+        hear_semi_sync(settings_in(status), s, at, said.facts);
+    }
     co_return judge(std::move(said));
 }
 
@@ -348,7 +488,7 @@ Task<Finding> look(const MysqlCheck& check, Look at) {
     Task<MysqlAnswer> opening = session.open();
     const MysqlAnswer opened = co_await opening;
     if (opened.reason != Reason::ok) co_return of_answer(opened);
-    Task<Finding> talking = converse(session);
+    Task<Finding> talking = converse(session, at);
     Finding found = co_await talking;
     found = beside_certificate(std::move(found), session.certificate_ends(), TlsSettings{}, at.loop());
     if (found.outcome != Outcome::fail) session.leave();

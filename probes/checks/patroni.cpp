@@ -7,6 +7,7 @@
 #include "probes/checks/api.hpp"
 
 #include <array>
+#include <cstdio>
 
 namespace fairway::probes {
 
@@ -55,6 +56,23 @@ constexpr std::array patroni_known{
 
 bool primary_by_name(const std::string& role) { return role == "master" || role == "primary"; }
 
+/// Since 3.0.4 Patroni reports `replication_state`, and omits it for a standby that receives nothing.
+std::optional<bool> is_streaming(const ApiAnswer& a) {
+    const std::string state = a.text("/replication_state");
+    if (!state.empty()) return state == "streaming";
+    std::array<unsigned, 3> version{};
+    std::sscanf(a.text("/patroni/version").c_str(), "%4u.%4u.%4u", &version[0], &version[1], &version[2]);
+    return version >= std::array{3U, 0U, 4U} ? std::optional(false) : std::nullopt;
+}
+
+bool has_synchronous_member(const ApiAnswer& a) {
+    for (std::size_t i = 0; i < a.json->size("/replication"); ++i) {
+        const std::string state = a.text("/replication/" + std::to_string(i) + "/sync_state");
+        if (state == "sync" || state == "quorum") return true;
+    }
+    return false;
+}
+
 /// `received`, or what was replayed where nothing is received, against the primary's `location`: as for
 /// postgres.
 Facts patroni_facts(const ApiAnswer& a, bool primary) {
@@ -65,6 +83,9 @@ Facts patroni_facts(const ApiAnswer& a, bool primary) {
     if (const auto timeline = a.number("/timeline"); timeline && *timeline > 0) f.epoch = timeline;
     const auto received = a.number("/xlog/received_location"), replayed = a.number("/xlog/replayed_location");
     f.position = primary ? a.number("/xlog/location") : std::max(received, replayed);
+    if (primary) f.awaits_standby = has_synchronous_member(a);
+    else f.receives = is_streaming(a);
+    f.paused = a.is("/pause");
     return f;
 }
 
@@ -80,6 +101,7 @@ std::string detail_of(const ApiAnswer& a, bool primary) {
 Finding not_running(const ApiAnswer& a, const std::string& state, bool primary) {
     Facts facts;
     if (primary) facts = patroni_facts(a, primary);
+    facts.paused = a.is("/pause");
     const std::string said = "PostgreSQL: " + state + (primary ? ", holds the leader lock" : "");
     return by_table(patroni_answers, "state: " + state, said, std::move(facts));
 }

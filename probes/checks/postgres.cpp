@@ -1,16 +1,18 @@
 // postgres: who are you, and how far? One session, one round trip (L16; manual: recipes, PostgreSQL).
 //
-// A plain login role sees everything but the received timeline of a standby, which pg_monitor adds:
+// A plain login role sees neither the WAL receiver of a standby nor waiting commits. pg_monitor adds them:
 //   CREATE ROLE fairway LOGIN; GRANT pg_monitor TO fairway;
 // Without it, or while nothing is received, the epoch of a standby is that of its last replayed checkpoint.
 #include "probes/checks/answers.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/password.hpp"
+#include "probes/checks/waits.hpp"
 #include "probes/glue/pq.hpp"
 
 #include <array>
 #include <charconv>
 #include <map>
+#include <sstream>
 
 namespace fairway::probes {
 
@@ -31,8 +33,30 @@ constexpr std::array postgres_known{
                 "PgBouncer: its server starts, stops or recovers", Speaks::of_no_service, Reason::starting},
     KnownAnswer{"08P01: server login has been failing, cached error: connect failed",
                 "PgBouncer does not reach its server", Speaks::of_no_service, Reason::reported_down},
-    KnownAnswer{"08P01: pgbouncer cannot connect to server", "the same, of an older PgBouncer",
-                Speaks::of_no_service, Reason::reported_down},
+    KnownAnswer{"08P01: server login has been failing, cached error: connect timeout",
+                "PgBouncer: its server is silent", Speaks::of_no_service, Reason::reported_down},
+    KnownAnswer{"08P01: server login has been failing, cached error: server conn crashed",
+                "PgBouncer: its server closes new connections", Speaks::of_no_service, Reason::reported_down},
+    KnownAnswer{"08P01: server login has been failing, cached error: server DNS lookup failed",
+                "PgBouncer cannot resolve the name of its server", Speaks::of_open_cause,
+                Reason::not_admitted},
+    KnownAnswer{"08P01: server login has been failing, try again later",
+                "an older PgBouncer, such as 1.18: its server is absent, or refuses the login",
+                Speaks::of_open_cause, Reason::not_admitted},
+    KnownAnswer{"08P01: pgbouncer cannot connect to server",
+                "a still older PgBouncer does not reach its server", Speaks::of_no_service,
+                Reason::reported_down},
+    KnownAnswer{"08P01: the database system is",
+                "PgBouncer passes on that its server starts, stops or recovers", Speaks::of_no_service,
+                Reason::starting},
+    KnownAnswer{"08P01: client_login_timeout (server down)",
+                "PgBouncer has not reached its server since it started", Speaks::of_no_service,
+                Reason::reported_down},
+    KnownAnswer{"08P01: server conn crashed", "PgBouncer has lost the connection to its server",
+                Speaks::of_no_service, Reason::closed},
+    KnownAnswer{"08P01: query_wait_timeout",
+                "PgBouncer: its server is absent, or all connections of the pool are in use",
+                Speaks::of_open_cause, Reason::not_admitted},
     KnownAnswer{"08P01", "PgBouncer refuses the account, or has no connection left", Speaks::of_us,
                 Reason::not_admitted},
     KnownAnswer{"53*", "all connections are in use, or memory for one more is missing", Speaks::of_us,
@@ -52,7 +76,9 @@ constexpr std::array postgres_known{
 // A primary's timeline is in the name of its current WAL file; the control file lags after a promotion. The
 // receive position falls back behind what was replayed while the receiver starts anew, hence greatest().
 // latest_end_lsn is the end of the WAL as the sender's last message told it (walreceiver.c,
-// ProcessWalSndrMessage), whatever the manual calls it.
+// ProcessWalSndrMessage), whatever the manual calls it. PostgreSQL 10 has no sender_host, and names
+// the sender in conninfo only. Sessions and senders are read by functions, because some sites revoke the
+// views.
 constexpr const char* question =
     "SELECT r, current_setting('transaction_read_only'),"
     " (SELECT system_identifier FROM pg_control_system()),"
@@ -63,7 +89,16 @@ constexpr const char* question =
     " pg_wal_lsn_diff(CASE WHEN r THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())"
     "   ELSE pg_current_wal_lsn() END, '0/0'),"
     " pg_wal_lsn_diff(w.latest_end_lsn, '0/0'),"
-    " extract(epoch FROM clock_timestamp() - w.last_msg_receipt_time)"
+    " extract(epoch FROM clock_timestamp() - w.last_msg_receipt_time),"
+    " CASE WHEN r THEN w.pid IS NOT NULL AND w.status = 'streaming' END,"
+    " coalesce(to_json(w) ->> 'sender_host', substring(w.conninfo FROM '(?:^| )host=([^ ,]+)(?: |$)')),"
+    " coalesce(to_json(w) ->> 'sender_port', substring(w.conninfo FROM '(?:^| )port=([0-9]+)(?: |$)')),"
+    " current_setting('synchronous_standby_names'), current_setting('synchronous_commit'),"
+    " (SELECT CASE WHEN count(*) = count(sync_state)"
+    "   THEN count(*) FILTER (WHERE sync_state IN ('sync', 'quorum')) END FROM pg_stat_get_wal_senders()),"
+    " CASE WHEN NOT r AND current_setting('synchronous_standby_names') <> '' THEN array_to_string(ARRAY("
+    "   SELECT pid || '@' || extract(epoch FROM query_start) FROM pg_stat_get_activity(NULL)"
+    "   WHERE wait_event = 'SyncRep' ORDER BY query_start LIMIT 16), ' ') END"
     " FROM pg_is_in_recovery() r LEFT JOIN pg_stat_wal_receiver w ON r";
 
 // Amazon Aurora has no WAL functions: a writer refuses them (55000) unless wal_level is logical, a reader
@@ -80,6 +115,14 @@ enum Column : std::size_t {
     position,
     told_position,
     told_ago,
+    simpler_columns,
+    streaming = simpler_columns,
+    sender_host,
+    sender_port,
+    standby_names,
+    commit_level,
+    confirming_standbys,
+    waiting_commits,
     columns
 };
 
@@ -106,7 +149,36 @@ Facts facts_of(const Columns& row) {
     f.position = number(row[position]);
     f.told_position = number(row[told_position]);
     f.told_ago = seconds(row[told_ago]);
+    if (row[streaming]) f.receives = row[streaming] == "t";
+    if (row[sender_host] && row[sender_port])
+        f.upstream = host_and_port(*row[sender_host], *row[sender_port]);
+    f.awaits_standby = f.role == Role::primary && !row[standby_names].value_or("").empty();
     return f;
+}
+
+/// Of synchronous_standby_names: "ANY 2 (a, b, c)", "FIRST 2 (a, b)" and "2 (a, b)" name a number, and a
+/// plain list means one.
+std::uint64_t standbys_required(const std::string& names) {
+    const std::size_t list = names.find_first_of("(\"");
+    if (list == names.npos || names[list] != '(') return 1;
+    const std::size_t digit = names.find_first_of("0123456789");
+    return digit < list ? number(names.substr(digit)).value_or(1) : 1;
+}
+
+/// Empty if nothing shows that commits are stuck. The start of a statement does not tell how long its commit
+/// has waited, so the probes measure that.
+std::string why_no_commit(const Columns& row, const Facts& facts, const Look& at) {
+    std::vector<std::string> commits;
+    std::istringstream list(row[waiting_commits].value_or(""));
+    for (std::string commit; list >> commit;) commits.push_back(commit);
+    const Duration waited = note_waits(at, commits);
+    if (!facts.awaits_standby || facts.read_only == true) return {};
+    const auto connected = number(row[confirming_standbys]);
+    const std::uint64_t required = standbys_required(*row[standby_names]);
+    if (connected && *connected < required && row[commit_level] != "off" && row[commit_level] != "local")
+        return std::to_string(*connected) + " of " + std::to_string(required) +
+               " required synchronous standbys are connected";
+    return waited > longest_commit_wait ? "commits wait for a synchronous standby" : "";
 }
 
 std::string sslmode(PostgresCheck::Tls tls) {
@@ -165,12 +237,14 @@ Task<Finding> look(const PostgresCheck& check, Look at) {
     if (!q) co_return because(Reason::internal, "cannot read " + check.password_file);
     if (is_asked_less(at)) q->sql = simpler_question;
     Task<PgAnswer> asking = ask(at.loop(), std::move(*q), at.silence);
-    const PgAnswer answer = co_await asking;
+    PgAnswer answer = co_await asking;
 
     if (answer.reason != Reason::ok) co_return problem_of(answer);
+    if (answer.row.size() == simpler_columns) answer.row.resize(columns);
     if (answer.row.size() != columns) co_return not_understood("an answer of another shape");
     if (answer.simpler) asked_less[at.address.to_string()] = at.loop().now().mono + asked_less_for;
     Facts facts = facts_of(answer.row);
+    facts.cannot_commit = why_no_commit(answer.row, facts, at);
     const char* role = facts.role == Role::primary ? "primary" : "standby";
     co_return beside_certificate(pass(role, std::move(facts)), answer.certificate_ends, TlsSettings{},
                                  at.loop());

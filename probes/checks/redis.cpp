@@ -95,40 +95,53 @@ Finding refused(const std::string& error, Facts facts = {}) {
 Finding judge_standby(std::string_view info, Facts facts) {
     facts.role = Role::standby;
     facts.read_only = field(info, "slave_read_only") == "1";
-    facts.position = number(field(info, "slave_repl_offset"));
-    const std::string master =
-        std::string(field(info, "master_host")) + ':' + std::string(field(info, "master_port"));
-    if (field(info, "master_link_status") == "up") {
+    // The offset that has been read is reported since Redis 7.0. The other one has been applied.
+    facts.position =
+        std::max(number(field(info, "slave_repl_offset")), number(field(info, "slave_read_repl_offset")));
+    facts.log = printable(field(info, "master_replid"));
+    facts.upstream = host_and_port(field(info, "master_host"), field(info, "master_port"));
+    facts.receives = field(info, "master_link_status") == "up";
+    const std::string master = facts.upstream;
+    if (*facts.receives) {
         facts.lag = seconds(field(info, "master_last_io_seconds_ago"));
         return pass("replica of " + master, std::move(facts));
     }
-    // It has heard nothing since, and so is at least that far behind. -1: it never has.
-    facts.lag = seconds(field(info, "master_link_down_since_seconds"));
+    // The time since the link broke is no lag: a master that is dead writes nothing.
     const bool copying = field(info, "master_sync_in_progress") == "1";
     return degraded(Reason::lag,
                     "replica of " + master + (copying ? ", copies its data" : ", the link is down"),
                     std::move(facts));
 }
 
+/// Redis then answers OOM to writes (src/evict.c, getMaxmemoryState()). With any other policy it may be
+/// evicting.
+bool is_out_of_memory(std::string_view memory) {
+    const auto bytes = [memory](std::string_view name) { return number(field(memory, name)).value_or(0); };
+    return field(memory, "maxmemory_policy") == "noeviction" && bytes("maxmemory") > 0 &&
+           bytes("used_memory") > bytes("maxmemory") + bytes("mem_not_counted_for_evict");
+}
+
 /// `min_slaves_good_slaves` is there if min-replicas-to-write is, and counts the replicas that keep up. With
 /// none the master refuses writes (NOREPLICAS) and serves reads: no other site would do better.
-Finding judge_master(std::string_view info) {
+Finding judge_master(std::string_view info, std::string_view memory) {
     Facts facts;
     facts.role = Role::primary;
     facts.position = number(field(info, "master_repl_offset"));
+    facts.log = printable(field(info, "master_replid"));
     facts.read_only = field(info, "min_slaves_good_slaves") == "0";
     if (*facts.read_only)
         return degraded(Reason::read_only,
                         "master, refuses writes: no replica keeps up, and min-replicas-to-write wants some",
                         std::move(facts));
+    if (is_out_of_memory(memory)) facts.cannot_commit = "maxmemory is reached";
     return pass("master, " + std::string(field(info, "connected_slaves")) + " replicas", std::move(facts));
 }
 
-Finding judge_server(const RespReply& reply) {
+Finding judge_server(const RespReply& reply, std::string_view memory = {}) {
     const std::string_view info = reply.text, role = field(info, "role");
     if (reply.is_error()) return refused(reply.text);
     if (role == "slave") return judge_standby(info, {});
-    if (role == "master") return judge_master(info);
+    if (role == "master") return judge_master(info, memory);
     return not_understood("INFO names no role");
 }
 
@@ -136,6 +149,7 @@ Finding judge_server(const RespReply& reply) {
 Facts told_beside(const RespReply& error, const RespReply& info) {
     Facts facts = judge_server(info).facts;
     facts.position = std::nullopt;
+    facts.log.clear();
     if (error.word() == "MISCONF") facts.read_only = true;
     if (error.word() == "LOADING") facts.read_only = std::nullopt;
     return facts;
@@ -225,7 +239,10 @@ Questions questions_of(const RedisCheck& check, const std::string& password) {
     else if (!password.empty()) q.add({"AUTH", check.user, password});
     q.add({"PING"});
     switch (check.mode) {
-    case RedisCheck::Mode::server: q.add({"INFO", "replication"}); break;
+    case RedisCheck::Mode::server: // only Redis 7 takes several sections at once
+        q.add({"INFO", "replication"});
+        q.add({"INFO", "memory"});
+        break;
     case RedisCheck::Mode::cluster: q.add({"CLUSTER", "INFO"}); break;
     case RedisCheck::Mode::sentinel:
         q.add({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", check.group});
@@ -251,7 +268,7 @@ Finding judge(const RedisCheck& check, std::vector<RespReply> replies, const Loo
         return refused(ping.text, server ? told_beside(ping, replies.front()) : Facts{});
     }
     switch (check.mode) {
-    case RedisCheck::Mode::server: return judge_server(replies.front());
+    case RedisCheck::Mode::server: return judge_server(replies[0], replies[1].text);
     case RedisCheck::Mode::cluster: return judge_cluster(replies.front());
     case RedisCheck::Mode::sentinel: break;
     }

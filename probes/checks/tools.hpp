@@ -4,6 +4,7 @@
 #include "probes/address_book.hpp"
 #include "probes/async/group.hpp"
 #include "probes/async/slots.hpp"
+#include "probes/checks/waits.hpp"
 #include "probes/glue/curl.hpp"
 #include "probes/glue/ping.hpp"
 #include "probes/glue/plain_http.hpp"
@@ -65,6 +66,7 @@ struct Tools {
     Resolver resolver;
     AddressBook book;
     Slots programs;
+    Waits waits;
     TaskGroup closing; ///< connections that say goodbye after the look is over, programs that are being ended
 };
 

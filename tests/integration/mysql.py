@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The mysql check against MariaDB: a primary and a replica of it, by the account that the manual grants."""
 
+import re
 import socket
 import subprocess
 
@@ -60,6 +61,14 @@ class World:
         where = (database or self.east).address
         return next(m for m in self.fairway.status()["members"] if m["check"] == name and m["target"].startswith(where))
 
+    def position(self, database: MariaDB) -> int | None:
+        found = re.search(r"\bposition=(\d+)", (self.seen("db", database)["last"] or {}).get("facts", ""))
+        return int(found[1]) if found else None
+
+    def reaches(self, position: int, *databases: MariaDB) -> None:
+        for database in databases:
+            wait_until(f"{database.name} is at {position}", lambda: self.position(database) == position, 20, every=0.2)
+
     def sees(self, name, outcome, reason, text="", database=None, within=10):
         """Waits until the last look there was such a one; `text` is in its detail or its facts. Returns it."""
         def matches():
@@ -71,7 +80,8 @@ class World:
 @story("the primary says so, and its replica is a standby that knows its lag", stop=True)
 def _(world):
     world.sees("db", "pass", "ok", "role=primary read_only=no")
-    world.sees("db", "pass", "ok", "role=standby read_only=yes lag=0", world.west)
+    world.sees("db", "pass", "ok", "role=standby read_only=yes", world.west)
+    world.sees("db", "pass", "ok", "lag=0", world.west)
     wait_until("the primary's site is answered", lambda: world.fairway.addresses(SHOP) == [world.east.address], 10)
 
 
@@ -109,6 +119,20 @@ def _(world):
     wait_until("it is out", lambda: not world.fairway.endpoint(READS, "west")["fit"], 10)
     world.west.sql("START SLAVE SQL_THREAD")
     world.sees("db", "pass", "ok", "lag=", world.west)
+
+
+@story("positions count the transactions of all domains that a replica has received, and none of its own")
+def _(world):
+    world.reaches(1, world.east, world.west)
+    world.west.sql("STOP SLAVE SQL_THREAD; SET gtid_domain_id = 9; INSERT INTO shop.rows VALUES (900)")
+    world.east.sql("INSERT INTO shop.rows VALUES (2); SET gtid_domain_id = 5; INSERT INTO shop.rows VALUES (3)")
+    world.reaches(3, world.east, world.west)
+    world.west.sql("START SLAVE SQL_THREAD; STOP SLAVE IO_THREAD")
+    world.east.sql("INSERT INTO shop.rows VALUES (4)")
+    world.reaches(4, world.east)
+    world.reaches(3, world.west)
+    world.west.sql("START SLAVE IO_THREAD")
+    world.reaches(4, world.west)
 
 
 @story("TLS, passwords and privileges: what a server refuses has its own reason")

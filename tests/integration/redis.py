@@ -85,7 +85,7 @@ def _(world):
     world.sees("cluster", "pass", "ok", "quorum=yes")
 
 
-@story("a replica whose master is silent counts how long, and is out beyond max_lag")
+@story("a replica that has never had a master reports no lag")
 def _(world):
     world.locked.ask("-a", "master key", "--no-auth-warning", "REPLICAOF", world.node.address, world.locked.port)
     last = world.sees("let_in", "degraded", "lag", "link is down")  # nobody listens there
@@ -101,7 +101,8 @@ def _(world):
 @story("a failover: the Sentinels choose another master, at a higher epoch, and its site is answered")
 def _(world):
     world.east.kill()
-    world.sees("cache", "degraded", "lag", "link is down", world.west)
+    facts = world.sees("cache", "degraded", "lag", "link is down", world.west)["facts"]
+    check("position=" in facts and "lag=" not in facts, f"the time since the master died is no lag: {facts}")
     world.sees("guard", "pass", "ok", "role=primary quorum=yes epoch=1", world.west, within=20)
     world.answers(SHOP, world.west)
     world.sees("guard", "pass", "ok", "role=standby", world.east)  # the Sentinel of the dead master's site knows, too

@@ -17,6 +17,7 @@ READ = {"query": "SELECT id FROM fairway.health WHERE id = 1"}
 WITH_LOGIN = {"user": LOGIN[0], "password_file": "password"}
 WRONG_LOGIN = {"user": LOGIN[0], "password_file": "other"}
 EAST = [["east", 3], ["east", 0], ["west", 3]]
+STALE = "the state of brokers and partitions is unknown"
 
 
 class Case:
@@ -58,6 +59,8 @@ def cassandras():
     yield node("a login, version 5", {**READ, **WITH_LOGIN}, "pass", "ok", "quorum=yes", login=LOGIN, spoken=5)
     yield node("a login, version 4", {**READ, **WITH_LOGIN}, "pass", "ok", "quorum=yes", login=LOGIN, versions=(3, 4), spoken=4)
     yield node("a password that has changed", {**READ, **WRONG_LOGIN}, "unknown", "auth_failure", "0x0100", login=LOGIN)
+    yield node("a login without a quorum", {**READ, **WITH_LOGIN}, "fail", "no_quorum", "0x0100", "quorum=no", login=LOGIN,
+               auth_problem="Cannot achieve consistency level LOCAL_QUORUM")
     yield node("a login that we do not have", READ, "unknown", "auth_failure", "PasswordAuthenticator", login=LOGIN)
     yield node("a user where nobody logs in", {**READ, **WITH_LOGIN}, "pass", "ok", "quorum=yes")
     yield node("joining", READ, "fail", "starting", "IN_PROGRESS", bootstrapped="IN_PROGRESS")
@@ -86,7 +89,7 @@ def kafkas():
     whole = [Partition(1, (1, 2, 3), (1, 2, 3))]
     for release in ("0.11", "1.1", "2.1"):  # with ZooKeeper
         yield broker(f"Kafka {release}", {}, "pass", "ok", "brokers up: 3 of 3", "controller 1", "quorum=yes", release=release)
-    for release in ("3.7", "4.0"):  # with KRaft
+    for release in ("3.2", "3.7", "4.0"):  # with KRaft
         yield broker(f"Kafka {release}", {}, "pass", "ok", "brokers up: 3 of 3", "controller 2", "quorum=yes", "epoch=9",
                      "system=sWqwD5OMQ0CTqLPJQEsXcQ", release=release, controller=2, epoch=9)
     for mechanism in ("scram-sha-512", "scram-sha-256", "plain"):
@@ -119,16 +122,17 @@ def kafkas():
     yield broker("too many partitions, and a topic that matters", {"topics": "payments"}, "pass", "ok", "quorum=yes",
                  topics={"orders": whole * 9000, "payments": whole})
     yield broker("a broker that has heard of none", {}, "fail", "starting", brokers=(), topics={})
-    yield broker("no controller, ZooKeeper", {}, "degraded", "no_quorum", "no controller", "quorum=yes", controller=None, release="2.1")
-    yield broker("no controller, KRaft", {}, "degraded", "no_quorum", "no controller", "quorum=yes", controller=None)
-    yield broker("no controller answers the broker", {"timeout": "1s"}, "degraded", "no_quorum", "no controller", "quorum=yes",
-                 silent=(QUORUM,))
+    yield broker("no controller, ZooKeeper", {}, "degraded", "no_quorum", "no controller", STALE, controller=None, release="2.1")
+    yield broker("no controller, KRaft", {}, "degraded", "no_quorum", "no controller", STALE, controller=None)
+    yield broker("no controller answers the broker", {"timeout": "5s"}, "degraded", "no_quorum", "no controller", STALE, silent=(QUORUM,))
+    yield broker("one voter has died", {}, "pass", "ok", "controller 1", "quorum=yes", fetched={2: 60})
+    yield broker("a controller that has lost its voters", {}, "degraded", "no_quorum", "voters alive: 1 of 3", STALE, fetched={2: 60, 3: None})
     for error in (6, 7, 8, 13, 41):
         yield broker(f"error {error} of the controllers", {}, "degraded", "no_quorum", "no controller", errors={QUORUM: error})
     for error in (-1, 42, 35, 89, 99):
         yield broker(f"error {error} of the controllers", {}, "unknown", "not_admitted" if error == 89 else "bad_response",
                      "DescribeQuorum: ", errors={QUORUM: error})
-    yield broker("silence instead of metadata", {"timeout": "1s"}, "fail", "timeout_first_byte", silent=(METADATA,))
+    yield broker("silence instead of metadata", {"timeout": "5s"}, "fail", "timeout_first_byte", silent=(METADATA,))
     yield broker("cut in the length of an answer", {}, "fail", "closed", limit=3)
     yield broker("cut in an answer", {}, "fail", "closed", limit=9)
 
@@ -168,28 +172,40 @@ Case.aimed_at, Case.stray = aimed_at, False
 
 
 class World:
-    """One daemon looks at all of them at once."""
+    """The servers of all cases, and a daemon that probes some of them at once."""
 
     def __init__(self, lab):
         self.address = lab.address(1)
         self.fairway = Fairwayd(lab, "{}")
+        self.running = False
         home = self.fairway.home
         (home / "password").write_text(LOGIN[1] + "\n")
         (home / "other").write_text("of last year\n")
         self.cases = [*cassandras(), *kafkas(), *encrypted(home)]
-        checks, services = "", ""
-        for number, case in enumerate(self.cases):
+        for case in self.cases:
             case.server = case.make(self.address)
-            keys = {"port": case.server.port, "interval": "1s", "timeout": "10s", **case.keys}
+
+    def probe(self, cases: list[Case], interval: str) -> None:
+        """Starts the daemon anew, with these cases alone. No result is retested before its interval is over."""
+        checks, services = "", ""
+        for number, case in enumerate(cases):
+            keys = {"port": case.server.port, "interval": interval, "retest": interval, "timeout": "20s", **case.keys}
             checks += f"  c{number}: {{type: {case.kind}, {', '.join(f'{k}: {quoted(v)}' for k, v in keys.items())}}}\n"
             services += (f"  c{number}.gtm.example.com: {{policy: weighted, stateful: c{number}, "
                          f"endpoints: {{east: {{addresses: [{self.address}]}}}}}}\n")
+        if self.running:
+            self.fairway.stop()
         self.fairway.configure(HEAD + "checks:\n" + checks + "services:\n" + services)
         self.fairway.start()
+        self.running = True
 
-    def last(self, case):
-        members = self.fairway.status()["members"]
-        return next((m["last"] for m in members if m["target"] == f"{self.address}:{case.server.port}"), None)
+    def results(self) -> dict[Case, dict]:
+        """The last result of each case that has one."""
+        found = {m["target"]: m["last"] for m in self.fairway.status()["members"]}
+        return {case: last for case in self.cases if (last := found.get(f"{self.address}:{case.server.port}"))}
+
+    def case(self, name: str) -> Case:
+        return next(case for case in self.cases if case.name == name)
 
 
 def quoted(value):
@@ -211,19 +227,22 @@ def _(world):
 
 @story("each version, each error and each cut answer is seen as what it is")
 def _(world):
-    def others():
-        """What is seen otherwise; a machine that is behind does not tell silence from its own delay, and looks again."""
-        found = [(world.last(case), case) for case in world.cases]
-        return [(last, disagreement(case, last) if last else f"{case.name}: not yet looked at") for last, case in found
-                if not last or disagreement(case, last)]
+    first = {}
 
-    left = []
+    def all_probed(cases: list[Case]) -> bool:
+        results = world.results()
+        for case, last in results.items():
+            if last["reason"] != "local_limit":
+                first.setdefault(case, last)
+        return all(case in results for case in cases)
 
-    def settled():
-        left[:] = others()
-        return all(last and last["reason"] != "local_limit" for last, _ in left)
-    wait_until("all have been looked at, by a machine that was not behind", settled, 90, every=0.5)
-    equal([text for _, text in left], [], "what was seen otherwise")
+    # A machine that is behind cannot tell silence from its own delay. Only such cases are probed again.
+    for _ in range(8):
+        if pending := [case for case in world.cases if case not in first]:
+            world.probe(pending, "10m")
+            wait_until("all have been probed", lambda: all_probed(pending), 90, every=1)
+    equal([case.name for case in world.cases if case not in first], [], "cases for which this machine was always behind")
+    equal([text for case, last in first.items() if (text := disagreement(case, last))], [], "what was seen otherwise")
 
 
 @story("nothing that was said breaks the protocols, and the newest version that both know is spoken")
@@ -239,10 +258,29 @@ def _(world):
 
 @story("a large cluster is asked for all of its partitions once, not at each look")
 def _(world):
-    case = next(c for c in world.cases if c.name == "too many partitions to be asked for")
-    wait_until("three looks", lambda: sum(api == QUORUM for api, _ in case.server.asked) >= 3, 30)
+    case = world.case("too many partitions to be asked for")
+    case.server.asked, case.server.asked_for_all = [], 0
+    world.probe([case], "1s")
+    wait_until("three looks", lambda: sum(api == QUORUM for api, _ in case.server.asked) >= 3, 60)
     heavy = case.server.asked_for_all
     check(heavy <= 2, f"it was asked {heavy} times")  # by each of the probes' threads
+
+
+@story("a cluster that stays without a controller quorum fails, and passes again when its voters return")
+def _(world):
+    lost, unanswered = world.case("a controller that has lost its voters"), world.case("no controller answers the broker")
+    world.probe([lost, unanswered], "1s")
+
+    def result(case: Case, outcome: str) -> dict:
+        def found() -> dict | None:
+            last = world.results().get(case)
+            return last if last and last["outcome"] == outcome and last["reason"] in ("ok", "no_quorum") else None
+        return wait_until(f"{case.name}: {outcome}", found, 60, every=0.5)
+    for case in (lost, unanswered):
+        last = result(case, "fail")
+        check("quorum=no" in last["facts"] and "3 of 3" not in last["detail"], str(last))
+    lost.server.fetched = {}
+    result(lost, "pass")
 
 
 def agree_with_drivers(address):

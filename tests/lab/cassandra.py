@@ -89,11 +89,12 @@ class Cassandra:
     """Serves from its making until `close`. Answers can be changed at any time."""
 
     def __init__(self, address, port=0, versions=(3, 4, 5), beta=(), older=True, login=None, tls=None, cut=MOST, datacenter="east",
-                 bootstrapped="COMPLETED", release="4.1.3", neighbours=(), read=None, limit=None):
+                 bootstrapped="COMPLETED", release="4.1.3", neighbours=(), read=None, limit=None, auth_problem=None):
         self.versions, self.beta, self.older, self.login, self.tls, self.cut = versions, beta, older, login, tls, cut
         self.datacenter, self.bootstrapped, self.release, self.neighbours = datacenter, bootstrapped, release, neighbours
         self.read = read    # the answer to a read at LOCAL_QUORUM: opcode and body; none: one row
         self.limit = limit  # octets that are sent of each answer before the connection ends
+        self.auth_problem = auth_problem  # why system_auth cannot be read
         self.faults, self.asked, self.spoken = [], [], set()
         self.listener = socket.create_server((address, port), backlog=64)
         self.address, self.port = self.listener.getsockname()[:2]
@@ -207,6 +208,8 @@ class Session:
         if opcode == AUTH_RESPONSE and self.state == "login":
             token = body.octets(body.take(">i"))
             body.end()
+            if self.node.auth_problem:
+                return error(BAD_CREDENTIALS, f"Unable to perform authentication: {self.node.auth_problem}")
             if token.split(b"\0") != [b"", *(word.encode() for word in self.node.login)]:
                 return error(BAD_CREDENTIALS, "Provided username fairway and/or password are incorrect")
             self.state = "ready"

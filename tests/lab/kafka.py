@@ -11,6 +11,7 @@ import os
 import socket
 import struct
 import threading
+import time
 
 METADATA, HANDSHAKE, VERSIONS, CONFIGS, AUTHENTICATE, QUORUM = 3, 17, 18, 32, 36, 55
 UNSUPPORTED_MECHANISM, ILLEGAL_SASL_STATE, UNSUPPORTED_VERSION, BAD_CREDENTIALS = 33, 34, 35, 58
@@ -20,6 +21,7 @@ RELEASES = {
     "0.11": {METADATA: (0, 4), HANDSHAKE: (0, 0), VERSIONS: (0, 1), CONFIGS: (0, 0)},
     "1.1": {METADATA: (0, 5), HANDSHAKE: (0, 1), VERSIONS: (0, 1), CONFIGS: (0, 1), AUTHENTICATE: (0, 0)},
     "2.1": {METADATA: (0, 7), HANDSHAKE: (0, 1), VERSIONS: (0, 2), CONFIGS: (0, 2), AUTHENTICATE: (0, 0)},
+    "3.2": {METADATA: (0, 12), HANDSHAKE: (0, 1), VERSIONS: (0, 3), CONFIGS: (0, 4), AUTHENTICATE: (0, 2), QUORUM: (0, 0)},
     "3.7": {METADATA: (0, 12), HANDSHAKE: (0, 1), VERSIONS: (0, 3), CONFIGS: (0, 4), AUTHENTICATE: (0, 2), QUORUM: (0, 1)},
     "4.0": {METADATA: (0, 13), HANDSHAKE: (0, 1), VERSIONS: (0, 4), CONFIGS: (1, 4), AUTHENTICATE: (0, 2), QUORUM: (0, 2)},
 }
@@ -86,7 +88,7 @@ class Kafka:
 
     def __init__(self, address, port=0, release="4.0", brokers=(1, 2, 3), topics=None, controller=1, epoch=7, minimum=2, login=None,
                  mechanisms=("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"), iterations=4096, tls=None, errors=None, silent=(), limit=None,
-                 cluster="sWqwD5OMQ0CTqLPJQEsXcQ"):
+                 cluster="sWqwD5OMQ0CTqLPJQEsXcQ", fetched=None):
         self.apis, self.release, self.tls, self.cluster = RELEASES[release], release, tls, cluster
         self.brokers, self.controller, self.epoch, self.minimum = brokers, controller, epoch, minimum
         self.topics = {"orders": [Partition(1, (1, 2, 3), (1, 2, 3))]} if topics is None else topics
@@ -94,6 +96,7 @@ class Kafka:
         self.errors = errors or {}  # API: the error that it answers; of METADATA for each topic
         self.silent = silent        # APIs that are not answered
         self.limit = limit          # octets that are sent of each answer before the connection ends
+        self.fetched = fetched or {}  # voter: seconds since it last fetched from the controller, or None for never
         self.faults, self.asked, self.asked_for_all = [], [], 0
         self.listener = socket.create_server((address, port), backlog=64)
         self.address, self.port = self.listener.getsockname()[:2]
@@ -272,7 +275,7 @@ class Session:
                            array([] if error else [config]))
         return struct.pack(">i", 0) + array(results)
 
-    def quorum(self, request, _):
+    def quorum(self, request, version):
         if request.compact() != 1 or request.take(f">{request.compact()}s") != b"__cluster_metadata" or request.compact() != 1:
             raise Fault("not the log of the controllers")
         if request.take(">i") != 0:
@@ -283,9 +286,15 @@ class Session:
         if error == 31:  # CLUSTER_AUTHORIZATION_FAILED is told for all
             return struct.pack(">h", error) + b"\1\0"
         leader = -1 if broker.controller is None else broker.controller
-        voters = b"".join(struct.pack(">iq", node, 4711) + b"\0" for node in (1, 2, 3))
+        voters = b"".join(self.voter(node, version) for node in (1, 2, 3))
         partition = struct.pack(">ihiiq", 0, error, leader, broker.epoch, 4711) + b"\4" + voters + b"\1\0"
         return struct.pack(">h", 0) + b"\2" + bytes([19]) + b"__cluster_metadata" + b"\2" + partition + b"\0\0"
+
+    def voter(self, node: int, version: int) -> bytes:
+        """As LeaderState describes it: by the leader's clock, which is an hour ahead of ours."""
+        age = 0 if node == self.broker.controller else self.broker.fetched.get(node, 0.4)
+        when = -1 if age is None else int((time.time() + 3600 - age) * 1000)
+        return struct.pack(">iq", node, 4711) + (struct.pack(">qq", when, when) if version >= 1 else b"") + b"\0"
 
 
 HANDLERS = {METADATA: Session.metadata, HANDSHAKE: Session.handshake, VERSIONS: Session.versions, CONFIGS: Session.configs,

@@ -40,6 +40,7 @@ Desk told(const Finding& found, int beats) {
         o.member = d.member("db", "east");
         o.detail = found.detail;
         o.facts = found.facts;
+        o.cause_open = found.cause_open;
         d.observe(o);
     }
     return d;
@@ -70,9 +71,11 @@ TEST_CASE("L1a: each answer of each table is what its kind says") {
             const Finding found = by_table(*table, said_by(a), "what it said");
             const Observation seen{.outcome = found.outcome, .reason = found.reason};
             CHECK(found.detail == "what it said");
-            CHECK(seen.about_us() == (a.speaks == Speaks::of_us));
+            CHECK(found.cause_open == (a.speaks == Speaks::of_open_cause));
+            const bool of_us = a.speaks == Speaks::of_us || found.cause_open;
+            CHECK(seen.about_us() == of_us);
             const Outcome outcome = a.speaks == Speaks::of_its_role ? Outcome::pass
-                                    : a.speaks == Speaks::of_us     ? Outcome::unknown
+                                    : of_us                         ? Outcome::unknown
                                                                     : Outcome::fail;
             CHECK(to_string(found.outcome) == to_string(outcome));
             CHECK((is_silence(a.reason) || a.reason == Reason::refused) ==

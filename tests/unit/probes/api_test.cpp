@@ -231,6 +231,28 @@ TEST_CASE("Patroni's primary and its replica, as PostgreSQL's own facts") {
           "role=standby read_only=yes epoch=3 position=67395000 system=7268616322854375442");
 }
 
+TEST_CASE("patroni: streaming, synchronous members and the pause") {
+    const auto facts = [](int status, const std::string& body) {
+        return against(PatroniCheck{}, answers(patroni(status, body))).facts;
+    };
+    CHECK(facts(503, patroni_replica).receives == std::nullopt); // 3.0.2 does not tell
+    const std::string newer = with(patroni_replica, "3.0.2", "4.0.1");
+    CHECK(facts(503, newer).receives == false);
+    CHECK(facts(503, with(newer, R"("timeline")", R"("replication_state": "streaming", "timeline")"))
+              .receives == true);
+    CHECK(
+        facts(503, with(newer, R"("timeline")", R"("replication_state": "in archive recovery", "timeline")"))
+            .receives == false);
+    for (const std::string state : {"async", "potential", "sync", "quorum"})
+        CHECK(facts(200,
+                    with(patroni_primary, R"("usename")", R"("sync_state": ")" + state + R"(", "usename")"))
+                  .awaits_standby == (state == "sync" || state == "quorum"));
+    CHECK_FALSE(facts(200, patroni_primary).paused);
+    for (const int status : {200, 503})
+        for (const std::string state : {"running", "stopped", "unknown"})
+            CHECK(facts(status, R"({"pause": true, "role": "master", "state": ")" + state + R"("})").paused);
+}
+
 TEST_CASE("a standby leader holds the lock and is not primary") {
     const std::string standby_leader =
         with(patroni_replica, R"("role": "replica")", R"("role": "standby_leader")");

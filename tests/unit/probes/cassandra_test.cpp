@@ -128,6 +128,28 @@ TEST_CASE("cassandra: warnings, tracing and a payload in front of a message are 
     CHECK(message->body == "message");
 }
 
+TEST_CASE("L1a: cassandra: a login that fails for lack of replicas is a failure of the database") {
+    const auto refuses = [](std::uint32_t code, const std::string& text) {
+        return against(CassandraCheck{}, [&](Peer& p) {
+            p.read_some();
+            p.write(answer(4, CqlOpcode::error, big_endian(code, 4) + counted(text, 2)));
+            p.ended();
+        });
+    };
+    const Observation absent =
+        refuses(0x0100, "Unable to perform authentication: Cannot achieve consistency level LOCAL_QUORUM");
+    CHECK_SEEN(absent, fail, no_quorum);
+    CHECK(absent.facts.quorum == false);
+    CHECK_SEEN(refuses(0x2100, "Unable to perform authorization of permissions: Operation timed out"), fail,
+               no_quorum);
+    const Observation open = refuses(0x0100, "Unable to perform authentication: Operation failed");
+    CHECK_SEEN(open, unknown, auth_failure);
+    CHECK(open.cause_open);
+    const Observation wrong = refuses(0x0100, "Provided username fairway and/or password are incorrect");
+    CHECK_SEEN(wrong, unknown, auth_failure);
+    CHECK_FALSE(wrong.cause_open);
+}
+
 TEST_CASE("peer faults: cassandra: the fault matrix") {
     const DeadPort refusing(DeadPort::Kind::refusing), silent(DeadPort::Kind::silent);
     const CassandraCheck plain;

@@ -1,5 +1,5 @@
 // kafka: the wire format, SCRAM, and every way for a broker to fail. The conversation itself is held against
-// servers that speak the versions of five releases strictly: tests/integration/wire_stores.py.
+// servers that speak the versions of six releases strictly: tests/integration/wire_stores.py.
 #include "probes/checks/big_endian.hpp"
 #include "probes/checks/kafka_wire.hpp"
 #include "probes/glue/scram.hpp"
@@ -45,9 +45,11 @@ std::string minima(int version) { // DescribeConfigsResponse.json
                         : out;
 }
 
-std::string quorum() { // DescribeQuorumResponse.json, as far as it is read
+std::string quorum(int version = 1) { // DescribeQuorumResponse.json, as far as it is read
+    const std::string times = version >= 1 ? big_endian(1700, 8) + big_endian(1600, 8) : "";
     return octets({0, 0, 2, 19}) + "__cluster_metadata" + octets({2, 0, 0, 0, 0, 0, 0}) + big_endian(3, 4) +
-           big_endian(12, 4) + std::string(8, 'x');
+           big_endian(12, 4) + std::string(8, 'x') + octets({2}) + big_endian(5, 4) + std::string(8, 'x') +
+           times + octets({0});
 }
 
 } // namespace
@@ -86,10 +88,16 @@ TEST_CASE("kafka: answers are read in each version that is spoken") {
         CHECK(m->front().topic == "orders");
         CHECK(m->front().replicas == 2);
     }
-    const auto q = kafka_quorum_in(quorum());
-    REQUIRE(q);
-    CHECK(q->leader == 3);
-    CHECK(q->epoch == 12);
+    for (std::int16_t version = 0; version <= 1; ++version) {
+        const auto q = kafka_quorum_in(version, quorum(version));
+        REQUIRE(q);
+        CHECK(q->leader == 3);
+        CHECK(q->epoch == 12);
+        REQUIRE(q->voters.size() == 1);
+        CHECK(q->voters[0].id == 5);
+        CHECK(q->voters[0].fetched == (version == 1 ? 1700 : -1));
+        CHECK(q->voters[0].caught_up == (version == 1 ? 1600 : -1));
+    }
 }
 
 TEST_CASE("kafka: the highest version that both speak") {
@@ -132,7 +140,7 @@ TEST_CASE("kafka: whatever octets come, nothing outside of them is read") {
     const auto touch = [](const std::string& bytes) {
         const std::string exact(bytes); // on the heap, to its very size: the sanitizer watches its ends
         (void)kafka_offer_in(exact), (void)kafka_handshake_in(exact), (void)kafka_login_in(exact);
-        (void)kafka_metadata_in(4, exact), (void)kafka_metadata_in(7, exact), (void)kafka_quorum_in(exact);
+        (void)kafka_metadata_in(4, exact), (void)kafka_metadata_in(7, exact), (void)kafka_quorum_in(1, exact);
         (void)kafka_minima_in(0, exact), (void)kafka_minima_in(2, exact);
         (void)kafka_body(KafkaApi::describe_quorum, 0, exact);
     };

@@ -133,7 +133,7 @@ TEST_CASE("mysql: a thread that stands makes the lag unknown, and says why") {
 TEST_CASE("mysql: read-only and nobody's replica is neither primary nor standby") {
     const Observation o = seen(mariadb_ro, {});
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts == Facts{.read_only = true});
+    CHECK(o.facts == Facts{.read_only = true, .receives = false});
 }
 
 TEST_CASE("mysql: MySQL is asked in its own words, and an old one in the older") {
@@ -143,6 +143,122 @@ TEST_CASE("mysql: MySQL is asked in its own words, and an old one in the older")
     CHECK(against(plain(), session({{"GLOBAL VARIABLES", variables(mysql_ro)},
                                     {"SLAVE STATUS", replicas({{"10.0.0.1", "5", "", ""}})}}))
               .facts.lag == 5s);
+}
+
+namespace {
+
+Rows mariadb_with(Rows about, const std::string& id, const std::string& logged, const std::string& applied) {
+    about.insert(
+        about.end(),
+        {{"server_id", id}, {"log_bin", "ON"}, {"gtid_binlog_pos", logged}, {"gtid_slave_pos", applied}});
+    return about;
+}
+
+struct MariadbLink {
+    std::string received, io = "Yes", sql = "Yes", mode = "Slave_Pos", source = "1", error = "0";
+};
+
+/// Of server 2, which has also written in domain 9.
+Facts mariadb_replica(const std::string& applied, const MariadbLink& l) {
+    const std::string status = result({"Gtid_IO_Pos", "Slave_IO_Running", "Slave_SQL_Running", "Using_Gtid",
+                                       "Master_Server_Id", "Last_IO_Errno"},
+                                      {{l.received, l.io, l.sql, l.mode, l.source, l.error}});
+    return against(plain(), session({{"GLOBAL VARIABLES",
+                                      variables(mariadb_with(mariadb_ro, "2", "9-2-1000", applied))},
+                                     {"ALL SLAVES", status}}))
+        .facts;
+}
+
+} // namespace
+
+TEST_CASE("mysql: MariaDB's position counts all domains, as written or received") {
+    const Facts primary = seen(mariadb_with(mariadb_rw, "1", "0-1-100", "0-3-90,5-3-20"), {}).facts;
+    CHECK(primary.position == 120);
+    CHECK(primary.counts_transactions);
+    const Facts replica = mariadb_replica("0-3-90,5-3-20", {.received = "0-1-100,5-3-20"});
+    CHECK(replica.position == primary.position);
+    CHECK(replica.log == primary.log);
+    CHECK(replica.upstream == primary.server);
+    CHECK(replica.server == "2");
+    CHECK(replica.receives == true);
+    const Facts cut = mariadb_replica("0-1-90", {.received = "0-1-100", .io = "Connecting"});
+    CHECK(cut.position == 100);
+    CHECK(cut.receives == false);
+    CHECK(mariadb_replica("0-1-90", {.received = "0-1-100", .io = "No", .sql = "No"}).position == 90);
+    CHECK(mariadb_replica("0-1-90", {.mode = "No"}).position == std::nullopt);
+}
+
+TEST_CASE("mysql: a MariaDB replica's own transactions count only if its source has them") {
+    CHECK(mariadb_replica("0-2-100", {.received = "0-2-100"}).position == 100); // it has rejoined
+    CHECK(mariadb_replica("0-2-100", {.io = "No", .error = "1236"}).position == std::nullopt);
+    CHECK(mariadb_replica("0-2-100", {.io = "Connecting", .source = "0"}).position == std::nullopt);
+    CHECK(mariadb_replica("0-1-90", {.received = "0-1-90,9-2-1000", .mode = "Current_Pos"}).position ==
+          std::nullopt);
+}
+
+TEST_CASE("mysql: a primary that follows another counts only its own writes") {
+    const Rows link = {{"10.0.0.2", "0", "", ""}};
+    const Facts mixed = seen(mariadb_with(mariadb_rw, "1", "1-1-7,2-2-50", "2-2-50"), link).facts;
+    CHECK(mixed.position == 7);
+    CHECK(mixed.log == "writes of 1");
+    CHECK(seen(mariadb_with(mariadb_rw, "1", "0-1-57", "0-2-50"), link).facts.log == "gtid");
+}
+
+TEST_CASE("mysql: MySQL's position counts all UUIDs, without a replica's errant transactions") {
+    const auto server = [](const char* uuid, const char* read_only, const Rows& link) {
+        return against(plain(),
+                       session({{"GLOBAL VARIABLES", variables({{"read_only", read_only},
+                                                                {"version", "5.7.44"},
+                                                                {"gtid_mode", "ON"},
+                                                                {"server_uuid", uuid}})},
+                                {"gtid_executed", result({"set"}, {{"aa:1-100,\nbb:1-5"}})},
+                                {"SLAVE STATUS", result({"Master_Server_Id", "Master_UUID", "Auto_Position",
+                                                         "Retrieved_Gtid_Set", "Executed_Gtid_Set"},
+                                                        link)}}))
+            .facts;
+    };
+    const Facts primary = server("bb", "OFF", {});
+    CHECK(primary.position == 105);
+    const Facts rejoined = server("aa", "ON", {{"2", "bb", "1", "bb:1-5", "aa:1-100,\nbb:1-2"}});
+    CHECK(rejoined.position == 105);
+    CHECK(rejoined.upstream == primary.server);
+    CHECK(rejoined.log == primary.log);
+    CHECK(server("aa", "ON", {{"2", "bb", "1", "bb:1-2", "aa:1-103,\nbb:1-2"}}).position == 102);
+    CHECK(server("aa", "ON", {{"2", "bb", "0", "bb:1-5", "bb:1-5"}}).position == std::nullopt);
+}
+
+TEST_CASE("mysql: semi-synchronous replication, under both of its names") {
+    for (const std::string side : {"master", "source"}) {
+        const auto primary = [&](const char* state, const char* clients, const char* timeout) {
+            Rows about = mariadb_rw;
+            about.insert(about.end(), {{"rpl_semi_sync_" + side + "_enabled", "ON"},
+                                       {"rpl_semi_sync_" + side + "_timeout", timeout}});
+            const Rows status = {{"Rpl_semi_sync_" + side + "_status", state},
+                                 {"Rpl_semi_sync_" + side + "_clients", clients}};
+            return against(plain(), session({{"GLOBAL VARIABLES", variables(about)},
+                                             {"ALL SLAVES", replicas({})},
+                                             {"GLOBAL STATUS", variables(status)}}))
+                .facts;
+        };
+        CHECK(primary("ON", "1", "3600000").awaits_standby);
+        CHECK(primary("ON", "1", "3600000").cannot_commit == "");
+        CHECK(primary("ON", "0", "3600000").cannot_commit ==
+              "0 of 1 required semi-synchronous replicas are connected");
+        CHECK(primary("ON", "0", "10000").cannot_commit == "");
+        CHECK_FALSE(primary("OFF", "0", "3600000").awaits_standby);
+        CHECK(primary("OFF", "0", "3600000").cannot_commit == "");
+    }
+}
+
+TEST_CASE("L1a: mysql: a proxy without its server") {
+    const auto proxy = [](unsigned code, const std::string& message) {
+        return against(plain(), session({{"GLOBAL VARIABLES", packet(1, error(code, message))}}));
+    };
+    CHECK_SEEN(proxy(9002, "Max connect failure while reaching hostgroup 1"), fail, reported_down);
+    CHECK_SEEN(proxy(1927, "Lost connection to backend server: network error"), fail, closed);
+    CHECK_SEEN(proxy(1927, "Connection was killed"), unknown, closed);
+    CHECK(proxy(1815, "Internal error: Session creation failed").cause_open);
+    CHECK_FALSE(proxy(1045, "Access denied for user").cause_open);
 }
 
 namespace {
@@ -240,7 +356,7 @@ TEST_CASE("mysql: Group Replication by its members") {
     const Observation primary = group(
         {{"u1", "ONLINE", "PRIMARY"}, {"u2", "ONLINE", "SECONDARY"}, {"u3", "UNREACHABLE", "SECONDARY"}});
     CHECK_SEEN(primary, pass, ok);
-    CHECK(primary.facts == Facts{.role = Role::primary, .quorum = true, .read_only = false});
+    CHECK(primary.facts == Facts{.role = Role::primary, .quorum = true, .read_only = false, .server = "u1"});
     CHECK(group({{"u1", "ONLINE", "SECONDARY"}}).facts.role == Role::standby);
     const Observation cut_off = group({{"u1", "ONLINE", "PRIMARY"},
                                        {"u2", "UNREACHABLE", "SECONDARY"},
@@ -249,7 +365,8 @@ TEST_CASE("mysql: Group Replication by its members") {
     CHECK(cut_off.facts.quorum == false);
     CHECK_SEEN(group({{"u1", "ERROR", ""}, {"u2", "ONLINE", "PRIMARY"}}), fail, no_quorum);
     CHECK_SEEN(group({{"u1", "RECOVERING", "SECONDARY"}, {"u2", "ONLINE", "PRIMARY"}}), fail, starting);
-    CHECK(group({{"u1", "OFFLINE", ""}}).facts == Facts{.role = Role::primary, .read_only = false});
+    CHECK(group({{"u1", "OFFLINE", ""}}).facts ==
+          Facts{.role = Role::primary, .read_only = false, .server = "u1"});
 }
 
 TEST_CASE("mysql: the primary of a replica cluster in a ClusterSet is a standby") {
@@ -270,13 +387,14 @@ TEST_CASE("mysql: the primary of a replica cluster in a ClusterSet is a standby"
     const Rows ready = {{"10.1.0.1", "null", "clusterset_replication"}};
     const Observation leader = member("PRIMARY", "ON", follows);
     CHECK_SEEN(leader, pass, ok);
-    CHECK(leader.facts == Facts{.role = Role::standby, .quorum = true, .read_only = true, .lag = 3s});
+    CHECK(leader.facts ==
+          Facts{.role = Role::standby, .quorum = true, .read_only = true, .server = "u1", .lag = 3s});
     const Observation stands = member("PRIMARY", "ON", ready);
     CHECK_SEEN(stands, degraded, lag);
     CHECK(stands.facts.role == Role::standby);
     const Observation other = member("SECONDARY", "ON", ready); // only the primary runs the channel
     CHECK_SEEN(other, pass, ok);
-    CHECK(other.facts == Facts{.role = Role::standby, .quorum = true, .read_only = true});
+    CHECK(other.facts == Facts{.role = Role::standby, .quorum = true, .read_only = true, .server = "u1"});
     CHECK(member("SECONDARY", "ON", {}).facts.synchronous); // all that there is was agreed on
     CHECK(member("PRIMARY", "OFF", follows).facts.role == Role::primary);
 }

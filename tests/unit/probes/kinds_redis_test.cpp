@@ -23,6 +23,7 @@ std::string list(const std::vector<std::string>& words) {
     return out;
 }
 const std::string pong = "+PONG\r\n";
+const std::string no_memory = bulk(""); // answers INFO memory where a test does not
 
 RedisCheck check_in(Mode mode) {
     RedisCheck c;
@@ -34,11 +35,13 @@ RedisCheck check_in(Mode mode) {
 Observation says(const std::string& text, Mode mode = Mode::server) {
     return against(check_in(mode), [&](Peer& p) {
         p.read_some();
-        p.write(text);
+        p.write(mode == Mode::server ? text + no_memory : text);
         p.ended();
     });
 }
-Observation info(const std::string& lines) { return says(pong + bulk("# Replication\r\n" + lines)); }
+Observation info(const std::string& lines, const std::string& memory = "") {
+    return says(pong + bulk("# Replication\r\n" + lines) + bulk("# Memory\r\n" + memory));
+}
 
 const std::string replica =
     "role:slave\r\nmaster_host:10.0.0.1\r\nmaster_port:6379\r\nslave_repl_offset:4711\r\n"
@@ -73,19 +76,45 @@ TEST_CASE("redis: a master and a replica; lag is how long nothing has come") {
         info("role:master\r\nconnected_slaves:2\r\nmaster_replid:ab\r\nmaster_repl_offset:4800\r\n");
     CHECK_SEEN(m, pass, ok);
     CHECK(m.detail == "master, 2 replicas");
-    CHECK(m.facts == Facts{.role = Role::primary, .read_only = false, .position = 4800});
+    CHECK(m.facts == Facts{.role = Role::primary, .read_only = false, .position = 4800, .log = "ab"});
     const Observation r = info(replica + "master_link_status:up\r\nmaster_last_io_seconds_ago:3\r\n");
     CHECK_SEEN(r, pass, ok);
     CHECK(r.detail == "replica of 10.0.0.1:6379");
-    CHECK(r.facts == Facts{.role = Role::standby, .read_only = true, .position = 4711, .lag = 3s});
+    CHECK(r.facts == Facts{.role = Role::standby,
+                           .read_only = true,
+                           .position = 4711,
+                           .upstream = "10.0.0.1:6379",
+                           .receives = true,
+                           .lag = 3s});
+    const Facts read =
+        info("role:slave\r\nmaster_host:2001:db8::1\r\nmaster_port:6379\r\nmaster_replid:ab\r\n"
+             "slave_read_repl_offset:4800\r\nslave_repl_offset:4711\r\n")
+            .facts;
+    CHECK(read.position == 4800);
+    CHECK(read.log == "ab");
+    CHECK(read.upstream == "[2001:db8::1]:6379");
 }
 
-TEST_CASE("redis: a replica that has lost its master is degraded, and its lag grows from then on") {
+TEST_CASE("redis: a master that has reached maxmemory and evicts nothing cannot commit") {
+    const auto why = [](const std::string& limit, const std::string& policy) {
+        return info("role:master\r\n", "used_memory:1000\r\nmem_not_counted_for_evict:100\r\nmaxmemory:" +
+                                           limit + "\r\nmaxmemory_policy:" + policy + "\r\n")
+            .facts.cannot_commit;
+    };
+    CHECK(why("899", "noeviction") == "maxmemory is reached");
+    CHECK(why("900", "noeviction") == "");
+    CHECK(why("0", "noeviction") == "");
+    CHECK(why("899", "allkeys-lru") == "");
+}
+
+TEST_CASE("redis: a replica that has lost its master is degraded, and the time since then is no lag") {
     const Observation lost = info(
         replica + "master_link_status:down\r\nmaster_last_io_seconds_ago:-1\r\nmaster_sync_in_progress:0\r\n"
                   "master_link_down_since_seconds:42\r\n");
     CHECK_SEEN(lost, degraded, lag);
-    CHECK(lost.facts.lag == 42s);
+    CHECK(lost.facts.lag == std::nullopt);
+    CHECK(lost.facts.position == 4711);
+    CHECK(lost.facts.receives == false);
     const Observation never = info(
         replica + "master_link_status:down\r\nmaster_last_io_seconds_ago:-1\r\nmaster_sync_in_progress:1\r\n"
                   "master_link_down_since_seconds:-1\r\n");
@@ -145,11 +174,12 @@ TEST_CASE("redis: a password is given first, and never told") {
     std::string heard;
     const auto serve = [&](Peer& p) {
         heard = p.read_some();
-        p.write("+OK\r\n" + pong + bulk("role:master\r\nconnected_slaves:0\r\n"));
+        p.write("+OK\r\n" + pong + bulk("role:master\r\nconnected_slaves:0\r\n") + no_memory);
         p.ended();
     };
     CHECK_SEEN(against(check, serve), pass, ok);
-    CHECK(heard == list({"AUTH", "hunter2"}) + list({"PING"}) + list({"INFO", "replication"}));
+    CHECK(heard == list({"AUTH", "hunter2"}) + list({"PING"}) + list({"INFO", "replication"}) +
+                       list({"INFO", "memory"}));
     check.user = "fairway";
     CHECK_SEEN(against(check, serve), pass, ok);
     CHECK(heard.starts_with(list({"AUTH", "fairway", "hunter2"})));
@@ -165,7 +195,7 @@ TEST_CASE("redis: a login that is refused does not matter where none is needed")
     const auto after_login = [&](const std::string& rest) {
         return against(check, [&](Peer& p) {
             p.read_some();
-            p.write("-ERR AUTH <password> called without any password configured\r\n" + rest);
+            p.write("-ERR AUTH <password> called without any password configured\r\n" + rest + no_memory);
             p.ended();
         });
     };
@@ -241,7 +271,7 @@ TEST_CASE("redis: replies come in pieces, and are bounded") {
                            p.read_some();
                            const std::string text = pong + bulk("role:master\r\nconnected_slaves:0\r\n");
                            p.drip(text.substr(0, 12));
-                           p.write(text.substr(12));
+                           p.write(text.substr(12) + no_memory);
                            p.ended();
                        }),
                pass, ok);

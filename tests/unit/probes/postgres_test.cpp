@@ -99,6 +99,64 @@ TEST_CASE("postgres: a healthy standby passes; its role is a fact (L1)") {
     CHECK(goodbye == message('X', "")); // Terminate, not a broken connection
 }
 
+TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
+    const auto standby = [](const char* streaming, const char* host, const char* port) {
+        std::string goodbye;
+        return against(plain(), session({"t", "on", "7301", "null", "3", "9", "null", "null", streaming, host,
+                                         port, "*", "on", "0", "null"},
+                                        goodbye))
+            .facts;
+    };
+    const Facts connected = standby("t", "db.east", "5432");
+    CHECK(connected.receives == true);
+    CHECK(connected.upstream == "db.east:5432");
+    CHECK_FALSE(connected.awaits_standby); // the setting has no effect before a promotion
+    CHECK(connected.cannot_commit.empty());
+    CHECK(standby("t", "2001:db8::1", "5433").upstream == "[2001:db8::1]:5433");
+    CHECK(standby("f", "null", "null").receives == false);
+    CHECK(standby("null", "null", "null").receives == std::nullopt); // without pg_monitor
+}
+
+TEST_CASE("postgres: a primary with too few synchronous standbys cannot commit") {
+    const auto primary = [](const char* names, const char* level, const char* connected) {
+        std::string goodbye;
+        const Observation o =
+            against(plain(), session({"f", "off", "7301", "00000001", "null", "9", "null", "null", "null",
+                                      "null", "null", names, level, connected, "77@1.5"},
+                                     goodbye));
+        CHECK_SEEN(o, pass, ok);
+        CHECK(o.facts.awaits_standby == (*names != 0));
+        return o.facts.cannot_commit;
+    };
+    CHECK(primary("", "on", "0") == "");
+    CHECK(primary("west2", "on", "1") == ""); // a commit that is seen waiting once is normal
+    CHECK(primary("west2", "on", "0") == "0 of 1 required synchronous standbys are connected");
+    CHECK(primary("ANY 2 (a, b, c)", "remote_write", "1") ==
+          "1 of 2 required synchronous standbys are connected");
+    CHECK(primary("2(a,b)", "on", "2") == "");
+    CHECK(primary("\"dc 2 (west)\"", "on", "1") == "");
+    CHECK(primary("*", "local", "0") == "");
+    CHECK(primary("*", "on", "null") == ""); // without pg_monitor
+}
+
+TEST_CASE("L1a: postgres: PgBouncer without its server") {
+    const auto pooler = [](const std::string& text) {
+        return against(plain(), greets(error("FATAL", "08P01", text)));
+    };
+    const std::string failing = "server login has been failing, ", retry = " (server_login_retry)";
+    CHECK_SEEN(pooler(failing + "cached error: connect timeout" + retry), fail, reported_down);
+    CHECK_SEEN(pooler("the database system is shutting down"), fail, starting);
+    CHECK_SEEN(pooler("server conn crashed?"), fail, closed);
+    for (const std::string& text : {failing + "try again later" + retry, std::string("query_wait_timeout")}) {
+        const Observation o = pooler(text);
+        CHECK(o.about_us());
+        CHECK(o.cause_open);
+    }
+    const Observation ours = pooler(failing + "cached error: password authentication failed" + retry);
+    CHECK(ours.about_us());
+    CHECK_FALSE(ours.cause_open);
+}
+
 TEST_CASE("postgres: what a server says before a session, whatever its language") {
     CHECK_SEEN(against(plain(), greets(error("FATAL", "57P03", "the database system is starting up"))), fail,
                starting);
