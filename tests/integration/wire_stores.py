@@ -239,7 +239,7 @@ def _(world):
     # A machine that is behind cannot tell silence from its own delay. Only such cases are probed again.
     for _ in range(8):
         if pending := [case for case in world.cases if case not in first]:
-            world.probe(pending, "10m")
+            world.probe(pending, "1m")
             wait_until("all have been probed", lambda: all_probed(pending), 90, every=1)
     equal([case.name for case in world.cases if case not in first], [], "cases for which this machine was always behind")
     equal([text for case, last in first.items() if (text := disagreement(case, last))], [], "what was seen otherwise")
