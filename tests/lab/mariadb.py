@@ -44,6 +44,8 @@ GALERA_TIMES = "evs.suspect_timeout=PT4S;evs.inactive_timeout=PT8S;pc.announce_t
 
 
 class MariaDB:
+    defaults = "--no-defaults"  # or --defaults-file=FILE
+
     def __init__(self, lab, name, address, port, number):
         self.lab, self.name, self.address, self.port, self.number, self.process = lab, name, address, port, number, None
         self.home = lab.directory / name / "mariadb"
@@ -58,7 +60,7 @@ class MariaDB:
         everything = {**SETTINGS, "bind-address": self.address, "port": self.port, "server-id": self.number,
                       "datadir": self.home, **settings}
         self.process = Process(self.lab, f"{self.name}-mariadb", [
-            "/usr/sbin/mariadbd", "--no-defaults", *(f"--{key.replace('_', '-')}={value}" for key, value in everything.items())],
+            "/usr/sbin/mariadbd", self.defaults, *(f"--{key.replace('_', '-')}={value}" for key, value in everything.items())],
             user=self.user)
         wait_until(f"MariaDB of {self.name} answers\n{self.process.tail()}", self._answers, 60, every=0.1)
         return self

@@ -29,6 +29,8 @@ SETTINGS = {"mysqlx": "OFF", "socket": "mysqld.sock", "pid-file": "mysqld.pid", 
 
 
 class MySQL:
+    defaults = "--no-defaults"  # or --defaults-file=FILE
+
     def __init__(self, lab, name, address, port, number):
         self.lab, self.name, self.address, self.port, self.number, self.process = lab, name, address, port, number, None
         self.home = lab.directory / name
@@ -41,7 +43,7 @@ class MySQL:
         everything = {**SETTINGS, "bind-address": self.address, "port": self.port, "server-id": self.number, "report-host": self.address,
                       "datadir": self.home, **settings}
         self.process = Process(self.lab, f"{self.name}-mysqld", [
-            installed("mysql-server", "mysqld") / "mysqld", "--no-defaults",
+            installed("mysql-server", "mysqld") / "mysqld", self.defaults,
             *(f"--{key.replace('_', '-')}={value}" for key, value in everything.items())], user=self.user)
         wait_until(f"MySQL of {self.name} answers\n{self.process.tail()}", self._answers, 60, every=0.1)
         return self

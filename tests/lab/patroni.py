@@ -54,6 +54,8 @@ class PatroniMember:
                                    for role, name in (("superuser", "postgres"), ("replication", "replicator"), ("rewind", "rewinder"))},
             },
         }
+        if c.api_login:
+            config["restapi"]["auth"] = c.api_login
         file = self.home / "patroni.yml"  # JSON is YAML
         file.write_text(json.dumps(config))
         self.process = Process(self.lab, self.name, ["/usr/bin/patroni", file], user=user, env={"HOME": str(self.home)})
@@ -107,6 +109,8 @@ class PatroniMember:
 
 class Patroni:
     """`copies`: the member of another cluster that this one follows, as a standby cluster. It uses addresses from `first` + 1."""
+
+    api_login = ""  # USER:PASSWORD that the REST API requires for changes
 
     def __init__(self, lab, etcd, scope, size, first, copies=None):
         self.lab, self.etcd, self.scope, self.first, self.copies = lab, etcd, scope, first, copies

@@ -59,6 +59,10 @@ if is "$to" semi ON; then semi=ON; fi
 [ -z "$semi" ] || must "$to" 20 want_semi
 must "$from" 30 become_replica "$source_side"
 follow "$from" "$to" "$semi" || fail "$said"
+if [ "$source_side" = ON ] && ! await_stream "$from" "$to" 15; then
+    echo "disabling the source side of semi-synchronous replication in $from, which has no replica to wait for"
+    must "$from" 30 become_replica OFF
+fi
 await_stream "$from" "$to" "$(at_most 120 15)" || fail "$from does not replicate from $to: $said"
 if [ -n "$semi" ]; then
     at "$to" 30 restore_semi 10 || fail "semi-synchronous replication stays off in $to: ${said:-too few replicas acknowledge commits}"

@@ -19,7 +19,7 @@ control_value() { "$bin/pg_controldata" -D "$data" | sed -n "s/^$1: *//p"; }
 processes() {
     local process name
     for process in /proc/[0-9]*; do
-        [[ $process/cwd -ef $data ]] && read -r name 2>/dev/null <"$process/comm" || continue
+        { [[ $process/cwd -ef $data ]] && read -r name 2>/dev/null <"$process/comm"; } || continue
         [[ $name != postgres && $name != postmaster ]] || echo "${process#/proc/}"
     done
 }
@@ -39,7 +39,12 @@ kill_server() {
 
 stop_server() { "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true; }
 
-stored() { "$@" && sync "$data" "$data/global" || { kill_server; echo "$machine: cannot store the fence in $data"; exit 70; }; }
+stored() { # COMMAND...
+    if "$@" && sync "$data" "$data/global"; then return 0; fi
+    kill_server
+    echo "$machine: cannot store the fence in $data"
+    exit 70
+}
 
 # ---- What the hooks call
 
@@ -49,8 +54,7 @@ ping() { :; }
 hold() {
     [ -e "$control" ] || return 0
     stored touch "$data/standby.signal"
-    if [[ -n $(processes) && $(psql -d "$conninfo" -c 'SELECT pg_is_in_recovery()' 2>/dev/null) == f ]] ||
-        [[ -n $(processes) && $(control_value 'Database cluster state') == 'in production' ]]; then
+    if [[ -n $(processes) && $(control_value 'Database cluster state') == 'in production' ]]; then
         stop_server
         kill_server
         echo "stopped PostgreSQL on $machine"
@@ -75,7 +79,8 @@ enable() { [ ! -e "$control.fenced" ] || { mv "$control.fenced" "$control" && sy
 commit() {
     local answer
     answer=$(timeout 4 "$bin/psql" -XAtqw -d "$conninfo" -c "SELECT current_setting('transaction_read_only'),
-        pg_logical_emit_message(true, 'fairway', '')" 2>&1) && [[ $answer == off* ]] || fail "${answer:-the commit did not complete}"
+        pg_logical_emit_message(true, 'fairway', '')" 2>&1) || fail "${answer:-the commit did not complete}"
+    [[ $answer == off* ]] || fail "transactions are read-only"
 }
 
 walsender() { psql -d "host=$1 port=$2 $replication replication=true" -c "$3"; } # HOST PORT COMMAND
@@ -129,7 +134,7 @@ save_wal() { # HOST PORT FENCED
 fetch_copy() { # HOST PORT
     local file output
     [ ! -e "$copy.complete" ] || return 0
-    [ -z "$(ls -A "$data/pg_tblspc")" ] && [[ ! -L $data && ! -L $data/pg_wal && $(stat -c %d "$data") == "$(stat -c %d "$data/..")" ]] ||
+    [[ -z $(ls -A "$data/pg_tblspc") && ! -L $data && ! -L $data/pg_wal && $(stat -c %d "$data") == "$(stat -c %d "$data/..")" ]] ||
         fail "it needs a fresh copy of the primary, which the hook cannot put in place with tablespaces, links or a mount point: use pg_basebackup"
     rm -rf "$copy"
     output=$("$bin/pg_basebackup" -w -d "host=$1 port=$2 $replication" -D "$copy" -c fast -X stream 2>&1) || fail "$output"

@@ -15,8 +15,11 @@ is_primary "$to" || fail "the cluster of $to is not a primary: check the order o
 await "$(at_most 60 30)" look "$from" || {
     [ "$verdict" != local ] || fail "cannot ask Patroni of $from: $said"
     # Its PostgreSQL may run as a primary all the same.
-    if [ -n "${FAIRWAY_SUPERSEDED:-}" ] && has_shell "$from" && at_all "$from" 20 disable; then echo "$said"; fi
-    refuse "Patroni of $from does not answer: start it"
+    if [ -n "${FAIRWAY_SUPERSEDED:-}" ] && has_shell "$from" && at_all "$from" 20 disable; then
+        echo "$said"
+        fail "Patroni of $from does not answer, so its PostgreSQL was fenced: start Patroni, and run rejoin.sh $from $to"
+    fi
+    refuse "Patroni of $from does not answer; nothing was changed"
 }
 
 is_continued() {
@@ -31,13 +34,13 @@ if ! is_standby "$from" || has_writable_member "$from" || paused "$from"; then
     look "$from" || fail "$said"
 fi
 
+# The configuration keeps the cluster a standby from here on.
+! has_shell "$from" || at_all "$from" 15 enable || (($? == SILENT)) || fail "$said"
+
 has_settled() { look "$from" && is_recovering "$from"; }
 source=("${stream_host[$to]}" "$stream_port")
 
 if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
-    if has_shell "$from"; then
-        at_all "$from" 15 enable || fail "$said; $from stays fenced, because every member's WAL must be saved"
-    fi
     await "$(at_most 45 30)" has_settled || true
     if ! can_follow "$from" "$to"; then
         has_shell "$from" ||

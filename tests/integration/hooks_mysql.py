@@ -1,0 +1,252 @@
+#!/usr/bin/python3
+"""The hooks of examples/runbook/mysql on three servers, with a client that writes. With the argument `mysql`: MySQL instead of MariaDB."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+
+from world import check, equal, story, tell, wait_until
+from lab.conda import installed
+from lab.mariadb import MariaDB
+from lab.mysql import MySQL
+from lab.runbook import Runbook, Writer
+from lab.world import Lab, accepts
+
+ORACLE = sys.argv[1:] == ["mysql"]
+REPLICA, SOURCE = ("REPLICA", "source") if ORACLE else ("SLAVE", "master")
+SEMI, ACKNOWLEDGE = f"rpl_semi_sync_{SOURCE}_enabled", f"rpl_semi_sync_{REPLICA.lower()}_enabled"
+SITES = ("east", "west", "north")
+DEAD = "ssh: connect to host 10.1.0.7 port 22: Connection timed out"
+
+
+class World:
+    def __init__(self, lab: Lab) -> None:
+        self.client = installed("mysql-client", "mysql") / "mysql" if ORACLE else "/usr/bin/mariadb"
+        port = lab.free_port(*(lab.address(n) for n in (1, 2, 3)))
+        self.servers = {site: (MySQL if ORACLE else MariaDB)(lab, site, lab.address(n), port, n) for n, site in enumerate(SITES, 1)}
+        self.hooks = Runbook(lab, "mysql", self.servers["east"].user)
+        self.hooks.settings = "replication_user=lab replication_password=lab replication_options="
+        self.hooks.settings += "'GET_SOURCE_PUBLIC_KEY=1, SOURCE_CONNECT_RETRY=1'\n" if ORACLE else "MASTER_CONNECT_RETRY=1\n"
+        plugins = "plugin_load_add=semisync_source.so;semisync_replica.so\nperformance_schema=OFF" if ORACLE else "log_slave_updates"
+        for site, server in self.servers.items():
+            file = lab.directory / f"{site}.cnf"
+            options = f"[mysqld]\n{plugins}\nrpl_semi_sync_{SOURCE}_timeout=3600000\nrelay_log=relay\n"
+            file.write_text(options)
+            server.defaults = f"--defaults-file={file}"
+            self.start(site)
+            (server.home / "fairway.cnf").touch()
+            shutil.chown(server.home / "fairway.cnf", server.home.stat().st_uid)
+            file.write_text(f"{options}!include {server.home}/fairway.cnf\n")
+            command = server.process.command
+            values = {"host": site, "data": server.home, "address": server.address, "port": port, "server": shlex.join(command[:2]),
+                      "client": shlex.join(self.login(site, "lab")), "start": f"{shlex.join(command)} >/dev/null 2>&1 &"}
+            self.hooks.settings += "".join(f"{name}[{site}]={shlex.quote(str(value))}\n" for name, value in values.items())
+        east = self.servers["east"]
+        # `app` has the privileges that let an account ignore read_only; `indirect` gets them through a role.
+        east.sql("CREATE TABLE shop.orders (id int PRIMARY KEY); CREATE USER app IDENTIFIED BY 'lab', indirect IDENTIFIED BY 'lab',"
+                 "caller IDENTIFIED BY 'lab', plain IDENTIFIED BY 'lab'; GRANT ALL ON *.* TO app; CREATE ROLE boss; GRANT ALL ON *.* TO boss;"
+                 f"GRANT boss TO indirect; SET DEFAULT ROLE boss {'TO' if ORACLE else 'FOR'} indirect; GRANT SELECT, INSERT ON shop.* TO plain;"
+                 "CREATE PROCEDURE shop.put(n int) INSERT INTO shop.orders VALUES (n); GRANT EXECUTE ON shop.* TO caller")
+        for site in SITES[1:]:
+            self.servers[site].follow(east)
+        self.settle("east", "west", "north")
+        self.probes = 0
+
+    def start(self, site: str) -> None:
+        self.servers[site].start(innodb_flush_log_at_trx_commit=2)  # survives the end of the process
+
+    def login(self, site: str, user: str) -> list[str]:
+        server = self.servers[site]
+        return [str(self.client), "--no-defaults", "-h", server.address, "-P", str(server.port), "-u", user, "-plab"]
+
+    def sql(self, site: str, text: str) -> list[str]:
+        return self.servers[site].sql(text)
+
+    def writer(self, site: str, user: str = "app") -> Writer:
+        return Writer([*self.login(site, user), "-NB", "--unbuffered", "--skip-reconnect"], "shop.orders")
+
+    def accepts_write(self, site: str, user: str = "app") -> bool:
+        self.probes -= 1
+        statement = f"CALL shop.put({self.probes})" if user == "caller" else f"INSERT INTO shop.orders VALUES ({self.probes})"
+        return subprocess.run([*self.login(site, user), "-e", statement], capture_output=True, timeout=30).returncode == 0
+
+    def rows(self, site: str) -> set[int]:
+        return set(map(int, self.servers[site].try_sql("SELECT id FROM shop.orders").stdout.split()))
+
+    def settle(self, primary: str, *replicas: str) -> None:
+        row = -1000000 - len(self.rows(primary))
+        self.sql(primary, f"INSERT INTO shop.orders VALUES ({row})")
+        for site in replicas:
+            wait_until(f"{site} has the rows of {primary}", lambda: self.rows(site) == self.rows(primary), 20, every=0.3)
+
+    def has(self, site: str, writer: Writer) -> None:
+        equal(writer.acknowledged - self.rows(site), set(), f"acknowledged writes that {site} lacks")
+
+    def signal(self, site: str, number: int) -> None:
+        os.kill(int(next(self.servers[site].home.glob("*.pid")).read_text()), number)
+
+    def crash(self, site: str) -> None:
+        self.signal(site, signal.SIGKILL)
+        self.await_end(site)
+
+    def await_end(self, site: str) -> None:
+        wait_until(f"{site} has ended", lambda: not accepts(self.servers[site].address, self.servers[site].port), 10, every=0.1)
+
+    def stored(self, site: str) -> str:
+        return (self.servers[site].home / "fairway.cnf").read_text()
+
+
+@story("preflight passes, changes nothing, and ignores a third site that is down", stop=True)
+def _(w: World) -> None:
+    w.hooks.ssh_fails("north", DEAD)
+    output = w.hooks.run("preflight", "east", "west")
+    w.hooks.ssh_fails("north", None)
+    check(ORACLE or ("app@%" in output and "plain@" not in output), f"the accounts that a fence locks: {output}")
+    equal(w.stored("east") + w.stored("west"), "", "stored state")
+    w.hooks.run("preflight", "east", "west", 1, "cannot log in", more="replication_password=wrong")
+
+
+@story("a local cause fails the fence and cuts nothing off")
+def _(w: World) -> None:
+    for more in ('client[east]+=x', "data[east]=/nonexistent", "server[east]=/nonexistent", "remote=(/nonexistent)", "client[east]=/nonexistent",
+                 'server[east]=${server[west]}', 'client[east]=${client[west]}'):
+        w.hooks.run("fence", "east", "west", 1, more=more)
+    w.hooks.ssh_fails("east", "Host key verification failed.")
+    w.hooks.run("fence", "east", "west", 1, "Host key")
+    w.hooks.ssh_fails("east", DEAD)
+    w.hooks.run("fence", "east", "west", 1, "planned switch", no_loss=1)
+    w.hooks.ssh_fails("east", None)
+    check(not w.hooks.was_cut_off() and w.accepts_write("east"), "east is untouched")
+
+
+@story("rejoin with swapped arguments, and promote without a fence, harm nothing")
+def _(w: World) -> None:
+    w.hooks.run("rejoin", "east", "west", 1, "not a primary", superseded=1)
+    w.hooks.run("promote", "east", "west", 113, "not fenced", no_loss=1)
+    w.settle("east", "west", "north")
+
+
+@story("the fence stops privileged accounts too, holds after a restart, and unfence lifts it", stop=True)
+def _(w: World) -> None:
+    users = ("app", "indirect", "caller", "plain")
+    with w.writer("east") as writer:
+        w.hooks.interrupt("fence", "east", "west", lambda: "role=fenced" in w.stored("east"))
+        w.hooks.run("fence", "east", "west", token=5)
+        equal([user for user in users if w.accepts_write("east", user)], [], "accounts that write through the fence")
+        w.crash("east")
+        w.start("east")
+        equal([user for user in users if w.accepts_write("east", user)], [], "accounts that write after a restart")
+        w.hooks.run("unfence", "east", "west", 1, "number 4 does nothing", token=4)
+        w.hooks.run("unfence", "east", "west")
+        writer.progress()
+    equal([user for user in users if not w.accepts_write("east", user)], [], "accounts that cannot write")
+    w.hooks.run("unfence", "east", "west")
+    w.has("east", writer)
+
+
+@story("a planned switch to a replica that lacks writes is refused and rolled back", stop=True)
+def _(w: World) -> None:
+    w.sql("west", f"STOP {REPLICA} IO_THREAD")
+    with w.writer("east") as writer:
+        w.hooks.run("failback", "east", "west", 113, "does not replicate")
+        w.hooks.run("fence", "east", "west", no_loss=1)
+        w.hooks.run("failback", "east", "west", 113, "east is still the primary", seconds_left=35)
+        writer.progress()
+    w.settle("east", "west", "north")
+
+
+@story("a planned switch that is killed twice loses nothing, and both other sites follow", stop=True)
+def _(w: World) -> None:
+    with w.writer("east") as writer:
+        w.hooks.interrupt("failback", "east", "west", lambda: "role=fenced" in w.stored("east"))
+        w.hooks.interrupt("failback", "east", "west", lambda: "role=promoting" in w.stored("west"))
+        w.hooks.run("unfence", "east", "west", 1, "stays fenced")
+        w.hooks.run("failback", "east", "west")
+        w.hooks.run("failback", "east", "west")
+    w.has("west", writer)
+    check(w.accepts_write("west") and not w.accepts_write("east"), "only west accepts writes")
+    w.settle("west", "east", "north")
+
+
+@story("after a power loss the relay log is applied, a replica that is ahead is used, and the old primary rejoins", stop=True)
+def _(w: World) -> None:
+    w.sql("east", f"STOP {REPLICA} SQL_THREAD")
+    with w.writer("west") as writer:
+        writer.progress()
+        w.sql("east", f"STOP {REPLICA} IO_THREAD")
+        writer.progress()
+    w.settle("west", "north")
+    w.crash("west")
+    w.hooks.ssh_fails("west", DEAD)
+    w.hooks.run("fence", "west", "east")
+    check(w.hooks.was_cut_off(), "west is cut off")
+    w.hooks.run("promote", "west", "east")
+    w.has("east", writer)
+    w.settle("east", "north")
+    w.hooks.run("rejoin", "west", "east", 113, seconds_left=32)
+    w.hooks.ssh_fails("west", None)
+    w.start("west")
+    w.hooks.run("rejoin", "east", "west", 1, "does not continue")
+    w.hooks.interrupt("rejoin", "west", "east", lambda: "role=replica" in w.stored("west"))
+    w.hooks.run("rejoin", "west", "east")
+    w.settle("east", "west", "north")
+
+
+@story("a commit that waits for a replica is not acknowledged by the fence; semi-synchronous replication is relaxed and restored", stop=True)
+def _(w: World) -> None:
+    w.sql("north", f"STOP {REPLICA}")
+    w.hooks.ssh_fails("north", DEAD)
+    w.sql("west", f"SET GLOBAL {ACKNOWLEDGE} = ON; STOP {REPLICA}; START {REPLICA}")
+    w.sql("east", f"SET GLOBAL {SEMI} = ON")
+    with w.writer("east") as writer:
+        w.signal("west", signal.SIGSTOP)
+        wait_until("a commit waits", lambda: "semi-sync" in str(w.sql("east", "SHOW PROCESSLIST")).lower(), 10, every=0.2)
+        acknowledged = set(writer.acknowledged)
+        w.hooks.run("fence", "east", "west")
+        equal(writer.acknowledged, acknowledged, "acknowledged writes")
+        w.signal("west", signal.SIGCONT)
+    check(not w.hooks.was_cut_off(), "nothing is cut off")
+    w.sql("west", f"SET GLOBAL {SEMI} = ON")
+    w.hooks.run("promote", "east", "west", says="FAIRWAY_WARNING=")
+    w.hooks.run("promote", "east", "west", says="FAIRWAY_WARNING=")
+    w.has("west", writer)
+    check(w.accepts_write("west"), "west commits")
+    w.hooks.run("rejoin", "east", "west", superseded=1)
+    equal(w.sql("west", f"SELECT @@{SEMI} + 0") + w.sql("east", f"SELECT @@{ACKNOWLEDGE} + 0"), ["1", "1"], "semi-synchronous replication")
+    w.hooks.ssh_fails("north", None)
+    w.hooks.run("rejoin", "north", "west")
+    w.settle("west", "east", "north")
+
+
+@story("a hung primary is killed and starts fenced; a third site keeps commits semi-synchronous", stop=True)
+def _(w: World) -> None:
+    w.sql("east", f"SET GLOBAL {SEMI} = ON")  # as with the same option file on all servers
+    w.signal("west", signal.SIGSTOP)
+    w.hooks.run("fence", "west", "east", says="stopped")
+    w.await_end("west")
+    check("FAIRWAY_WARNING" not in w.hooks.run("promote", "west", "east"), "nothing is relaxed")
+    equal(w.sql("east", f"SELECT @@{SEMI} + 0"), ["1"], "semi-synchronous replication")
+    w.start("west")
+    check(not w.accepts_write("west") and not w.hooks.was_cut_off(), "west is fenced, and was not cut off")
+    w.hooks.run("rejoin", "west", "east")
+    w.settle("east", "west", "north")
+
+
+@story("a server with errant transactions stays fenced and keeps them")
+def _(w: World) -> None:
+    w.sql("east", f"SET GLOBAL {SEMI} = OFF")
+    w.hooks.run("promote", "east", "west")
+    check(w.accepts_write("east"), "east, which nobody fenced, accepts a write")
+    errant = w.probes
+    w.settle("west", "north")
+    w.hooks.run("rejoin", "east", "west", 1, "does not continue")
+    w.hooks.run("rejoin", "east", "west", 1, "errant", superseded=1)
+    check(errant in w.rows("east") and not w.accepts_write("east"), "east is fenced and has the row")
+
+
+tell(World)

@@ -1,0 +1,226 @@
+#!/usr/bin/python3
+"""The hooks of examples/runbook/patroni on three clusters, one of them with two members, with a client that writes."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import signal
+import subprocess
+import urllib.request
+from typing import Any
+
+from world import check, equal, story, tell, wait_until
+from lab.etcd import Etcd
+from lab.patroni import Patroni, PatroniMember
+from lab.runbook import Runbook, Writer
+from lab.world import Lab
+
+DEAD = "ssh: connect to host 10.1.0.7 port 22: Connection timed out"
+NO_SHELL = "host=()"
+
+
+class World:
+    def __init__(self, lab: Lab) -> None:
+        Patroni.api_login = "lab:lab"
+        etcd = Etcd(lab, size=1).start()
+        self.clusters = {"east": Patroni(lab, etcd, "east", 1, 30).start()}
+        east = self.clusters["east"]
+        self.probes = 0
+        self.sql(east.members[0], "CREATE TABLE orders (id int)")
+        for site, size, first in (("west", 2, 40), ("north", 1, 50)):
+            self.clusters[site] = Patroni(lab, etcd, site, size, first, copies=east.members[0])
+            self.clusters[site].postgres = east.postgres
+            self.clusters[site].start()
+        self.east, self.west, self.north = (cluster.members[0] for cluster in self.clusters.values())
+        self.west2 = self.clusters["west"].members[1]
+        self.hooks = Runbook(lab, "patroni", "postgres")
+        lines = [f"bin={east.bin} stream_port={east.postgres} curl_options=(--user lab:lab)"]
+        for site, cluster in self.clusters.items():
+            lines += [f"api[{site}]=http://{cluster.members[0].address}:{cluster.api} stream_host[{site}]={cluster.members[0].address}",
+                      f"host[{site}]='{' '.join(member.name for member in cluster.members)}'"]
+            lines += [f"data[{m.name}]={m.home}/data conninfo[{m.name}]='{self.conninfo(m)}'" for m in cluster.members]
+        self.hooks.settings = "\n".join(lines)
+        self.settle(self.east, self.west, self.west2, self.north)
+
+    def conninfo(self, member: PatroniMember) -> str:
+        return f"host={member.address} port={member.cluster.postgres} user=postgres dbname=postgres connect_timeout=5"
+
+    def psql(self, member: PatroniMember) -> list[str]:
+        return [f"{member.cluster.bin}/psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-d", self.conninfo(member)]
+
+    def sql(self, member: PatroniMember, text: str) -> list[str] | None:
+        result = subprocess.run([*self.psql(member), "-c", text], capture_output=True, text=True, timeout=60)
+        return None if result.returncode else result.stdout.splitlines()
+
+    def writer(self, member: PatroniMember) -> Writer:
+        return Writer(self.psql(member), "orders")
+
+    def accepts_write(self, member: PatroniMember) -> bool:
+        self.probes -= 1
+        return self.sql(member, f"INSERT INTO orders VALUES ({self.probes})") is not None
+
+    def rows(self, member: PatroniMember) -> set[int]:
+        return set(map(int, self.sql(member, "SELECT id FROM orders") or []))
+
+    def settle(self, primary: PatroniMember, *standbys: PatroniMember) -> None:
+        check(self.accepts_write(primary), f"{primary.name} accepts writes")
+        for member in standbys:
+            wait_until(f"{member.name} has the rows of {primary.name}", lambda: self.rows(member) == self.rows(primary), 40, every=0.5)
+
+    def has(self, member: PatroniMember, writer: Writer) -> None:
+        equal(writer.acknowledged - self.rows(member), set(), f"acknowledged writes that {member.name} lacks")
+
+    def patch(self, member: PatroniMember, **change: Any) -> None:
+        url = f"http://{member.address}:{member.cluster.api}/config"
+        login = {"Authorization": "Basic " + base64.b64encode(b"lab:lab").decode()}
+        urllib.request.urlopen(urllib.request.Request(url, json.dumps(change).encode(), login, method="PATCH"), timeout=30).close()
+
+    def config(self, member: PatroniMember) -> dict[str, Any]:
+        member.get("/cluster")
+        return member.get("/config")[1]
+
+    def pause(self, member: PatroniMember) -> None:
+        self.patch(member, pause=True)
+        wait_until("the cluster is paused", lambda: member.get("/patroni")[1].get("pause"), 10, every=0.2)
+
+    def stop_streaming(self, member: PatroniMember) -> None:
+        self.patch(member, standby_cluster={"port": member.cluster.lab.free_port(self.east.address, self.west.address)})
+        wait_until(f"{member.name} has stopped streaming", lambda: self.sql(member, "SELECT 1 FROM pg_stat_wal_receiver") == [], 20, every=0.3)
+
+    def saved(self, member: PatroniMember, kind: str, row: int) -> bool:
+        """Is the insertion of this row in the WAL that rejoin has saved?"""
+        files = [file for directory in member.home.glob(f"data.{kind}-*") for file in directory.rglob("0" * 7 + "*")]
+        return any(row.to_bytes(4, "little") in file.read_bytes() for file in files)
+
+
+@story("preflight passes and changes nothing; a local cause fails it and the fence, and cuts nothing off", stop=True)
+def _(w: World) -> None:
+    before = w.config(w.east), w.config(w.west)
+    w.hooks.run("preflight", "east", "west", more="api[north]=http://${stream_host[north]}:1")
+    for more in ("data[west2]=/nonexistent", "replication=user=nobody", "curl_options=()"):
+        w.hooks.run("preflight", "east", "west", 1, more=more)
+    for more in ("curl_options=(--user lab:wrong)", "api[east]=${api[east]/http/https}", "curl() { return 127; }",
+                 f"{NO_SHELL}; api[east]=${{api[east]%:*}}:1"):
+        w.hooks.run("fence", "east", "west", 1, more=more)
+    w.hooks.ssh_fails("east1", "Host key verification failed.")
+    w.hooks.run("fence", "east", "west", 1, "Host key", more="api[east]=${api[east]%:*}:1")
+    w.hooks.ssh_fails("east1", None)
+    w.hooks.run("rejoin", "east", "west", 1, "not a primary", superseded=1)
+    w.hooks.run("promote", "east", "west", 113, "not fenced", no_loss=1)
+    equal((w.config(w.east), w.config(w.west)), before, "the configurations")
+    check(not w.hooks.was_cut_off() and w.accepts_write(w.east), "east is untouched")
+
+
+@story("a paused cluster refuses a planned switch; a failover's fence resumes and demotes it, and unfence undoes that", stop=True)
+def _(w: World) -> None:
+    w.pause(w.east)
+    with w.writer(w.east) as writer:
+        w.hooks.run("failback", "east", "west", 113, "paused", more=NO_SHELL)
+        w.hooks.run("fence", "east", "west", more=NO_SHELL)
+        check(not w.accepts_write(w.east), "east is fenced")
+        w.hooks.run("unfence", "east", "west", more=NO_SHELL)
+        writer.progress()
+    w.has(w.east, writer)
+    w.settle(w.east, w.west, w.west2, w.north)
+
+
+@story("a planned switch to a cluster that lacks writes is refused and rolled back", stop=True)
+def _(w: World) -> None:
+    w.stop_streaming(w.west)
+    with w.writer(w.east) as writer:
+        w.hooks.run("fence", "east", "west", no_loss=1)
+        w.hooks.run("promote", "east", "west", 113, "writes could be lost", no_loss=1, seconds_left=38)
+        w.hooks.run("unfence", "east", "west")
+        writer.progress()
+    w.patch(w.west, standby_cluster={"port": w.east.cluster.postgres})
+    w.settle(w.east, w.west, w.west2, w.north)
+
+
+@story("with the REST API alone, a planned switch that is killed twice loses nothing, and both other sites follow", stop=True)
+def _(w: World) -> None:
+    with w.writer(w.east) as writer:
+        w.hooks.interrupt("failback", "east", "west", lambda: "standby_cluster" in w.config(w.east), more=NO_SHELL)
+        w.hooks.interrupt("failback", "east", "west", lambda: "standby_cluster" not in w.config(w.west), more=NO_SHELL)
+        w.hooks.run("unfence", "east", "west", 1, "stays fenced", more=NO_SHELL)
+        w.hooks.run("failback", "east", "west", more=NO_SHELL)
+        w.hooks.run("failback", "east", "west", more=NO_SHELL)
+    w.has(w.west, writer)
+    w.settle(w.west, w.west2, w.east, w.north)
+
+
+@story("divergent WAL of every member is saved before the rewind; synchronous_mode is relaxed and restored", stop=True)
+def _(w: World) -> None:
+    w.north.kill()
+    w.patch(w.east, synchronous_mode=True, synchronous_mode_strict=True)
+    w.stop_streaming(w.east)
+    w.sql(w.west, "INSERT INTO orders VALUES (1234567891)")
+    w.settle(w.west, w.west2)
+    w.hooks.run("fence", "west", "east")
+    w.hooks.run("promote", "west", "east", says="FAIRWAY_WARNING=")
+    w.hooks.run("promote", "west", "east", says="FAIRWAY_WARNING=")
+    check(w.accepts_write(w.east) and not w.accepts_write(w.west), "only east commits")
+    w.hooks.run("rejoin", "west", "east", 1, "stays fenced", more=NO_SHELL)
+    check(1234567891 in w.rows(w.west), "Patroni has not rewound west")
+    w.hooks.run("rejoin", "west", "east", says="data.diverged-")
+    check(w.saved(w.west, "diverged", 1234567891) and w.saved(w.west2, "diverged", 1234567891), "the lost write is saved")
+    equal(w.sql(w.east, "SHOW synchronous_standby_names"), ["*"], "synchronous replication")
+    w.settle(w.east, w.west, w.west2)
+    w.patch(w.east, synchronous_mode=False)
+
+
+@story("a PostgreSQL whose Patroni is stopped is fenced through the shell only, and stays fenced when Patroni starts", stop=True)
+def _(w: World) -> None:
+    w.pause(w.east)
+    w.east.process.stop(within=30)
+    with w.writer(w.east) as writer:
+        w.hooks.run("fence", "east", "west", 1, "PostgreSQL runs", more=NO_SHELL)
+        writer.progress()
+        w.hooks.run("fence", "east", "west", says="pg_control.fenced")
+    w.east.start()
+    wait_until("Patroni answers", lambda: w.config(w.east), 30, every=0.3)
+    w.patch(w.east, pause=None)
+    wait_until("Patroni gives up", lambda: "system ID is invalid" in w.east.process.tail(), 20, every=0.3)
+    check(not w.accepts_write(w.east) and not w.hooks.was_cut_off(), "east is fenced, and was not cut off")
+    w.hooks.run("unfence", "east", "west")
+    w.has(w.east, writer)
+    w.settle(w.east, w.west, w.west2)
+
+
+@story("a hung cluster is cut off; when it boots and makes a timeline of the same number, rejoin copies it anew", stop=True)
+def _(w: World) -> None:
+    postmaster = w.east.postmaster()
+    w.east.process.freeze()
+    os.kill(postmaster, signal.SIGSTOP)
+    w.hooks.run("fence", "east", "west", 1, "planned switch", more=NO_SHELL, no_loss=1)
+    check(not w.hooks.was_cut_off(), "a planned switch cuts nothing off")
+    w.hooks.run("fence", "east", "west", more=NO_SHELL)
+    check(w.hooks.was_cut_off(), "east is cut off")
+    os.kill(postmaster, signal.SIGCONT)
+    w.east.kill()
+    w.hooks.ssh_fails("east1", DEAD)
+    w.hooks.run("fence", "east", "west")
+    check(w.hooks.was_cut_off(), "the dead site is cut off")
+    w.hooks.run("promote", "east", "west")
+    w.hooks.run("rejoin", "east", "west", 113, superseded=1, seconds_left=32)
+    w.hooks.ssh_fails("east1", None)
+    w.east.start()
+    wait_until("east is a primary again", lambda: w.sql(w.east, "INSERT INTO orders VALUES (1234567892)") is not None, 60, every=0.5)
+    equal(w.east.get("/patroni")[1]["timeline"], w.west.get("/patroni")[1]["timeline"], "the timeline")
+    w.hooks.run("rejoin", "west", "east", 1, "does not continue")
+    w.hooks.run("rejoin", "east", "west", 1, "does not continue")
+    w.hooks.interrupt("rejoin", "east", "west", (w.east.home / "data.fairway-copy.complete").exists, superseded=1)
+    w.hooks.run("rejoin", "east", "west", superseded=1)
+    check(w.saved(w.east, "diverged", 1234567892), "the lost write is saved")
+    w.settle(w.west, w.west2, w.east)
+
+
+@story("a third site that missed two switches rejoins")
+def _(w: World) -> None:
+    w.north.start()
+    w.hooks.run("rejoin", "north", "west")
+    w.settle(w.west, w.north)
+
+
+tell(World)

@@ -1,0 +1,115 @@
+"""Runs the shipped hooks of one product without the daemon, beside a client that counts its acknowledged writes."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import shutil
+import signal
+import subprocess
+import threading
+import time
+from typing import Callable, Sequence
+
+from .story import check
+from .world import ROOT, Lab, wait_until
+
+
+class Runbook:
+    """A copy of the hooks. A script stands for ssh, and `cut_off` only records that it was called."""
+
+    def __init__(self, lab: Lab, product: str, user: str) -> None:
+        self.home = lab.directory / "runbook"
+        self.variable = f"FAIRWAY_{product.upper()}"
+        self.settings = ""
+        shutil.copytree(ROOT / "packaging/examples/runbook" / product, self.home)
+        become = f"setpriv --reuid={user} --regid={user} --clear-groups" if os.geteuid() == 0 else ""
+        ssh = self.home / "ssh"
+        ssh.write_text(f'#!/bin/bash\ncd /\nif [ -e "{self.home}/error-$1" ]; then cat "{self.home}/error-$1" >&2; exit 255; fi\n'
+                       f'HOME=/nonexistent exec {become} bash -c "$2"\n')
+        ssh.chmod(0o755)
+
+    def ssh_fails(self, host: str, message: str | None) -> None:
+        file = self.home / f"error-{host}"
+        if message is None:
+            file.unlink(missing_ok=True)
+        else:
+            file.write_text(message + "\n")
+
+    def was_cut_off(self) -> bool:
+        """Since the last call."""
+        file = self.home / "cut-off"
+        found = file.exists()
+        file.unlink(missing_ok=True)
+        return found
+
+    def _start(self, step: str, old: str, new: str, more: str, variables: dict[str, int]) -> subprocess.Popen[str]:
+        file = self.home / "test.conf"
+        file.write_text(f"remote=({self.home}/ssh)\ncut_off() {{ touch {self.home}/cut-off; }}\n{self.settings}\n{more}\n")
+        environment = {**os.environ, self.variable: str(file), "FAIRWAY_FROM": old, "FAIRWAY_TO": new, "FAIRWAY_SECONDS_LEFT": "180",
+                       **{f"FAIRWAY_{name.upper()}": str(value) for name, value in variables.items()}}
+        return subprocess.Popen([self.home / f"{step}.sh"], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True, start_new_session=True)
+
+    def run(self, step: str, old: str, new: str, status: int = 0, says: str = "", more: str = "", **variables: int) -> str:
+        """Checks the exit status and the output. `more` is appended to the settings; `no_loss=1` sets FAIRWAY_NO_LOSS."""
+        hook = self._start(step, old, new, more, variables)
+        output = hook.communicate(timeout=240)[0]
+        check(hook.returncode == status and says in output, f"{step}.sh {old} {new}: expected {status} and {says!r}, found {hook.returncode}:\n{output}")
+        return output
+
+    def interrupt(self, step: str, old: str, new: str, when: Callable[[], object], more: str = "", **variables: int) -> None:
+        """Kills a hook as soon as a condition holds."""
+        hook = self._start(step, old, new, more, variables)
+        wait_until(f"{step}.sh gets to the point where it is killed", lambda: when() or hook.poll() is not None, 60, every=0.1)
+        if hook.poll() is None:
+            os.killpg(hook.pid, signal.SIGKILL)
+        output = hook.communicate()[0]
+        check(hook.returncode in (0, -signal.SIGKILL), f"{step}.sh failed before it was killed:\n{output}")
+
+
+class Writer:
+    """Inserts numbered rows through a command-line client, which must end at its first error. It reconnects, as a pool does."""
+
+    _numbers = itertools.count(1)
+
+    def __init__(self, client: Sequence[object], table: str) -> None:
+        self.command, self.table = [str(word) for word in client], table
+        self.acknowledged: set[int] = set()
+        self._client: subprocess.Popen[bytes] | None = None
+        self._ended = threading.Event()
+        self._thread = threading.Thread(target=self._work, daemon=True)
+
+    def __enter__(self) -> Writer:
+        self._thread.start()
+        self.progress()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._ended.set()
+        while self._thread.is_alive():
+            if self._client:
+                self._client.kill()
+            self._thread.join(0.2)
+
+    def progress(self) -> None:
+        before = len(self.acknowledged)
+        wait_until("writes are acknowledged", lambda: len(self.acknowledged) >= before + 5, 20)
+
+    def _work(self) -> None:
+        deadline = time.monotonic() + 600
+        while not self._ended.is_set() and time.monotonic() < deadline:
+            self._client = client = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, bufsize=0)
+            assert client.stdin and client.stdout
+            while not self._ended.wait(0.04) and time.monotonic() < deadline:
+                number = next(self._numbers)
+                try:
+                    client.stdin.write(f"INSERT INTO {self.table} VALUES ({number});\nSELECT {number};\n".encode())
+                except OSError:
+                    break
+                if client.stdout.readline().strip() != str(number).encode():
+                    break
+                self.acknowledged.add(number)
+            client.kill()
+            client.communicate()
+            self._ended.wait(0.4)
