@@ -41,10 +41,10 @@ class NameServer:
             "dns": {"listen": [f"{address(NAME_SERVER)}:53"]}, "http": {"listen": f"{address(NAME_SERVER)}:8053"}, "control": {"socket": str(self.socket)},
             "state": {"directory": str(self.store.machines / "state")}, "zones": {"gtm.example.com": {"nameservers": {"ns1": [address(NAME_SERVER)]}}},
             "datacenters": {site: {"region": site} for site in setup.sites}, "self_doubt": {"references": [f"tcp://{ROUTER}:{POWER_SWITCH_PORT}"]},
-            "checks": {"web": {"type": "http", "port": application.PORT}, "db": {**self.store.check(), "max_lag": f"{timing.max_lag:g}s"}},
+            "checks": {"web": {"type": "http", "port": application.PORT}, "db": dict(self.store.check(), max_lag=f"{timing.max_lag:g}s")},
             "services": {SERVICE: service}}
         if timing != DEFAULT:
-            service.update(ttl=f"{timing.ttl:g}s", no_primary_hold=f"{timing.no_primary_hold:g}s")
+            service["ttl"], service["no_primary_hold"] = f"{timing.ttl:g}s", f"{timing.no_primary_hold:g}s"
             configuration["defaults"] = {"check": {"interval": f"{timing.interval:g}s", "timeout": f"{timing.timeout:g}s", "rise": 2, "hold_down": "1s"}}
         return configuration
 
