@@ -161,7 +161,7 @@ struct Expression {
 
 /// One program of the operator's runbook (L18).
 struct Hook {
-    enum class Step { prepare, fence, promote, after_failover, rejoin, failback };
+    enum class Step { prepare, fence, promote, after_failover, rejoin, failback, unfence, preflight };
     std::vector<std::string> exec; ///< argv, no shell; empty if `http` is given. argv[0] with a slash is a
                                    ///< path relative to the configuration file
     std::string http;              ///< https:// (http:// to loopback only); empty if `exec` is given
@@ -263,6 +263,7 @@ struct Service {
     Consistency consistency = Consistency::unsaid;
     std::optional<Expression> application;
     std::optional<Expression> stateful;
+    std::string database; ///< the operator's name for it: equal names are one database, different ones are two
     bool unchecked = false;
     std::vector<Endpoint> endpoints;
     OnAllDown on_all_down;

@@ -91,8 +91,13 @@ struct Abort {
     bool force = false; ///< what was touched has been undone by hand
 };
 
+/// Runs the preflight hook for each datacenter that the service could move to.
+struct Preflight {
+    std::string service;
+};
+
 struct Command {
-    std::variant<SetOverride, EndOverride, Failover, Failback, Approve, Move, Abort> what;
+    std::variant<SetOverride, EndOverride, Failover, Failback, Approve, Move, Abort, Preflight> what;
     std::string operator_name;
     bool while_frozen = false; ///< said in the knowledge that a freeze holds what it is about
 };
@@ -123,6 +128,7 @@ struct Rejoin {
     std::string switch_id, datacenter, to; ///< `to` has the primary now
     WallTime since{};                      ///< the end of the switch
     std::string failure;                   ///< of the hook, which is not repeated; empty: it has not run
+    bool superseded = false;               ///< the switch has promoted `to` itself
 };
 
 struct MemberRecord {
@@ -145,6 +151,7 @@ struct MemberRecord {
         std::optional<WallTime> until{}; ///< since then it could not be read; unset: it was read to the end
         std::optional<WallTime> reign{};   ///< when it first named itself primary in this epoch
         std::optional<WallTime> claimed{}; ///< when it did so last; unset: at the latest look
+        bool paused = false;               ///< as in RoleTrack
     };
     std::optional<Named> named{};
     bool proved = true; ///< it has passed once; versions before did not write it

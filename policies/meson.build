@@ -20,6 +20,8 @@ policies_lib = static_library('policies',
   'engine/renamed.cpp',
   'engine/claims.cpp',
   'service/shared_claim.cpp',
+  'engine/replication.cpp', 'service/blocker.cpp', 'service/commits.cpp', 'service/gate.cpp', 'service/preflight.cpp',
+  'service/shared_database.cpp', 'service/standbys.cpp', 'service/steps.cpp', 'service/superseded.cpp',
   cpp_pch: '../config/pch/model.hpp',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

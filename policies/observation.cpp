@@ -73,6 +73,7 @@ std::string Facts::to_string() const {
     if (epoch) add("epoch", std::to_string(*epoch));
     if (position) add("position", std::to_string(*position));
     if (lag) add("lag", brief(*lag));
+    if (receives) add("receives", *receives ? "yes" : "no");
     if (replicates) add("replicates", *replicates ? "yes" : "no");
     if (behind) add("behind", brief(*behind));
     if (weight) add("weight", std::to_string(std::lround(*weight * 100)) + "%");

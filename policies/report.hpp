@@ -50,6 +50,14 @@ struct Stake {
     std::string command; ///< that lets it go on
 };
 
+/// The latest run of the preflight hook with one datacenter as the target.
+struct PreflightReport {
+    std::string datacenter;
+    bool pending = false;         ///< it runs, or was asked for
+    std::optional<Instant> ended; ///< unset: it has never run
+    std::string failure;          ///< empty: it passed
+};
+
 struct EndpointReport {
     std::string datacenter;
     Readiness application = Readiness::undecided,
@@ -83,6 +91,8 @@ struct ServiceReport {
     std::optional<Switch> running;
     std::optional<Stake> stake{}; ///< of `running`, while it waits for approval
     std::string running_on{}; ///< the other name server that has it; empty: this one
+    std::optional<SwitchEnd> last_switch{};
+    std::vector<PreflightReport> preflights{};
     std::optional<ClaimRecord> followed;
     unsigned survives = 0, designed = 0;     ///< failure domains that may be lost: now, and if all were well
     std::optional<WallTime> diverging_since; ///< an eventual store is written on both sides of a cut

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace fairway::policies {
 
@@ -25,11 +26,14 @@ std::string_view to_string(SwitchCause c);
 
 enum class SwitchStep : std::uint8_t {
     awaiting_approval,
+    preflight,
     announce, ///< planned: the TTL is down, answers with the long one are waited out
     prepare,
+    catch_up, ///< planned: the standby has to reach a position that the primary reports now
     fence,
     promote,
     failback,
+    unfence, ///< the switch is rolled back
     await_role,
     after_failover,
     old_answers, ///< planned: it has moved, answers that name the old site are waited out
@@ -65,6 +69,29 @@ struct Switch {
     bool by_window = false;    ///< waits only because of a hold window: begins by itself when that is over
     bool by_primary = false;   ///< waits only because the primary lives: goes on by itself when that is gone
     std::string failure;       ///< why it waits, if a step failed
+    bool no_loss = false;      ///< it was requested while the primary was healthy, and may lose no write (L16)
+    bool by_positions = false; ///< the same, and positions show when the standby has caught up
+    bool promotion_begun = false; ///< promote or failback has begun, and has not refused
+    std::string fence_failure{};  ///< how the latest fence failed; empty: it did not
+    bool fence_skipped = false;   ///< an operator lets it go on without the required fence
+    std::string given_up{};       ///< why it is rolled back; empty: it is not
+    bool unfenced = false;        ///< the rollback is done, and the old primary is awaited
+    std::vector<std::string> accepted{}; ///< the blockers that an operator has accepted, by Blocker::key()
+
+    bool waits() const { return step == SwitchStep::awaiting_approval; }
+    SwitchStep next_step() const { return waits() ? resume : step; }
+    bool requested() const { return cause >= SwitchCause::requested_failover; }
+};
+
+/// That its fence has failed or was skipped, in a sentence; empty: neither.
+std::string fence_text(const Switch& s);
+
+/// How a service's latest switch ended.
+struct SwitchEnd {
+    std::string id, to;
+    SwitchCause cause{};
+    bool done = false;
+    std::string reason;
 };
 
 /// Ask to run one hook. The answer comes back as HookResult with the same switch id and step.
@@ -80,6 +107,8 @@ struct HookRequest {
     std::optional<Now> judged{};
     /// No fence of this switch was requested before this one.
     bool first_fence = false;
+    bool no_loss = false;    ///< as the switch is
+    bool superseded = false; ///< rejoin: Fairway itself has replaced this primary
 };
 
 struct HookResult {
@@ -94,6 +123,8 @@ struct HookResult {
     /// It was barred because the right to run it came late, so its reason is judged anew.
     bool late = false;
     bool first_fence = false;
+    bool refused = false;  ///< it failed, and states that it has changed nothing
+    std::string warning{}; ///< what a promotion has relaxed
 };
 
 } // namespace fairway::policies

@@ -90,9 +90,15 @@ enum class Change : std::uint8_t {
     cut_off_over,        // this one reaches too few of them (L25)
     checks_never_passed, // since a reload: what was answered before stays (L20)
     internal_fault,      // a mistake of ours has ended a service's turn: it keeps its last answer
+    cannot_commit,
+    cannot_commit_over, // the primary completes no write (L14)
+    preflight_failed,
+    preflight_passed,
+    replication_relaxed,
+    replication_restored, // by the promote hook (L18)
 };
 /// How many there are: the last one counts.
-inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::internal_fault) + 1;
+inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::replication_restored) + 1;
 std::string_view to_string(Change c); ///< "member-down": the message id
 
 struct Transition {

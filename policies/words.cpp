@@ -37,10 +37,16 @@ std::string_view to_string(SwitchCause c) {
 }
 
 std::string_view to_string(SwitchStep s) {
-    static constexpr std::array<std::string_view, 11> words{
-        "awaiting approval", "announce",       "prepare",     "fence", "promote", "failback",
-        "await role",        "after failover", "old answers", "done",  "obsolete"};
+    static constexpr std::array<std::string_view, 14> words{
+        "awaiting approval", "preflight", "announce",   "prepare",        "catch up",    "fence", "promote",
+        "failback",          "unfence",   "await role", "after failover", "old answers", "done",  "obsolete"};
     return word(words, s);
+}
+
+std::string fence_text(const Switch& s) {
+    if (s.fenced || s.unfenced || (s.fence_failure.empty() && !s.fence_skipped)) return {};
+    return "the fence of " + s.from + (s.fence_skipped ? " was skipped" : " failed") +
+           ", so the database there may still accept writes";
 }
 
 std::string_view to_string(Change c) {
@@ -114,7 +120,13 @@ std::string_view to_string(Change c) {
                                                                    "cut-off",
                                                                    "cut-off-over",
                                                                    "checks-never-passed",
-                                                                   "internal-fault"});
+                                                                   "internal-fault",
+                                                                   "cannot-commit",
+                                                                   "cannot-commit-over",
+                                                                   "preflight-failed",
+                                                                   "preflight-passed",
+                                                                   "replication-relaxed",
+                                                                   "replication-restored"});
     static_assert(words.size() == number_of_changes);
     return word(words, c);
 }

@@ -100,6 +100,9 @@ constexpr Key services_keys[] = {
         "follow: how long a database, or the application beside it, has time to come back before the hooks "
         "run."}
         .within(0, 86400),
+    {"services.*.database", text, "",
+     "A name for its database. Services with the same name share one database. Different names separate copies "
+     "that report the same system identifier."},
     {"services.*.hooks", mapping, "", "The programs that switch the database over."},
     {"services.*.hooks.prepare", mapping, "", "Runs before anything is touched."},
     {"services.*.hooks.fence", mapping, "", "Makes sure that the old primary cannot write."},
@@ -108,6 +111,11 @@ constexpr Key services_keys[] = {
     {"services.*.hooks.rejoin", mapping, "",
      "Makes the old primary a standby. It runs once after a switch, when the old datacenter answers again."},
     {"services.*.hooks.failback", mapping, "", "Moves the primary back in good order."},
+    {"services.*.hooks.unfence", mapping, "",
+     "Lets the old primary accept writes again, when a switch is rolled back before the promotion."},
+    {"services.*.hooks.preflight", mapping, "",
+     "Checks what the other hooks need, and changes nothing. It runs hourly, before a planned switch, and on "
+     "command."},
     {"services.*.hooks.*.exec", list, "", "A program and its arguments. No shell is used."},
     {"services.*.hooks.*.exec.[]", text, "",
      "A word. If the first one has a slash, it is a path relative to this file."},

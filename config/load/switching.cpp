@@ -134,7 +134,7 @@ void read_hooks(const Mapping& service, Draft& d, Binding& b) {
     using enum Hook::Step;
     constexpr std::pair<std::string_view, Hook::Step> steps[] = {
         {"prepare", prepare}, {"fence", fence},      {"promote", promote}, {"after_failover", after_failover},
-        {"rejoin", rejoin},   {"failback", failback}};
+        {"rejoin", rejoin},   {"failback", failback}, {"unfence", unfence}, {"preflight", preflight}};
     for (const auto& [name, step] : steps)
         if (const Node* hook = m.get(name)) d.service.hooks[step] = read_hook(*hook, step == fence, b);
     if (d.notes.usable && !has_order(d.service))
@@ -149,6 +149,8 @@ void read_switching(const Mapping& service, Draft& d, Binding& b) {
     read_on_all_down(service, d, b);
     read_no_primary(service, d);
     read_hooks(service, d, b);
+    service.read("database", d.service.database);
+    if (!service.has("stateful")) no_effect(service, "database", "this service has no stateful check");
 }
 
 } // namespace fairway::load

@@ -37,7 +37,8 @@ void RunbookRight::hear_of(std::uint64_t token) {
 }
 
 void RunbookRight::run(const Hook& hook, const Service& service, const HookRequest& request, Done done) {
-    if (!callbacks_.store()) return runner_.run(hook, service, request, std::move(done));
+    const bool harmless = request.step == Hook::Step::preflight; // it must not keep a failover from its hooks
+    if (!callbacks_.store() || harmless) return runner_.run(hook, service, request, std::move(done));
     auto wish = std::make_shared<Wish>();
     wish->hook = hook;
     wish->service = service;

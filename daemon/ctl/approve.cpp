@@ -6,7 +6,7 @@ namespace fairway::ctl {
 namespace {
 
 int approve(Context& c, const std::string& id, bool dry_run) {
-    return show_result(
+    const int result = show_result(
         c, c.client.post("/v1/approve",
                          daemon::json_object({{"id", id},
                                               {"dry_run", dry_run},
@@ -14,6 +14,8 @@ int approve(Context& c, const std::string& id, bool dry_run) {
                                               {"accept_unknown", c.flag("accept-unknown")},
                                               {"without_cluster", c.flag("without-cluster")},
                                               {"while_frozen", c.flag("while-frozen")}})));
+    const bool waits = result == ok && !dry_run && c.flag("wait");
+    return waits ? follow_switch(c, id.substr(0, id.find(':')), "") : result;
 }
 
 /// The id of the switch of this service that waits; empty: there is none.
@@ -69,9 +71,10 @@ Command approve() {
           true},
          {flag, "dry-run", "Show what could be lost and what would be done, and approve nothing."},
          {flag, "yes", "Do not ask. Needs the id. Implied if the output is not a terminal."},
+         {flag, "wait", "Wait for the end of the switch. The exit status is 0 only if the service has moved."},
          {flag, "accept-two-primaries",
-          "Accept that two databases may take writes. What is written to the old one is lost or merged by "
-          "hand."},
+          "Accept that two databases may take writes, and skip a fence that has failed. What is written to the "
+          "old one is lost or merged by hand."},
          {flag, "accept-unknown", "Go on although a site cannot be looked at. Another primary may be there."},
          {flag, "without-cluster", "The shared records do not answer. You know that no other name server runs it."},
          {flag, "while-frozen", "Do this although changes are frozen. The freeze stays."}},

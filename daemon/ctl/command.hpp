@@ -52,6 +52,9 @@ int show_result(Context& c, const Answer& answer);
 /// Reads the daemon's report. False: it has complained, and `exit` is what to end with.
 bool read_report(Context& c, daemon::JsonValue& report, int& exit);
 
+/// The service's part of the report; null: it has none.
+daemon::JsonValue find_service(const daemon::JsonValue& report, const std::string& said);
+
 /// Follows the service's switch until it ends, waits for a person, or a quarter of an hour has passed. `to`
 /// is empty where the daemon chooses.
 int follow_switch(Context& c, const std::string& service, const std::string& to);

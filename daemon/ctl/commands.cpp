@@ -3,14 +3,14 @@
 namespace fairway::ctl {
 
 Command status(), history(), explain(), latency(), drain(), undrain(), maintenance(), force(), freeze(),
-    unfreeze(), failover(), failback(), planned_switch(), approve(), what_if(), drill(), reload(), upgrade(),
+    unfreeze(), failover(), failback(), planned_switch(), approve(), preflight(), what_if(), drill(), reload(), upgrade(),
     zone(), version(), check_config(), check_delegation(), key(), kubernetes();
 
 const std::vector<Command>& commands() {
     static const std::vector<Command> all{status(),         history(),          explain(),     latency(),
                                           drain(),          undrain(),          maintenance(), force(),
                                           freeze(),         unfreeze(),         failover(),    failback(),
-                                          planned_switch(), approve(),          what_if(),     drill(),
+                                          planned_switch(), approve(), preflight(), what_if(),     drill(),
                                           reload(),         upgrade(),          zone(),        version(),
                                           check_config(),   check_delegation(), key(),         kubernetes()};
     return all;

@@ -16,7 +16,37 @@ constexpr auto pause =
     300ms; // three looks a second: a step is shown as it happens, the daemon hardly notices
 constexpr auto longest = 15min; // beyond it a person should look; the switch itself goes on
 
-daemon::JsonValue find(const daemon::JsonValue& report, const std::string& said) {
+/// A failover that follows a planned switch may have its id, but has another cause.
+std::string identity(const daemon::JsonValue& one) { return one.text("id") + " " + one.text("cause"); }
+
+/// `to`: as it was said, or as the switch said while it ran. `own`: the identity of the switch. Both are empty
+/// if it was over before the first look.
+int ended(Context& c, const daemon::JsonValue& service, std::string to, const std::string& own) {
+    const auto last = service.at("last_switch");
+    const bool known = !last.is_null() && (own.empty() || identity(last) == own);
+    if (to.empty()) to = known ? last.text("to") : service.text("preferred");
+    const std::string active = service.text("active");
+    const bool there = active == to && service.at("switch").is_null() && (own.empty() || !known || last.flag("done"));
+    if (!c.json)
+        c.terminal.line(service.text("name") + " is answered by " + (active.empty() ? "nobody" : active),
+                        there ? Colour::good : Colour::bad);
+    if (!there)
+        c.terminal.error("The switch to " + to + " has ended, and the service has not moved. " +
+                         as_sentence(known && !last.flag("done") ? last.text("reason") : service.text("reason")));
+    return there ? ok : refused;
+}
+
+int needs_person(Context& c, const daemon::JsonValue& running) {
+    std::string text = "The switch waits for your approval.";
+    for (const char* why : {"fence_warning", "failure"}) add_sentence(text, running.text(why));
+    c.terminal.error(text);
+    c.terminal.error("To see what it would do: fairwayctl approve " + running.text("id") + " --dry-run");
+    return waiting;
+}
+
+}
+
+daemon::JsonValue find_service(const daemon::JsonValue& report, const std::string& said) {
     const auto name = Title::parse(said); // as the daemon writes it
     const std::string service = name ? name->to_string() : said;
     for (const auto& s : report.at("services").items())
@@ -24,44 +54,17 @@ daemon::JsonValue find(const daemon::JsonValue& report, const std::string& said)
     return {};
 }
 
-/// Where the service is to be in the end: as it was said, else as the switch said while it ran, else (it was
-/// over before the first look) where the service is preferred.
-std::string destination(const daemon::JsonValue& service, const std::string& said, const std::string& seen) {
-    if (!said.empty()) return said;
-    return seen.empty() ? service.text("preferred") : seen;
-}
-
-int ended(Context& c, const daemon::JsonValue& service, const std::string& to) {
-    const std::string active = service.text("active");
-    const bool there = active == to;
-    if (!c.json)
-        c.terminal.line(service.text("name") + " is answered by " + (active.empty() ? "nobody" : active),
-                        there ? Colour::good : Colour::bad);
-    if (!there)
-        c.terminal.error("The switch to " + to + " has ended, and the service has not moved. " +
-                         service.text("reason"));
-    return there ? ok : refused;
-}
-
-int needs_person(Context& c, const daemon::JsonValue& running) {
-    const std::string why = running.text("failure");
-    c.terminal.error("The switch waits for your approval." + (why.empty() ? "" : " " + as_sentence(why)));
-    c.terminal.error("To see what it would do: fairwayctl approve " + running.text("id") + " --dry-run");
-    return waiting;
-}
-
-}
-
 int follow_switch(Context& c, const std::string& service, const std::string& to) {
-    std::string shown, seen;
+    std::string shown, seen, own;
     const auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
         daemon::JsonValue report;
         int exit = ok;
         if (!read_report(c, report, exit)) return exit;
-        const auto now = find(report, service);
+        const auto now = find_service(report, service);
         const auto running = now.at("switch");
-        if (running.is_null()) return ended(c, now, destination(now, to, seen));
+        if (own.empty() && !running.is_null()) own = identity(running);
+        if (running.is_null() || identity(running) != own) return ended(c, now, to.empty() ? seen : to, own);
         seen = running.text("to");
         const std::string step = running.text("step");
         if (step == "awaiting approval") return needs_person(c, running);

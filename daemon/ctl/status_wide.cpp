@@ -176,7 +176,8 @@ void switches(Context& c, const JsonValue& report) {
                             between(w.text("step_since"), report.text("at")) + ". " +
                             as_sentence(w.text("reason")),
                         Colour::warn);
-        if (!w.text("failure").empty()) c.terminal.line("  " + as_sentence(w.text("failure")), Colour::bad);
+        for (const char* trouble : {"fence_warning", "failure"})
+            if (!w.text(trouble).empty()) c.terminal.line("  " + as_sentence(w.text(trouble)), Colour::bad);
         if (w.text("step") == "awaiting approval")
             c.terminal.line("  To see what it would do: fairwayctl approve " + w.text("id") + " --dry-run");
     }

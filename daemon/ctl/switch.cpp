@@ -36,7 +36,7 @@ Command planned_switch() {
             {{positional, "service", "The service. The first part of its name is enough.", true},
              {option, "to", "Move to this datacenter."},
              {flag, "dry-run", "Show what would be done, and do nothing."},
-             {flag, "abort", "Give up the switch that is under way, while nothing has been touched."},
+             {flag, "abort", "Give up the switch that is under way, before its promotion. The unfence hook undoes a fence."},
              {flag, "force",
               "With --abort: give it up even after its fence has begun. Undo by hand what its hooks did."},
              {flag, "no-wait", "Do not wait for the end."},

@@ -29,11 +29,24 @@ HookJob job(const Hook& hook, const Service& service, const policies::HookReques
                      "FAIRWAY_REASON=" + r.reason,
                      "FAIRWAY_SECONDS_LEFT=" + std::to_string(hook.timeout / 1s)};
     if (r.token != 0) j.environment.push_back("FAIRWAY_TOKEN=" + std::to_string(r.token));
+    if (r.no_loss) j.environment.emplace_back("FAIRWAY_NO_LOSS=1");
+    if (r.superseded) j.environment.emplace_back("FAIRWAY_SUPERSEDED=1");
     if (r.lag)
         j.environment.push_back(
             "FAIRWAY_LAG_MS=" +
             std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(*r.lag).count()));
     return j;
+}
+
+/// `detail` is the exit status, and then the lines of the output with " | " between them.
+void read_detail(policies::HookResult& result) {
+    constexpr std::string_view refusal = "exit status 113", mark = "FAIRWAY_WARNING=";
+    const std::string& detail = result.detail;
+    result.refused = detail.starts_with(refusal);
+    if (const auto at = detail.rfind(mark); at != detail.npos) {
+        const auto begin = at + mark.size();
+        result.warning = detail.substr(begin, detail.find(" | ", begin) - begin);
+    }
 }
 
 }
@@ -96,6 +109,7 @@ void HookLink::finish(std::uint64_t number, bool ok, std::string detail, bool lo
     r.result.ok = ok;
     r.result.detail = std::move(detail);
     r.result.lost = lost;
+    read_detail(r.result);
     r.done(std::move(r.result));
 }
 

@@ -71,13 +71,13 @@ std::string unknown_kind(const std::string& said) {
     for (auto k : {JournalEntry::Kind::transition, JournalEntry::Kind::command, JournalEntry::Kind::hook,
                    JournalEntry::Kind::reload})
         known.emplace_back(word(k));
-    for (int c = 0; c <= static_cast<int>(Change::configuration_refused); ++c)
+    for (int c = 0; c < static_cast<int>(number_of_changes); ++c)
         known.emplace_back(to_string(static_cast<Change>(c)));
     for (int k = 0; k <= static_cast<int>(Override::Kind::drill); ++k) {
         const std::string name(to_string(static_cast<Override::Kind>(k)));
         known.insert(known.end(), {name, "end " + name});
     }
-    for (int s = 0; s <= static_cast<int>(Hook::Step::failback); ++s)
+    for (int s = 0; s <= static_cast<int>(Hook::Step::preflight); ++s)
         known.emplace_back(step_name(static_cast<Hook::Step>(s)));
     if (said.empty() || std::ranges::find(known, said) != known.end()) return {};
     return "there is no kind " +

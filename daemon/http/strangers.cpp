@@ -14,9 +14,9 @@ namespace {
 
 /// These words precede the output of a hook (policies/service/runbook.cpp and rejoin.cpp), or the reply of a
 /// cluster's API server (daemon/kubernetes/clusters.cpp).
-constexpr std::array<std::string_view, 4> foreign_words{
+constexpr std::array<std::string_view, 5> foreign_words{
     " hook failed: ", " hook is not known to have ended: ", " hook failed and was not required: ",
-    " cannot be watched: "};
+    " hook warns: ", " cannot be watched: "};
 
 /// What a database said stands in brackets behind these: policies/service/unreadable.cpp.
 constexpr std::array<std::string_view, 4> causes{"has shut out its host", "account or password",
@@ -103,6 +103,8 @@ policies::Report for_strangers(const policies::Report& report) {
         if (s.stake) s.stake->known = quotes.without(s.stake->known);
         if (s.stake) s.stake->loss = quotes.without(s.stake->loss);
         s.reason = for_strangers(s.reason);
+        if (s.last_switch) s.last_switch->reason = for_strangers(s.last_switch->reason);
+        for (auto& p : s.preflights) p.failure = for_strangers(p.failure);
         for (auto& e : s.endpoints) e.reason = for_strangers(e.reason);
         if (s.running) s.running->failure = for_strangers(s.running->failure);
         if (s.running) s.running->reason = for_strangers(s.running->reason);

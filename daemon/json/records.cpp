@@ -93,7 +93,8 @@ std::optional<MemberRecord::Named> named_of(const Json& j) {
                                .epoch = opt<std::uint64_t>(n.at("epoch")),
                                .until = moment(n, "until"),
                                .reign = moment(n, "reign"),
-                               .claimed = moment(n, "claimed")};
+                               .claimed = moment(n, "claimed"),
+                               .paused = n.value("paused", false)};
 }
 
 Json named(const std::optional<MemberRecord::Named>& n) {
@@ -106,7 +107,8 @@ Json named(const std::optional<MemberRecord::Named>& n) {
             {"epoch", maybe(n->epoch)},
             {"until", at(n->until)},
             {"reign", at(n->reign)},
-            {"claimed", at(n->claimed)}};
+            {"claimed", at(n->claimed)},
+            {"paused", n->paused}};
 }
 
 MemberRecord member_of(const Json& j) {
@@ -207,7 +209,9 @@ Json switch_record(const Switch& s) {
             {"fenced", s.fenced ? Json(ms(*s.fenced)) : Json(nullptr)},
             {"shown_lag_ms", s.shown_lag ? Json(whole_ms(*s.shown_lag)) : Json(nullptr)},
             {"announced", std::chrono::floor<std::chrono::milliseconds>(s.announced).count()},
-            {"failure", s.failure}};
+            {"failure", s.failure},
+            {"no_loss", s.no_loss},
+            {"fence_warning", fence_text(s)}};
 }
 
 Json claim(const std::optional<ClaimRecord>& c) {
@@ -295,8 +299,8 @@ std::optional<AliasRecord> alias_record(std::string_view json) { return read(jso
 std::optional<LearnedRecord> learned_record(std::string_view json) { return read(json, learned_of); }
 
 std::string_view step_name(Hook::Step step) {
-    static constexpr std::array<std::string_view, 6> words{"prepare",        "fence",  "promote",
-                                                           "after_failover", "rejoin", "failback"};
+    static constexpr std::array<std::string_view, 8> words{"prepare", "fence",    "promote", "after_failover",
+                                                           "rejoin",  "failback", "unfence", "preflight"};
     return words.at(static_cast<std::size_t>(step));
 }
 

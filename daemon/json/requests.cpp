@@ -128,6 +128,7 @@ struct NameCheck {
     std::string operator()(const Failback& c) const { return service(c.service); }
     std::string operator()(const Move& c) const { return both(c.service, c.to); }
     std::string operator()(const Abort& c) const { return service(c.service); }
+    std::string operator()(const Preflight& c) const { return service(c.service); }
     std::string operator()(const Approve&) const { return {}; } // a switch that has ended was known
 };
 
@@ -161,6 +162,7 @@ What approve(Fields& f) {
                    f.flag("accept_unknown"), f.flag("without_cluster")};
 }
 What move(Fields& f) { return Move{f.name("service", true), f.required("to"), f.flag("dry_run")}; }
+What preflight(Fields& f) { return Preflight{f.name("service", true)}; }
 What abort_switch(Fields& f) { return Abort{f.name("service", true), f.flag("force")}; }
 
 struct Reader {
@@ -182,6 +184,7 @@ constexpr auto readers = std::to_array<Reader>({{"drain", set<drain>},
                                                 {"approve", approve},
                                                 {"switch", move},
                                                 {"abort", abort_switch},
+                                                {"preflight", preflight},
                                                 {"drill", lose},
                                                 {"abort-drill", end_lose}});
 

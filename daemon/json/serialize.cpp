@@ -94,6 +94,21 @@ Json automatic(const ServiceReport& s) {
     return {{"ready", s.automatic_off.empty()}, {"why_not", s.automatic_off}};
 }
 
+Json last_switch(const std::optional<SwitchEnd>& s) {
+    if (!s) return nullptr;
+    return {{"id", s->id}, {"cause", to_string(s->cause)}, {"to", s->to}, {"done", s->done}, {"reason", s->reason}};
+}
+
+Json preflights(const std::vector<PreflightReport>& all, Now now) {
+    Json list = Json::array();
+    for (const PreflightReport& p : all)
+        list.push_back({{"datacenter", p.datacenter},
+                        {"pending", p.pending},
+                        {"ended", p.ended ? Json(to_string(now.wall_at(*p.ended))) : Json(nullptr)},
+                        {"failure", p.failure}});
+    return list;
+}
+
 Json json(const ServiceReport& s, Now now) {
     Json endpoints = Json::array();
     for (const auto& e : s.endpoints) endpoints.push_back(json(e, now));
@@ -108,6 +123,8 @@ Json json(const ServiceReport& s, Now now) {
             {"endpoints", std::move(endpoints)},
             {"switch", shown(s.running)},
             {"switch_node", s.running_on},
+            {"last_switch", last_switch(s.last_switch)},
+            {"preflights", preflights(s.preflights, now)},
             {"followed", claim(s.followed)},
             {"survives", s.survives},
             {"designed_to_survive", s.designed},
@@ -208,6 +225,7 @@ struct CommandWords {
             {"command", "failover"}, {"service", c.service}, {"to", c.to}, {"accept_claim", c.accept_claim}};
     }
     Json operator()(const Failback& c) const { return {{"command", "failback"}, {"service", c.service}}; }
+    Json operator()(const Preflight& c) const { return {{"command", "preflight"}, {"service", c.service}}; }
     Json operator()(const Approve& c) const {
         return {{"command", "approve"}, {"id", c.switch_id}, {"dry_run", c.dry_run}};
     }
@@ -334,6 +352,8 @@ std::string hook_json(const Service& service, const HookRequest& r) {
               {"reason", r.reason},
               {"lag_ms", lag_ms(r.lag)}};
     if (r.token != 0) told["token"] = r.token;
+    if (r.no_loss) told["no_loss"] = true;
+    if (r.superseded) told["superseded"] = true;
     return dump(told);
 }
 

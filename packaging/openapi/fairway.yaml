@@ -261,6 +261,14 @@ paths:
       requestBody:
         content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, force: {type: boolean}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
+  /v1/preflight:
+    post:
+      tags: [write]
+      summary: Run the preflight hook for each other datacenter; its results are in the status
+      parameters: [{$ref: "#/components/parameters/Key"}]
+      requestBody:
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}}}}}
+      responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/drill:
     post:
       tags: [write]
@@ -520,6 +528,8 @@ components:
         data_judged: {type: boolean}
         announced: {type: integer, description: "of a planned one, ms: how long answers live that were given before it was asked for"}
         failure: {type: string}
+        no_loss: {type: boolean, description: it was requested while the primary was healthy and may lose no write}
+        fence_warning: {type: string, description: "that its fence has failed or was skipped; empty: neither"}
     Followed:
       type: object
       nullable: true
@@ -540,6 +550,19 @@ components:
         endpoints: {type: array, items: {$ref: "#/components/schemas/Endpoint"}}
         switch: {$ref: "#/components/schemas/Switch"}
         switch_node: {type: string, description: "the other name server of the cluster that has this switch; empty: this one"}
+        last_switch:
+          type: object
+          nullable: true
+          description: how the latest switch of this process ended
+          required: [id, cause, to, done, reason]
+          properties: {id: {type: string}, cause: {type: string}, to: {type: string}, done: {type: boolean}, reason: {type: string}}
+        preflights:
+          type: array
+          description: the latest run of the preflight hook for each other datacenter
+          items:
+            type: object
+            required: [datacenter, pending, ended, failure]
+            properties: {datacenter: {type: string}, pending: {type: boolean}, ended: {type: string, nullable: true}, failure: {type: string}}
         followed: {$ref: "#/components/schemas/Followed"}
         survives: {type: integer, description: failure domains that may be lost now}
         designed_to_survive: {type: integer, description: if all were well}

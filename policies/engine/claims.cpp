@@ -84,9 +84,8 @@ void Engine::State::follow_told(ServiceState& s, const SharedClaim& claim, Effec
     if (s.followed && !supersedes(claim, shared_claim_of(s, *model))) return;
     const std::string from = s.followed ? shared_claim_of(s, *model).datacenter : "";
     s.term = std::max(s.term, claim.term);
-    follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by});
+    follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by}, now);
     const bool moves = from != claim.datacenter;
-    if (moves && !from.empty()) s.followed_since = now.mono;
     out.services.push_back(stored(s, *model, now));
     if (!moves) return;
     thaw_once(s.index);

@@ -53,6 +53,7 @@ std::vector<ServiceIndex> Engine::State::touched(const Command& command) const {
         if (auto* c = std::get_if<Failback>(&command.what)) return named(c->service);
         if (auto* c = std::get_if<Move>(&command.what)) return named(c->service);
         if (auto* c = std::get_if<Abort>(&command.what)) return named(c->service);
+        if (std::holds_alternative<Preflight>(command.what)) return false; // it changes nothing
         const ServiceState& leads = services[leader_of(s.index)];
         return leads.running && leads.running->id == std::get<Approve>(command.what).switch_id;
     };
@@ -92,7 +93,8 @@ Engine::Commanded Engine::command(const Command& command, Now now) {
     auto* end = std::get_if<EndOverride>(&command.what);
     auto* move = std::get_if<Move>(&command.what);
     auto* approval = std::get_if<Approve>(&command.what);
-    const bool asks = (move && move->dry_run) || (approval && approval->dry_run);
+    const bool asks = (move && move->dry_run) || (approval && approval->dry_run) ||
+                      std::holds_alternative<Preflight>(command.what);
     const bool of_drills =
         (set && set->kind == Override::Kind::drill) || (end && end->kind == Override::Kind::drill);
     std::unique_ptr<State> in_drill; // a command that is refused ends none, and is judged by what is real

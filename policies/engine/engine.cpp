@@ -1,6 +1,7 @@
 #include "policies/engine/state.hpp"
 
-#include "policies/service/outage.hpp"
+#include "policies/service/shared_database.hpp"
+#include "policies/service/superseded.hpp"
 
 #include <algorithm>
 
@@ -79,7 +80,8 @@ MemberRecord record_of(const MemberState& m, Now now) {
                                       .epoch = t.epoch,
                                       .until = wall(t.unreadable.has_value(), t.unreadable.value_or(Instant{})),
                                       .reign = wall(primary, t.reign),
-                                      .claimed = wall(primary && !looked, t.claimed)};
+                                      .claimed = wall(primary && !looked, t.claimed),
+                                      .paused = t.paused};
     }
     return r;
 }
@@ -112,7 +114,8 @@ ServiceContext Engine::State::context(ServiceIndex s, Now now) const {
             binding.get(),
             forgetful,
             votes ? &votes : nullptr,
-            &users};
+            &users,
+            &tracks};
 }
 
 void Engine::State::mark(ServiceIndex s) {
@@ -149,9 +152,23 @@ void Engine::State::set_due(ServiceIndex s, Instant due) {
 
 void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     if (services[s].due) dues.insert({*services[s].due, s});
-    if (services[s].running) users.switching.insert(s);
+    if (services[s].running || services[s].rejoin_running) users.switching.insert(s);
     else users.switching.erase(s);
+    if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
     share_switch(s, out, now);
+}
+
+/// Every service of the database has to know that it is Fairway that moves the primary there (L13).
+void Engine::State::note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Effects& out,
+                                   Now now) {
+    const auto note = [&](ServiceIndex s) {
+        const auto e = model->endpoint_in(model->services[s], datacenter);
+        if (!e || !expect_promotion(services[s], *e, begun)) return false;
+        out.services.push_back(stored(services[s], *model, now));
+        return true;
+    };
+    if (note(index))
+        for (const ServiceIndex other : sharing_database(services[index], context(index, now))) note(other);
 }
 
 void Engine::State::mark_all() {
@@ -232,65 +249,11 @@ Effects Engine::State::turns(Now now) {
     std::ranges::sort(todo); // the order of the configuration, whatever stirred them
     for (const ServiceIndex s : todo) {
         note_served(users, s, context(s, now));
-        if (services[s].running) users.switching.insert(s); // restored, or begun by a command
+        if (services[s].running || services[s].rejoin_running) users.switching.insert(s); // restored, or begun by a command
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group
     return out;
-}
-
-/// Where the primary's log is. A position that falls is that of another history: only kinds whose log never falls
-/// within one epoch can tell (L13). It stays another history when its own writes pass the old position: only a
-/// database that has stopped in between may be the old one again.
-void Engine::State::sample_primary(MemberState& m, const Observation& seen) {
-    const Facts& f = seen.facts;
-    PrimaryTrack& track = tracks[f.system];
-    const CheckKind& kind = m.spec.check->kind;
-    const bool never_falls = std::holds_alternative<PostgresCheck>(kind) || std::holds_alternative<PatroniCheck>(kind);
-    if (!m.fallen && never_falls) m.fell_from = track.minute_before(f.epoch).value_or(0);
-    const bool goes_on = m.health.last.facts.role == Role::primary;
-    m.fallen = *f.position < m.fell_from || (m.fallen && goes_on);
-    if (!m.fallen) track.sample(seen.ended, *f.position, f.epoch);
-}
-
-/// What a standby was told by its primary counts as a look at the primary (L16).
-std::optional<Lag> Engine::State::lag_of_standby(const Observation& seen) {
-    const Facts& f = seen.facts;
-    PrimaryTrack& track = tracks[f.system];
-    if (f.told_position && f.told_ago) {
-        const Instant at = seen.ended - *f.told_ago;
-        if (at > track.newest().value_or(Instant{})) track.sample(at, *f.told_position, f.epoch);
-    }
-    return track.behind(*f.position);
-}
-
-/// Reckons lag from positions and asks whether the facts satisfy the check.
-MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen) {
-    const Facts& f = seen.facts;
-    if (f.position) {
-        if (m.position && *f.position > *m.position) m.advanced = seen.ended;
-        m.position = f.position;
-    }
-    if (f.position && !f.system.empty()) {
-        if (f.role == Role::primary) sample_primary(m, seen);
-        else m.lag = lag_of_standby(seen);
-    } else if (f.lag) { // as the product reckons it; one that says nothing leaves what it said last (L16)
-        m.lag = Lag{.time = *f.lag, .sampled = seen.ended};
-    }
-    m.synchronous = f.synchronous;
-    if (f.role == Role::standby && f.epoch) m.follows_epoch = std::max(m.follows_epoch.value_or(0), *f.epoch);
-    if (f.role == Role::primary) m.lag.reset();
-    else if (m.lag) m.lags.note(seen.ended, m.lag->time);
-    if (f.behind) m.lags.note(seen.ended, *f.behind);
-    if (f.replicates == false) m.unlinked = m.unlinked.value_or(seen.ended);
-    else if (f.replicates) m.unlinked.reset();
-    const Requirements& want = m.spec.check->requirements;
-    auto lag = m.lag ? std::optional(m.lag->time) : f.lag;
-    bool role = !want.role || f.role == want.role, quorum = !want.quorum || f.quorum != false;
-    // A standby whose replication stands falls behind by nobody knows how much: that is within no limit (L1).
-    bool stands = seen.reason == Reason::lag && f.role == Role::standby && !f.lag;
-    bool keep_up = !want.max_lag || (!stands && (!lag || *lag <= *want.max_lag));
-    return {.meet = role && quorum, .keep_up = keep_up};
 }
 
 /// True: it says another load than before.
@@ -301,21 +264,35 @@ bool Engine::State::note_load(MemberState& m, const Observation& seen) {
     return std::exchange(m.load, said) != said;
 }
 
+/// The applications of all services that depend on the member fail in its datacenter.
+bool Engine::State::all_users_fail(const MemberState& m) const {
+    return m.datacenter && m.spec.stateful &&
+           std::ranges::none_of(m.services, [&](ServiceIndex s) { return users.served[*m.datacenter].contains(s); });
+}
+
 void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (seen.member >= slot_of.size() || slot_of[seen.member] < 0) return; // of a target no longer configured
     auto slot = static_cast<MemberSlot>(slot_of[seen.member]);
     MemberState& m = members[slot];
+    if (seen.cause_open && all_users_fail(m)) {
+        Observation failure = seen;
+        failure.outcome = Outcome::fail;
+        failure.reason = Reason::reported_down;
+        failure.cause_open = false;
+        return take(failure, out, now);
+    }
     if (played_lost(m) && seen.outcome == Outcome::fail && !drill->report.seen)
         drill->report.seen = seen.ended - drill->report.begun;
     bool passed = seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded;
     const auto replicated = m.health.last.facts.replicates;
-    const bool fallen = m.fallen;
-    MemberHealth::Facts facts = passed ? judge_facts(m, seen) : MemberHealth::Facts{};
+    const auto standing = [&] { return std::pair(m.fallen, m.replication.stuck); };
+    const auto stood = standing();
+    MemberHealth::Facts facts = passed ? judge_facts(m, seen, now) : MemberHealth::Facts{};
     const auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});
     const bool loaded = note_load(m, seen);
-    if (step.changed || loaded || m.fallen != fallen || seen.facts.replicates != replicated)
+    if (step.changed || loaded || standing() != stood || seen.facts.replicates != replicated)
         stir(m, now);
     if (step.changed) tell(m, seen, step, out, now);
     if (votes) poll(slot, seen, out, now);
@@ -396,16 +373,25 @@ Effects Engine::hook_ended(const HookResult& result, Now now) {
         return out;
     }
     if (s.orphan == result.switch_id) s.orphan.clear();
-    if (!s.running) return st.turn(*index, now);
-    ServiceContext c = st.context(*index, now);
-    auto claims = claims_of(s, c);
-    RunbookStep step = policies::hook_ended(*s.running, s.hook_running, result, runbook_view(s, c, claims));
+    const ServiceContext c = st.context(*index, now);
     Effects out;
-    out.transitions = std::move(step.transitions);
-    out.hooks = std::move(step.hooks);
+    if (result.step == Hook::Step::preflight) preflight_ended(s, c, result, out);
+    if (!s.running) {
+        out.append(st.turn(*index, now));
+        return out;
+    }
+    const auto claims = claims_of(s, c);
+    const bool promoted = s.running->promotion_begun;
+    RunbookStep step = policies::hook_ended(*s.running, s.hook_running, result, runbook_view(s, c, claims));
+    std::ranges::move(step.transitions, std::back_inserter(out.transitions));
+    if (promoted && !s.running->promotion_begun) st.note_promotion(*index, s.running->to, false, out, now);
+    if (promoted && result.ok && !result.warning.empty()) note_relaxed(s, c, result.warning, out);
     if (result.ok && result.step == Hook::Step::promote && s.running->blind)
         st.believe_promotion(*index, s.running->to, out, now);
-    if (step.ended) s.running.reset();
+    if (step.ended) {
+        s.last_switch = {s.running->id, s.running->to, s.running->cause, false, out.transitions.back().reason};
+        s.running.reset();
+    }
     if (step.changed) out.services.push_back(stored(s, *st.model, now));
     out.append(st.turn(*index, now));
     return out;

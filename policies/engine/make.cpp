@@ -48,6 +48,7 @@ RoleTrack grown_old(const RoleTrack& t) {
     old.system = t.system;
     old.counted_by = t.counted_by;
     old.agreed = t.agreed;
+    old.paused = t.paused;
     return old;
 }
 
@@ -120,6 +121,7 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
             m.fell_from = it->second->fell_from;
             m.synchronous = it->second->synchronous;
             m.follows_epoch = it->second->follows_epoch;
+            m.replication = std::move(it->second->replication);
         } else {
             m.id = next_id(slot_of);
             const auto role = roles.find(place_in(spec.key()));
@@ -148,6 +150,7 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
     configured = std::move(next);
     adopt_aliases(restored, now);
     bind_members(std::move(old_members));
+    forget_tracks();
     convene(now);
     services.clear();
     services.reserve(model->services.size());
@@ -183,6 +186,7 @@ static void remember_role(RoleTrack& t, const MemberRecord::Named& r, Now now, W
     t.epoch = r.epoch;
     t.system = r.system;
     t.counted_by = r.counted_by;
+    t.paused = r.paused;
     if (r.until) t.unreadable = std::min(now.at(*r.until), now.mono - 1ns);
 }
 

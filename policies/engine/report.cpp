@@ -2,10 +2,10 @@
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/danger.hpp"
-#include "policies/service/outage.hpp"
+#include "policies/service/gate.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/switch_view.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
 
@@ -50,10 +50,29 @@ std::string return_text(const ServiceState& s, const ServiceContext& c) {
            how_to_return(c);
 }
 
+/// What keeps a switch that needs no approval from its next step; empty: nothing does.
+std::string switch_waits_for(const ServiceState& s, const ServiceContext& c) {
+    if (!s.running || s.hook_running || s.running->unfenced) return {};
+    if (!hook_step(s.running->step) && s.running->step != SwitchStep::catch_up) return {};
+    const Blockers all = blockers(gate_step(s.running->step), *s.running, {s, c, claims_of(s, c)});
+    const Blocker* first = foremost(all);
+    return first ? "the switch to " + s.running->to + " waits: " + first->text : "";
+}
+
+/// The larger of what is not received and, where the product reports it, what is not applied.
+std::optional<Duration> shown_lag(const ServiceContext& c, EndpointIndex e) {
+    std::optional<Duration> least;
+    c.each_stateful(e, [&](const MemberState& m) {
+        if (const auto lag = m.health.last.facts.lag) least = std::min(least.value_or(*lag), *lag);
+    });
+    return std::max(least, lag_of(c, e));
+}
+
 /// Why it answers what it answers: while something is held, what holds it and what would end that.
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     if (!s.primaries.empty()) return two_primaries_text(s, c, s.primaries);
     if (s.no_primary) return no_primary_text(s, c);
+    if (const std::string waits = switch_waits_for(s, c); !waits.empty()) return waits;
     return state_word(s, c) == "awaiting failback" ? return_text(s, c) : s.reason; // why it left may be over
 }
 
@@ -73,7 +92,7 @@ MemberReport report_of(const MemberState& m, Instant started) {
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)
         r.verdict = Readiness::undecided; // never shown as up or down
-    if (m.lag) r.lag = m.lag->time;
+    if (m.lag) r.lag = std::max(m.lag->time, m.health.last.facts.lag.value_or(0s));
     return r;
 }
 
@@ -107,7 +126,7 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
                      .suppressed = state.damping.suppressed && state.readiness == Readiness::ready,
                      .degraded = state.degraded,
                      .share = share_of(s.plan, e),
-                     .lag = lag_of(c, e),
+                     .lag = shown_lag(c, e),
                      .capacity = c.service.load ? capacity_of(c, e) : std::nullopt,
                      .limit = k.limit,
                      .addresses = k.addresses,
@@ -134,6 +153,8 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
                     .since = s.plan_since,
                     .ttl = s.plan.ttl,
                     .running = s.running};
+    r.last_switch = s.last_switch;
+    r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->step == SwitchStep::awaiting_approval) r.stake = stake_of(s, c, *s.running);
     if (r.runs_runbook) r.automatic_off = automatic_is_off(s, c, claims_of(s, c));
@@ -204,6 +225,11 @@ class Alarms {
                 "the old database in " + s_.rejoin->datacenter +
                     " is no standby yet, because the rejoin hook failed: " + s_.rejoin->failure,
                 c_.now.at(s_.rejoin->since), s_.rejoin->datacenter);
+        if (const auto place = seat(s_, c_); place && !s_.cannot_commit.empty())
+            add("cannot_commit", Severity::critical,
+                s_.cannot_commit + ". No failover starts for this, because the standby often has the same problem",
+                s_.cannot_commit_since, dc(*place));
+        if (!s_.relaxed.empty()) add("replication_relaxed", Severity::warning, relaxed_text(s_), s_.relaxed_since);
         if (s_.diverging_since)
             add("diverging", Severity::critical,
                 "both sites take writes, and replication between them is down. Their data drift apart",
@@ -226,6 +252,10 @@ class Alarms {
   private:
     void endpoint(EndpointIndex e) {
         const EndpointState& state = s_.endpoints[e];
+        if (const std::string failure = preflight_text(s_, c_, e); !failure.empty()) {
+            add("preflight", Severity::warning, failure, *state.preflight_ended, dc(e));
+            out_.back().next = "fairwayctl preflight " + c_.service.title();
+        }
         if (state.assessment.lost_v6)
             add("lost_ipv6", Severity::warning,
                 "too few IPv6 addresses in " + dc(e) + " work, so DNS answers no IPv6 address of it",
@@ -335,14 +365,17 @@ void report_own_faults(std::span<const MemberState> members, std::vector<Alarm>&
 
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) {
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
-    Stake stake{.loss = danger.text(), .first = danger.act};
+    Stake stake{.loss = danger.text(), .first = danger.act()};
     for (const std::string& why : {w.reason, w.failure})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
-    if (stake.loss.empty() && to) stake.loss = as_sentence(data_text(s, c, *to));
+    if (!w.given_up.empty()) add_sentence(stake.known, "the switch is rolled back: " + w.given_up);
+    if (!w.given_up.empty()) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
+    if (to && w.given_up.empty() && danger.data().empty() && (stake.loss.empty() || danger.fence_again))
+        add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data: only the answer changes.";
     // Once the old database is stopped, there is nothing left to accept.
-    stake.command = "fairwayctl approve " + w.id + (danger.act.empty() ? danger.flags() : "");
+    stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : "");
     return stake;
 }
 

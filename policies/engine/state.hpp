@@ -67,8 +67,7 @@ struct Engine::State {
     std::vector<Override> overrides;
     std::vector<Override> ended; ///< of a cluster: kept for a while
     bool forgetful = false; ///< what is decided cannot be stored
-    std::map<std::string, PrimaryTrack>
-        tracks; ///< by system identity; bounded by what the configuration looks at
+    PrimaryTracks tracks; ///< bounded by what the configuration probes
     Doubt doubt;
     std::vector<AboutToFall> about_to_fall;
     Assembly votes;                                  ///< empty: this node is alone
@@ -112,9 +111,14 @@ struct Engine::State {
     void after_turn(ServiceIndex s, Effects& out, Now now);
     ServiceContext context(ServiceIndex s, Now now) const;
     bool note_load(MemberState& m, const Observation& seen);
-    void sample_primary(MemberState& m, const Observation& seen);
-    std::optional<Lag> lag_of_standby(const Observation& seen);
-    MemberHealth::Facts judge_facts(MemberState& m, const Observation& seen);
+    bool all_users_fail(const MemberState& m) const;
+    void note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Effects& out, Now now);
+
+    // ---- positions and lag (replication.cpp)
+    /// Measures lag, and returns whether the facts satisfy the check.
+    MemberHealth::Facts judge_facts(MemberState& m, const Observation& seen, Now now);
+    void measure_lag(MemberState& m, const Observation& seen, Now now);
+    void forget_tracks(); ///< of servers that are not probed any more
 
     void follow_clock(Effects& out, Now now); ///< clock.cpp: first of all, whatever comes in
     void leap(std::chrono::milliseconds step, Effects& out, Now now);
@@ -177,7 +181,7 @@ struct Engine::State {
     void share_switch(ServiceIndex s, Effects& out, Now now); ///< after each turn
     void take_rejoin(NodeIndex from, const std::string& service, std::optional<Rejoin> is,
                      WallTime::duration ahead);
-    void take_switches(NodeIndex from, const VoteMessage& message, Now now);
+    void take_switches(NodeIndex from, const VoteMessage& message, Effects& out, Now now);
     void tell_switches(VoteMessage& all, Now now) const;
     void report_switches(Report& r, Now now) const;
     void take_hold(const SharedHold& hold, Now now); ///< an endpoint flaps (records.cpp)
@@ -189,7 +193,7 @@ struct Engine::State {
     void take_claim(const SharedClaim& claim, Effects& out, Now now);
     void review_claims(Effects& out, Now now);
     void follow_told(ServiceState& s, const SharedClaim& claim, Effects& out, Now now);
-    void follow_accepted(ServiceState& s, Followed claim);
+    void follow_accepted(ServiceState& s, Followed claim, Now now);
 
     // ---- records that all nodes have (records.cpp)
     void share(Override& o, const SetOverride& set, Effects& out, Now now); ///< it is set here
@@ -235,6 +239,7 @@ struct Engine::State {
     CommandResult run(const Approve& a, const std::string& who, Effects& out, Now now);
     CommandResult run(const Move& m, const std::string& who, Effects& out, Now now);
     CommandResult run(const Abort& a, const std::string& who, Effects& out, Now now);
+    CommandResult run(const Preflight& p, const std::string& who, Effects& out, Now now);
     std::optional<std::string> cannot_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Now now,
                                              bool accept_unknown = false);
     Switch drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who, Now now);

@@ -1,10 +1,13 @@
 // Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
 #include "config/sentence.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/danger.hpp"
+#include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
-#include "policies/service/outage.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/shared_database.hpp"
+#include "policies/service/standbys.hpp"
+#include "policies/service/superseded.hpp"
+#include "policies/service/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
 namespace fairway::policies {
@@ -24,6 +27,13 @@ std::string moved_by_another(const ServiceState& s, const ServiceContext& c) {
     if (!other) return {};
     return "switch " + other->running->id + " moves the same database (" +
            std::string(to_string(other->running->step)) + "). Wait for its end";
+}
+
+/// What a planned switch cannot prove (L16). Empty: it can, or moves no database.
+std::string without_positions(const Switch& w, const ServiceContext& c) {
+    if (!w.no_loss || w.by_positions || !c.service.follows_primary()) return {};
+    return "The checks report no positions, so Fairway cannot prove that " + w.to +
+           " has caught up. Only max_lag and the hooks protect the last writes.";
 }
 
 /// Where failback leads: a planned switch to it is no departure.
@@ -80,14 +90,18 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     if (s.endpoints[to].excluded) return with_capital(dc) + " is out: " + unfit_reason(s, c, to);
     if (s.endpoints[to].group_verdict != Readiness::ready)
         return dc + " cannot take over: " + s.endpoints[to].group_reason;
-    if (follow && !can_take_over(s, c, to))
+    // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has failed.
+    if (s.endpoints[to].superseded && (planned || (seat && source_is_healthy(s, c, *seat))))
+        return "the database in " + dc + " was replaced as the primary and has not rejoined. Make it a standby of " +
+               (seat ? c.datacenter(*seat) : "the primary") + " first";
+    if (follow && !has_standby(s, c, to))
         if (const std::string unknown = standby_unknown(s, c, to); !unknown.empty()) {
             if (!accept_unknown)
                 return unknown + ". To go on all the same: fairwayctl failover " + c.service.title() +
                        " --to " + dc + " --accept-unknown";
             return std::nullopt;
         }
-    if (follow ? !can_take_over(s, c, to) : !s.endpoints[to].fit && !s.endpoints[to].serves_group)
+    if (follow ? !has_standby(s, c, to) : !s.endpoints[to].fit && !s.endpoints[to].serves_group)
         return dc + " cannot take over: " +
                (follow && s.endpoints[to].fit ? "no standby database answers there" : unfit_reason(s, c, to));
     bool runbook =
@@ -111,6 +125,10 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
         c.service, cause, switch_epoch(s, c), seat ? model->datacenter_of(c.service, *seat).name : "",
         model->datacenter_of(c.service, to).name, std::string(to_string(cause)) + " by " + who, "", now);
     draft.operator_name = who;
+    // The primary may be down only because another planned switch has fenced it.
+    const bool replaces_planned = s.running && s.running->no_loss;
+    if (seat && source_is_healthy(s, c, *seat)) plan_switch(draft, c.service, have_positions(c, *seat, to));
+    else if (replaces_planned && cause != SwitchCause::requested_failover) draft.no_loss = true;
     // Where the TTL is one and the same, answers are as short-lived as they ever get. The second is for the
     // store, which is written before the short TTL is published.
     if (c.service.ttl.min != c.service.ttl.max) draft.announced = std::chrono::seconds(s.plan.ttl) + 1s;
@@ -125,9 +143,14 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     ServiceContext c = context(index, now);
     const std::string& dc = model->datacenter_of(c.service, to).name;
     Switch draft = drafted(index, cause, to, who, now);
-    draft.insisted = accepted.two_primaries;
-    draft.blind = draft.approved = accepted.unknown; // how far behind it is belongs to what is not known
+    const auto claims = claims_of(s, c);
+    // How far behind the standby is belongs to what is not known.
+    if (accepted.unknown) accept_blockers(draft, view_of(draft, s, c, claims), accepted.two_primaries, true);
+    if (accepted.two_primaries) draft.no_loss = draft.by_positions = false;
+    draft.insisted |= accepted.two_primaries;
+    draft.approved = accepted.unknown;
     draft.shown_lag = lag_of(c, to);
+    const std::string caveat = without_positions(draft, c);
     if (s.running)
         out.transitions.push_back({.change = Change::switch_obsolete,
                                    .service = c.service.title(),
@@ -149,8 +172,9 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
                                .decided = now.mono});
     mark(index);
     for (const ServiceIndex other : sharing_database(s, c)) mark(other); // what waits there is overtaken
-    return {
-        .accepted = true, .message = "switch " + s.running->id + " has started", .details = {s.running->id}};
+    return {.accepted = true,
+            .message = "switch " + s.running->id + " has started" + (caveat.empty() ? "" : ". " + caveat),
+            .details = {s.running->id}};
 }
 
 CommandResult Engine::State::run(const Failover& f, const std::string& who, Effects& out, Now now) {
@@ -203,7 +227,9 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
     const SiteClaim claim = claims_of(s, context(index, now))[to];
     if (!claim.fresh) return;
     const std::string& dc = model->datacenter_of(model->services[index], to).name;
-    follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by});
+    // Each other database that claims to be the primary is replaced by this one, too.
+    for (const SiteClaim& k : claims_of(s, context(index, now))) s.endpoints[k.endpoint].promoted |= k.fresh;
+    follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
     share_claim(s, out);
     out.services.push_back(stored(s, *model, now));
     out.transitions.push_back({.change = Change::primary_followed,
@@ -216,8 +242,9 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
     mark(index);
 }
 
-void Engine::State::follow_accepted(ServiceState& s, Followed claim) {
+void Engine::State::follow_accepted(ServiceState& s, Followed claim, Now now) {
     const EndpointIndex to = claim.endpoint;
+    leave_primary(s, to, now.mono);
     s.followed = std::move(claim);
     s.another_history = false;
     for (const BoundCheck& b : binding->services[s.index][to].stateful)
@@ -248,12 +275,13 @@ CommandResult Engine::State::run(const Failback& f, const std::string& who, Effe
 
 /// What the approval does not cover, with the next right act and the command that covers it.
 static std::optional<std::string> not_accepted(const Approve& a, const Danger& danger) {
-    const bool two = !danger.two_primaries.empty() && !danger.fenced_first && !a.accept_two_primaries;
-    const bool unknown = !danger.unknown.empty() && !a.accept_unknown;
-    const bool alone = !danger.alone.empty() && !a.without_cluster;
+    using enum Blocker::Flag;
+    const bool two = danger.needs(accept_two_primaries) && !a.accept_two_primaries;
+    const bool unknown = danger.needs(accept_unknown) && !a.accept_unknown;
+    const bool alone = danger.needs(without_cluster) && !a.without_cluster;
     if (!two && !unknown && !alone) return std::nullopt;
     std::string text = danger.text();
-    if (!danger.act.empty()) add_sentence(text, "first " + danger.act);
+    if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
     return text + " To go on all the same: fairwayctl approve " + a.switch_id + danger.flags();
 }
 
@@ -267,7 +295,7 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
         if (a.dry_run) return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
         if (const std::string other = moved_by_another(s, c); !other.empty()) return refused(other);
-        if (s.running->cause == SwitchCause::primary_gone && s.claimed)
+        if (s.running->cause == SwitchCause::primary_gone && s.claimed && s.running->given_up.empty())
             return refused("the primary answers again, so nothing is left to approve. To move all the same: "
                            "fairwayctl failover " +
                            c.service.title() + " --to " + s.running->to);
@@ -275,8 +303,7 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         if (const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr)
             return refused(votes.cluster.nodes[other->node].name + " is heard and has switch " +
                            other->is.id + ": approve that one");
-        s.running->alone =
-            a.without_cluster && !danger.alone.empty(); // else the records are asked all the same
+        s.running->alone = danger.needs(Blocker::Flag::without_cluster); // else the records are asked all the same
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
                                    a.accept_two_primaries, a.accept_unknown);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
@@ -307,19 +334,36 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     if (!m.dry_run) return request_switch(*index, cause, *to, {}, who, out, now);
     if (auto why = cannot_switch(*index, cause, *to, now)) return refused(*why);
     ServiceContext c = context(*index, now);
+    const Switch draft = drafted(*index, cause, *to, who, now);
     CommandResult result{.accepted = true,
                          .message = "If you move " + m.service + " to " + m.to + ":",
-                         .details = steps_ahead(drafted(*index, cause, *to, who, now), service)};
-    if (auto risk = rpo_guard(services[*index], c, *to))
-        result.details.push_back("Before it prepares, it waits for your approval: " + as_sentence(*risk));
+                         .details = steps_ahead(draft, service)};
+    if (std::string caveat = without_positions(draft, c); !caveat.empty()) result.details.push_back(caveat);
     const ServiceState& s = services[*index];
-    const bool lives = service.follows_primary() && s.followed && claims_of(s, c)[s.followed->endpoint].fresh;
-    if (lives && !service.hooks.contains(Hook::Step::fence)) {
-        const std::string& from = model->datacenter_of(service, s.followed->endpoint).name;
-        result.details.push_back("Before it promotes, it waits until you have stopped the database in " +
-                                 from + ", because no fence hook does that.");
+    for (const Blocker& b : danger_of(s, c, draft, claims_of(s, c)).blockers) {
+        if (b.id == Blocker::Id::old_primary && !b.first.empty())
+            result.details.push_back("Before it promotes, it waits until you have stopped the database in " +
+                                     draft.from + ", because no fence hook does that.");
+        else if (b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none)
+            result.details.push_back("Before it prepares, it waits for your approval: " + as_sentence(b.text));
+        else if (b.id == Blocker::Id::hook_runs) result.details.push_back("It waits while " + b.text + ".");
     }
+    if (const auto risk = draft.by_positions ? rpo_guard(s, c, *to) : std::nullopt)
+        result.details.push_back("The standby may not catch up in time: " + as_sentence(*risk));
     return result;
+}
+
+CommandResult Engine::State::run(const Preflight& p, const std::string&, Effects&, Now now) {
+    const auto index = moved_by(p.service);
+    if (!index) return refused(not_one(*model, p.service));
+    const ServiceContext c = context(*index, now);
+    if (!c.service.hooks.contains(Hook::Step::preflight))
+        return refused(p.service + " has no preflight hook. Add hooks.preflight to the service");
+    const auto from = seat(services[*index], c);
+    if (!from) return refused("it is not known yet where " + p.service + " is");
+    for (EndpointIndex to = 0; to < c.bound.size(); ++to) services[*index].endpoints[to].preflight_asked = to != from;
+    mark(*index);
+    return {.accepted = true, .message = "the preflight hook of " + c.service.title() + " runs"};
 }
 
 CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects& out, Now now) {
@@ -328,12 +372,12 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
     ServiceState& s = services[*index];
     if (!s.running) return refused("no switch of " + a.service + " is under way");
     const std::string id = s.running->id;
-    if (auto why = past_return(*s.running, s.hook_running, a.force))
+    const bool rolls_back = !a.force && !s.hook_running && can_roll_back(*s.running, model->services[*index]);
+    if (auto why = rolls_back ? std::nullopt : past_return(*s.running, s.hook_running, a.force))
         return refused("switch " + id + " cannot be given up: " + *why);
     const bool untouched = !past_return(*s.running, s.hook_running);
     const ServiceContext c = context(*index, now);
-    const bool by_itself = s.running->cause < SwitchCause::requested_failover;
-    if (by_itself && !s.frozen && runbook_view(s, c, claims_of(s, c)).cause_holds)
+    if (!s.running->requested() && !s.frozen && runbook_view(s, c, claims_of(s, c)).cause_holds)
         return refused(
             "switch " + id +
             " would begin again at once, because its reason lasts: " + as_sentence(s.running->reason) +
@@ -342,6 +386,14 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
             " To be rid of it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
             "--service " +
             c.service.title());
+    if (rolls_back) {
+        RunbookStep step = roll_back(*s.running, who + " has given the switch up", runbook_view(s, c, claims_of(s, c)));
+        std::ranges::move(step.transitions, std::back_inserter(out.transitions));
+        out.services.push_back(stored(s, *model, now));
+        mark(*index);
+        return {.accepted = true,
+                .message = "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};
+    }
     out.transitions.push_back({.change = Change::switch_obsolete,
                                .service = model->services[*index].title(),
                                .datacenter = s.running->to,

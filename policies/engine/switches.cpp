@@ -1,9 +1,9 @@
 // Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
 // node an operator's command is for.
 #include "policies/engine/state.hpp"
-#include "policies/service/danger.hpp"
+#include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
-#include "policies/service/outage.hpp"
+#include "policies/service/shared_database.hpp"
 
 #include <algorithm>
 
@@ -16,7 +16,8 @@ std::string gist(const ServiceState& service) {
     const std::optional<Switch>& s = service.running;
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
     return s->id + ' ' + std::string(to_string(s->step)) + ' ' + std::string(to_string(s->resume)) +
-           (s->approved ? " approved " : " ") + (s->fence_begun ? "fenced " : "") + s->failure;
+           (s->approved ? " approved " : " ") + (s->fence_begun ? "fenced " : "") +
+           (s->promotion_begun ? "promoted " : "") + s->to + s->failure;
 }
 
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {
@@ -59,7 +60,7 @@ void Engine::State::take_hold(const SharedHold& hold, Now now) {
     mark(*index);
 }
 
-void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Now now) {
+void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Effects& out, Now now) {
     const auto stir = [&](const std::string& service) {
         const auto index = model->find_titled(service);
         if (!index) return;
@@ -84,6 +85,8 @@ void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, No
         take_rejoin(from, service, rejoin_in(told.record.fields), ahead);
         if (is) {
             shift(*is, ahead);
+            if (const auto index = model->find_titled(service); index && is->step <= SwitchStep::await_role)
+                note_promotion(*index, is->to, is->promotion_begun, out, now);
             votes.switches.insert_or_assign(service, Assembly::Elsewhere{from, std::move(*is)});
         } else if (known != votes.switches.end() && known->second.node == from) votes.switches.erase(known);
         stir(service);

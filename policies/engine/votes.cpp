@@ -309,7 +309,7 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
     for (const SharedLatch& latch : message.latches) take_latch(from, latch, out, now);
     for (const SharedClaim& claim : message.claims) take_claim(claim, out, now);
     for (const SharedHold& hold : message.holds) take_hold(hold, now);
-    take_switches(from, message, now);
+    take_switches(from, message, out, now);
     std::ranges::sort(touched);
     const auto rest = std::ranges::unique(touched);
     touched.erase(rest.begin(), rest.end());
@@ -345,7 +345,7 @@ void Engine::State::take_sight(const Observation& seen, Effects& out, Now now) {
         return;
     }
     if (last.facts.role || !seen.facts.role || seen.begun <= m.health.claim.begun) return;
-    judge_facts(m, seen);
+    judge_facts(m, seen, now);
     if (m.health.hear_role(seen, *m.spec.check)) mark(m);
 }
 

@@ -1,5 +1,7 @@
 #include "policies/health/lag.hpp"
 
+#include <algorithm>
+
 namespace fairway::policies {
 
 namespace {
@@ -7,12 +9,15 @@ namespace {
 constexpr std::size_t most_samples = 1800;
 } // namespace
 
-void PrimaryTrack::sample(Instant at, std::uint64_t position, std::optional<std::uint64_t> epoch) {
-    if (epoch && epoch_ && *epoch < *epoch_) return;
-    if (epoch && epoch != epoch_) {
+void PrimaryTrack::sample(Instant at, std::uint64_t position, std::optional<std::uint64_t> epoch,
+                          const std::string& log) {
+    if ((epoch && epoch != epoch_) || log != log_) {
         samples_.clear();
         epoch_ = epoch;
+        log_ = log;
+        received_ = 0;
     }
+    for (; !samples_.empty() && samples_.back().position > position; received_ = 0) samples_.pop_back();
     // While the position stands still, the first sample says when it was reached and the last how long it has
     // held.
     bool still = samples_.size() >= 2 && samples_.back().position == position &&
@@ -20,6 +25,25 @@ void PrimaryTrack::sample(Instant at, std::uint64_t position, std::optional<std:
     if (still) samples_.back().at = at;
     else samples_.push_back({at, position});
     if (samples_.size() > most_samples) samples_.pop_front();
+}
+
+void PrimaryTrack::relay(Instant at, std::uint64_t position, std::optional<std::uint64_t> epoch) {
+    if (!samples_.empty()) {
+        const bool further = epoch == epoch_ ? position >= samples_.back().position : epoch > epoch_;
+        if (at <= samples_.back().at || !further) return;
+    }
+    sample(at, position, epoch, log_);
+}
+
+bool PrimaryTrack::note_received(std::uint64_t position) {
+    return std::exchange(received_, std::max(received_, position)) < position;
+}
+
+bool PrimaryTrack::was_ahead_of(const PrimaryTrack& other, Duration slack) const {
+    if (other.samples_.empty() || epoch_ != other.epoch_) return false;
+    const Sample& theirs = other.samples_.back();
+    const auto later = std::ranges::upper_bound(samples_, theirs.at - slack, {}, &Sample::at);
+    return later != samples_.begin() && std::prev(later)->position > theirs.position;
 }
 
 std::optional<std::uint64_t> PrimaryTrack::minute_before(std::optional<std::uint64_t> epoch) const {
@@ -40,6 +64,7 @@ std::optional<Lag> PrimaryTrack::behind(std::uint64_t received) const {
     Lag lag{.sampled = newest.at};
     if (received >= newest.position) return lag;
     lag.bytes = newest.position - received;
+    lag.at_least = received < samples_.front().position;
     // The last moment at which the primary is known not to have been beyond `received`.
     Instant passed = samples_.front().at;
     for (auto s = samples_.rbegin(); s != samples_.rend(); ++s)

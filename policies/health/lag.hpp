@@ -9,7 +9,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,6 +21,20 @@ struct Lag {
     std::uint64_t bytes = 0;
     Duration time{};   ///< since the primary passed the received position, at the primary's last sample
     Instant sampled{}; ///< when the primary was last sampled
+    bool at_least = false; ///< the standby is behind the oldest sample, so `time` is only a lower bound
+    enum class Basis : std::uint8_t {
+        product,   ///< its own figure; it reports no positions
+        positions, ///< compared with the primary of its service
+        hearsay    ///< it reports positions, and that primary's are not known: good for health, not for a promotion
+    };
+    Basis basis = Basis::product;
+
+    Instant reached() const { return sampled - time; } ///< of the latest sample that the standby has
+};
+
+/// The primary sent something to a standby between two moments (L15).
+struct Testimony {
+    Instant after{}, before{};
 };
 
 /// What a standby's lag was lately, so that a fault that is noticed later can be told with the lag it found.
@@ -34,11 +50,25 @@ class LagMemory {
         lags_; ///< most members have none: an empty deque takes 600 octets
 };
 
-/// Samples of one replicated system's write position, from whoever is its primary in the newest epoch.
+/// Samples of one primary's write position.
 class PrimaryTrack {
   public:
-    /// A sample of an older epoch is ignored; one of a newer epoch starts the track anew.
-    void sample(Instant at, std::uint64_t position, std::optional<std::uint64_t> epoch);
+    /// A sample of another epoch or log starts the track anew. A lower position removes the samples above it.
+    void sample(Instant at, std::uint64_t position, std::optional<std::uint64_t> epoch,
+                const std::string& log = {});
+
+    /// A sample that a standby relays. It may have been long on its way, so it never lowers the position.
+    void relay(Instant at, std::uint64_t position, std::optional<std::uint64_t> epoch);
+
+    /// Notes what a standby has received. Returns whether no standby had as much before.
+    bool note_received(std::uint64_t position);
+
+    /// Whether this primary was further than the other one is by a sample that is at least `slack` later.
+    bool was_ahead_of(const PrimaryTrack& other, Duration slack) const;
+
+    std::optional<std::uint64_t> epoch() const { return epoch_; }
+    const std::string& log() const { return log_; }
+    bool is_at(std::uint64_t position) const { return !samples_.empty() && samples_.back().position == position; }
 
     /// Where the primary of this epoch was a minute before its last sample; nullopt: that is not known.
     std::optional<std::uint64_t> minute_before(std::optional<std::uint64_t> epoch) const;
@@ -57,6 +87,11 @@ class PrimaryTrack {
     std::deque<Sample>
         samples_; ///< positions strictly rising but for the last, which carries the newest time
     std::optional<std::uint64_t> epoch_;
+    std::string log_;
+    std::uint64_t received_ = 0;
 };
+
+/// By system identifier and server. Copies of a database share the identifier, so samples are never pooled by it.
+using PrimaryTracks = std::map<std::pair<std::string, std::string>, PrimaryTrack>;
 
 } // namespace fairway::policies

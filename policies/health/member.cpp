@@ -102,6 +102,7 @@ bool track_role(RoleTrack& t, const Observation& seen, const Check& check) {
         t.system = system;
         t.agreed = f.agreed;
         t.read_only = f.read_only == true;
+        t.paused = f.paused;
         t.serves = seen.outcome != Outcome::fail;
     }
     return changed;
@@ -167,7 +168,8 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     const bool failed_before = works.fails > 0;
     step.changed |= std::exchange(held, false);
     const auto what_it_says = [&] {
-        return std::tuple(claim.known, claim.claims, claim.epoch, claim.system, claim.unreadable.has_value());
+        return std::tuple(claim.known, claim.claims, claim.epoch, claim.system, claim.unreadable.has_value(),
+                          claim.paused);
     };
     const auto before = what_it_says();
     // While the others see it work, what fails for this node alone says nothing of its role (L26).

@@ -55,6 +55,7 @@ struct RoleTrack {
     std::string system, counted_by;
     bool agreed = false; ///< a majority has confirmed the claim at that look
     bool read_only = false;
+    bool paused = false; ///< its manager was in maintenance mode, so the database may run without it
     bool serves =
         true; ///< it passed when it named its role last: a database may say "primary" while it only starts
 };

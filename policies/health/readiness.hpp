@@ -11,6 +11,17 @@
 
 namespace fairway::policies {
 
+/// What a database has reported of its replication, beside its lag.
+struct Replication {
+    std::optional<Instant> read;        ///< begin of the latest probe that found a standby with a position
+    std::optional<Instant> moved;       ///< when it last received something, or had all that the primary has
+    std::optional<Testimony> testimony; ///< of a standby
+    std::string server;                 ///< as in Facts
+    bool in_transactions = false;       ///< the unit of its position
+    bool awaits_standby = false;        ///< when it was a primary last
+    std::optional<Instant> stuck;       ///< since when it is a primary that completes no write
+};
+
 /// A member as the engine keeps it; its index is its MemberSlot.
 struct MemberState {
     MemberId id = 0;
@@ -29,7 +40,15 @@ struct MemberState {
     LagMemory lags;                             ///< what it was lately
     std::optional<Instant> unlinked;    ///< takes writes, and since then says that others' do not reach it
     std::vector<ServiceIndex> services; ///< that depend on it
+    Replication replication;
 };
+
+/// Whether its latest answer has a position that can be compared with that of another server (L16).
+bool reports_position(const ProbeSpec& spec, const Facts& facts);
+/// Names a server in PrimaryTracks, however its check is configured.
+std::string track_name(const ProbeSpec& spec);
+/// Why a primary with these facts completes no write; empty: it does, or it is no primary (L14).
+std::string commit_failure(const MemberState& m, const Facts& facts);
 
 /// What the checks of one endpoint say.
 struct Assessment {

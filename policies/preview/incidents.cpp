@@ -25,7 +25,9 @@ constexpr auto planned_for = 24h;
 
 /// What is wrong with a database itself, and would still be wrong if its datacenter were well.
 constexpr std::array of_database{"two_primaries"sv,       "stale_claim"sv, "another_history"sv,
-                                 "database_unreadable"sv, "diverging"sv,   "rejoin"sv};
+                                 "database_unreadable"sv, "diverging"sv,   "rejoin"sv,      "cannot_commit"sv};
+/// Warnings that stand by themselves, whatever else is wrong with the service.
+constexpr std::array of_runbook{"preflight"sv, "replication_relaxed"sv};
 
 /// Without the sentence that ends with a command: that one is for whoever has read the whole alarm.
 std::string without_command(const std::string& text) {
@@ -334,9 +336,11 @@ class Grouping {
                                as_sentence(without_command(a.text)), a.since, a.datacenter);
             return *s.database;
         }
-        if (Incident* cause = cause_in(s, a.id == "approval" && r.running ? r.running->from : a.datacenter))
-            return *cause;
-        if (s.database) return *s.database;
+        if (std::ranges::find(of_runbook, a.id) == of_runbook.end()) {
+            if (Incident* cause = cause_in(s, a.id == "approval" && r.running ? r.running->from : a.datacenter))
+                return *cause;
+            if (s.database) return *s.database;
+        }
         return open("service-" + r.name + "-" + a.id, as_sentence(r.name + ": " + a.text), a.since,
                     a.datacenter);
     }
@@ -355,8 +359,10 @@ class Grouping {
     std::string outcome_of(const Incident& i) {
         if (i.id.starts_with("failback-")) return return_of(i);
         std::size_t elsewhere = 0, waiting = 0, down = 0, kept = 0;
+        std::set<std::string> fences;
         for (const std::string& name : i.services) {
             const ServiceReport* s = standing(name)->report;
+            if (s->running && !fence_text(*s->running).empty()) fences.insert(fence_text(*s->running));
             if (waits_for_approval(*s)) ++waiting;
             else if (is_down(*s)) ++down;
             else if (i.datacenter.empty()) continue;
@@ -376,6 +382,7 @@ class Grouping {
         add(waiting, " waits for you", " wait for you");
         add(down, " is down", " are down");
         if (!text.empty()) text += ".";
+        for (const std::string& fence : fences) add_sentence(text, fence);
         for (const std::string& act : first_[&i]) text += (text.empty() ? "First " : " First ") + act + ".";
         return text;
     }

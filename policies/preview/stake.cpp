@@ -2,7 +2,7 @@
 #include "config/sentence.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/preview/what_if.hpp"
-#include "policies/service/danger.hpp"
+#include "policies/service/gate.hpp"
 
 #include <algorithm>
 #include <array>
@@ -55,7 +55,7 @@ void add_line(std::vector<std::string>& lines, const std::string& clause) {
 
 std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now) const {
     const ServiceState* s = whose(state_->services, switch_id);
-    if (!s) return {};
+    if (!s || !s->running->given_up.empty()) return {};
     const ServiceContext c = state_->context(s->index, now);
     std::vector<std::string> lines;
     if (const auto to = c.endpoint_in(s->running->to)) add_line(lines, data_text(*s, c, *to));
@@ -70,14 +70,14 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     const ServiceContext c = state_->context(s->index, now);
     const Danger danger = danger_of(*s, c, *s->running, claims_of(*s, c));
     std::vector<std::string> lines;
-    add_line(lines, danger.two_primaries);
-    const auto to = c.endpoint_in(s->running->to);
-    add_line(lines, !danger.data.empty() ? danger.data : to ? data_text(*s, c, *to) : "");
-    add_line(lines, danger.unknown);
-    add_line(lines, danger.alone);
-    add_line(lines, load_then(report, model(), c.service.title(), s->running->to));
+    for (const std::string& line : danger.two_primaries()) add_line(lines, line);
+    const auto to = s->running->given_up.empty() ? c.endpoint_in(s->running->to) : std::nullopt;
+    for (const std::string& line : danger.data()) add_line(lines, line);
+    if (to && danger.data().empty()) add_line(lines, data_text(*s, c, *to));
+    for (const std::string& line : danger.unknown()) add_line(lines, line);
+    if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));
     std::ranges::move(steps_ahead(*s->running, c.service), std::back_inserter(lines));
-    if (!danger.act.empty()) add_line(lines, "first " + danger.act);
+    if (!danger.act().empty()) add_line(lines, "first " + danger.act());
     add_line(lines, to_go_on(*s->running, danger));
     return lines;
 }

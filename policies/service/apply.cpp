@@ -1,6 +1,7 @@
 // The one place where the decisions of the stages change the service's state (policies/service/decided.hpp).
 #include "policies/service/decided.hpp"
 #include "policies/service/shared_claim.hpp"
+#include "policies/service/superseded.hpp"
 
 #include <algorithm>
 
@@ -67,7 +68,7 @@ void apply(Turn& t, FollowedSite&& d) {
            "another followed site is reported as a move");
     if (d.moved) {
         t.why = std::move(d.why);
-        s.followed_since = s.followed ? now : Instant{};
+        leave_primary(s, d.takes->endpoint, now);
     }
     take_primary(t, std::move(*d.takes));
     t.latched = t.news = true;
@@ -102,6 +103,7 @@ void apply(Turn& t, SwitchDecision&& d) {
     expect(d.hooks.empty() || t.s.served, "no hook begins before the service is decided");
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
+    if (d.ended) t.s.last_switch = std::move(d.ended);
     t.s.running = std::move(d.running);
     t.s.hook_running = d.hook_running;
     t.s.drill_held = std::move(d.drill_held);

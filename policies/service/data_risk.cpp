@@ -22,6 +22,7 @@ std::optional<Duration> lag_of(const ServiceContext& c, EndpointIndex e) {
     std::optional<Duration> least;
     c.each_stateful(e, [&](const MemberState& m) {
         auto lag = m.lag ? std::optional(m.lag->time) : m.health.last.facts.lag;
+        if (m.lag && m.lag->at_least && lag <= m.spec.check->requirements.max_lag.value_or(0s)) lag.reset();
         if (lag) least = std::min(least.value_or(Duration::max()), *lag);
     });
     return least;
@@ -49,9 +50,11 @@ bool reports_lag(const ServiceContext& c) {
 /// What the switch would lose: in the present while the primary lives, else as of when that was seen last
 /// (L18a).
 std::string loss_text(const MemberState& m, bool lives, Now now) {
+    const char* unit = m.replication.in_transactions ? " transactions)" : " bytes)";
     const std::string bytes = // a product that reckons its lag itself tells none
-        m.lag->bytes > 0 ? " (" + std::to_string(m.lag->bytes) + " bytes)" : "";
-    return "the database in " + m.spec.datacenter + (lives ? " is " : " was ") + brief(m.lag->time) + bytes +
+        m.lag->bytes > 0 ? " (" + std::to_string(m.lag->bytes) + unit : "";
+    return "the database in " + m.spec.datacenter + (lives ? " is " : " was ") +
+           (m.lag->at_least ? "at least " : "") + brief(m.lag->time) + bytes +
            " behind" + (lives ? "" : " at " + when(now.wall_at(m.lag->sampled), now.wall)) +
            ". So much of the last writes would be lost";
 }
@@ -59,27 +62,35 @@ std::string loss_text(const MemberState& m, bool lives, Now now) {
 /// Why one standby's data may be too old to promote; empty: they are not.
 std::string at_risk(const MemberState& m, std::optional<Instant> fault, const ServiceState& s, Now at) {
     const Check& check = *m.spec.check;
-    const Instant since = s.followed_since, now = at.mono;
+    const Instant now = at.mono;
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
     if (!check.requirements.max_lag)
         return "it is not known what would be lost, because no max_lag is configured";
-    if (!m.lag) return "nothing tells how far " + m.spec.target_text() + " is behind";
-    const bool older =
-        s.followed && s.followed->epoch && m.follows_epoch && *m.follows_epoch < *s.followed->epoch;
-    if (m.lag->sampled < since || older)
+    const std::string unknown = "nothing tells how far " + m.spec.target_text() + " is behind";
+    if (!m.lag || m.lag->basis == Lag::Basis::hearsay) return unknown;
+    if (!follows_present_primary(s, m))
         return m.spec.target_text() + " has not been seen to follow the present primary";
     // Fresh: the primary was sampled at most 2 intervals before its first failed probe (L16).
     const Duration unseen = fault.value_or(now - check.timing.timeout) - m.lag->sampled;
     if (unseen > 2 * check.timing.interval)
         return "since " + when(at.wall_at(m.lag->sampled), at.wall) +
                " nothing tells how far the database in " + m.spec.datacenter + " is behind";
-    if (m.lag->time <= *check.requirements.max_lag) return {};
+    if (m.lag->time <= *check.requirements.max_lag) return m.lag->at_least ? unknown : "";
     return loss_text(m, !fault, at) + " (max_lag is " + brief(*check.requirements.max_lag) + ")";
 }
 
 } // namespace
 
+bool follows_present_primary(const ServiceState& s, const MemberState& m) {
+    const bool older =
+        s.followed && s.followed->epoch && m.follows_epoch && *m.follows_epoch < *s.followed->epoch;
+    return m.lag && m.lag->basis != Lag::Basis::hearsay && m.lag->sampled >= s.followed_since && !older;
+}
+
 std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (s.endpoints[to].superseded)
+        return "the database in " + c.datacenter(to) +
+               " is a primary that was replaced and has not rejoined. All that was written since would be lost";
     if (s.endpoints[to].group_risk) return s.endpoints[to].group_risk;
     if (!reports_lag(c)) return std::nullopt;
     std::optional<std::string> blocked = "no standby database answers in " + c.datacenter(to);
@@ -103,6 +114,15 @@ std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointInde
     const auto from = seat(s, c);
     const bool worth_a_word = least && least->lag->time >= 1s;
     return worth_a_word ? loss_text(*least, from && !primary_lost(c, *from), c.now) : "";
+}
+
+std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    const std::string database = "the database in " + c.datacenter(to);
+    const auto lag = lag_of(c, to);
+    if (const auto risk = c.service.stateful ? rpo_guard(s, c, to) : std::nullopt) return *risk;
+    if (lag && *lag < 1ms) return "nothing that is known would be lost: " + database + " had everything";
+    if (lag) return database + " was " + brief(*lag) + " behind. So much of the last writes would be lost";
+    return c.service.stateful ? "nothing tells how far " + database + " is behind" : "";
 }
 
 } // namespace fairway::policies

@@ -67,6 +67,7 @@ struct SwitchDecision {
     std::optional<EndpointIndex> to; ///< the latch moves there, because the switch has moved the service
     std::string why;                 ///< it moves
     std::optional<Switch> done;      ///< it has ended, and the old primary may rejoin
+    std::optional<SwitchEnd> ended;  ///< however it has ended
     bool durable = false;            ///< the switch has to be written down
     std::vector<HookRequest> hooks;
     Notes notes;

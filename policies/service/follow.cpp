@@ -114,6 +114,7 @@ SiteClaim claim_of(EndpointIndex e, const BoundEndpoint& bound, std::span<const 
 }
 
 bool continues(const SiteClaim& claim, const std::optional<Followed>& followed) {
+    if (claim.superseded) return false;
     if (!followed) return true;
     if (!claim.system.empty() && !followed->system.empty() && claim.system != followed->system) return false;
     const bool other_count = !claim.counted_by.empty() && !followed->counted_by.empty() &&
@@ -127,6 +128,7 @@ std::string difference(const SiteClaim& claim, const Followed& followed) {
         return "another system";
     if (claim.epoch && followed.epoch && *claim.epoch < *followed.epoch)
         return "epoch " + std::to_string(*claim.epoch) + " after epoch " + std::to_string(*followed.epoch);
+    if (claim.superseded) return "a primary that was replaced and has not rejoined";
     return claim.fallen ? "a position that has fallen back" : "";
 }
 

@@ -26,6 +26,7 @@ struct SiteClaim {
     bool read_only = false; ///< it claims to be primary and refuses writes
     bool fallen = false;    ///< its position has fallen back by more than a minute of writes
     bool agreed = false;    ///< a majority has confirmed the claim: no epoch makes it stale
+    bool superseded = false; ///< Fairway has replaced it: no epoch makes its claim a continuation
     bool mute = false;      ///< a member answers now, but tells nothing of its role
     bool was_primary =
         false; ///< it named this role last, however long ago: epoch and system are of that time

@@ -41,6 +41,14 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("shown_lag_ms", s.shown_lag);
     a("announced", s.announced);
     a("failure", s.failure);
+    a("no_loss", s.no_loss);
+    a("by_positions", s.by_positions);
+    a("promotion_begun", s.promotion_begun);
+    a("fence_failure", s.fence_failure);
+    a("fence_skipped", s.fence_skipped);
+    a("given_up", s.given_up);
+    a("unfenced", s.unfenced);
+    a("accepted", s.accepted);
 }
 
 template<class A, Is<Rejoin> S> void describe(A& a, S& s) {
@@ -49,6 +57,7 @@ template<class A, Is<Rejoin> S> void describe(A& a, S& s) {
     a("to", s.to);
     a("since", s.since);
     a("failure", s.failure);
+    a("superseded", s.superseded);
 }
 
 template<class A, Is<FaultRecord> S> void describe(A& a, S& s) {
@@ -239,6 +248,20 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("running", s.running);
     a("diverging_since", s.diverging_since);
     a("rejoin", s.rejoin);
+    a.each("replaced", s.endpoints, where(s.endpoints, [](auto& e) { return e.superseded || e.promoted; }),
+           [](auto& one, auto& e) {
+               one("superseded", e.superseded);
+               one("promoted", e.promoted);
+               one("owes_rejoin", e.owes_rejoin);
+           });
+    a.each("preflights", s.endpoints, where(s.endpoints, [](auto& e) { return e.preflight_ended.has_value(); }),
+           [](auto& one, auto& e) {
+               one("ended", e.preflight_ended);
+               one("failure", e.preflight_failure);
+           });
+    a("relaxed", s.relaxed);
+    a("relaxed_since", since_if(!s.relaxed.empty(), s.relaxed_since),
+      [&](auto t) { s.relaxed_since = t.value_or(Instant{}); });
     a("fault", s.fault);
     if (!A::reads || s.warm) describe_told(a, s);
 }

@@ -34,6 +34,13 @@ struct LastingEndpoint {
     Damping damping;
     std::optional<unsigned> ramp_step; ///< it returned, and gets this step's part of its share
     Instant ramp_since{};              ///< of the step
+
+    /// Since when: Fairway has replaced its primary, which has not rejoined. Its claims are stale (L13).
+    std::optional<Instant> superseded;
+    bool promoted = false;    ///< Fairway has begun to make its database the primary, and does not follow it yet
+    bool owes_rejoin = false; ///< it is superseded, and the rejoin hook is yet to be planned for it
+    std::optional<Instant> preflight_ended; ///< with this datacenter as the target
+    std::string preflight_failure;
 };
 
 struct Lasting {
@@ -55,6 +62,8 @@ struct Lasting {
         kept; ///< answered while the checks have decided nothing yet: a restart keeps it (L20)
     std::optional<Switch> running;
     std::optional<Rejoin> rejoin;            ///< is waited for, or failed
+    std::string relaxed;                     ///< the promote hook's warning, until the old primary has rejoined
+    Instant relaxed_since{};
     std::optional<WallTime> diverging_since; ///< both sides of an eventual store are written, and cut off
     std::optional<FaultRecord> fault;        ///< the last one, and the data it put at risk
     Shedding shedding;                       ///< what its sites' load leaves them

@@ -1,6 +1,6 @@
 #include "policies/service/line.hpp"
 
-#include "policies/service/outage.hpp"
+#include "policies/service/shared_database.hpp"
 #include "policies/service/switch_view.hpp"
 
 #include <algorithm>

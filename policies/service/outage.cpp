@@ -1,9 +1,7 @@
 #include "policies/service/outage.hpp"
 
-#include "policies/service/line.hpp"
-
 #include "policies/health/hidden_role.hpp"
-#include "policies/service/rules.hpp"
+#include "policies/service/shared_database.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -96,18 +94,6 @@ bool database_fails(const ServiceContext& c, EndpointIndex e) {
         fails &= !unknown && !serves_as_primary(m) && (!silent || silence_counts);
     });
     return any && fails;
-}
-
-ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
-    ServiceContext its{
-        c.model, c.model.services[other], c.binding->services[other], c.members, c.overrides, c.doubt, c.now,
-        c.drill};
-    its.all = c.all;
-    its.binding = c.binding;
-    its.forgetful = c.forgetful;
-    its.votes = c.votes;
-    its.users = c.users;
-    return its;
 }
 
 /// A check of the database that is down by inconclusive failures; null: there is none.
@@ -335,72 +321,6 @@ bool site_gone(const ServiceContext& c, EndpointIndex e) {
     return any && !alive && (application || !refuses(c, e));
 }
 
-bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
-    if (!c.binding || other.index == s.index) return false;
-    const auto& theirs = c.binding->databases[other.index];
-    const auto probed_by_both = [&](std::uint32_t own) { return std::ranges::binary_search(theirs, own); };
-    return std::ranges::any_of(c.binding->databases[s.index], probed_by_both) ||
-           (s.followed && other.followed && !s.followed->system.empty() &&
-            s.followed->system == other.followed->system);
-}
-
-void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c) {
-    for (EndpointIndex e = 0; c.service.stateful && e < c.bound.size(); ++e) {
-        auto& served = users.served[c.service.endpoints[e].datacenter];
-        if (c.bound[e].application.empty() || !application_fails(c, e)) served.insert(index);
-        else served.erase(index);
-    }
-}
-
-std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {
-    std::vector<ServiceIndex> others;
-    for (const ServiceState& o : c.all)
-        if (share_database(s, c, o)) others.push_back(o.index);
-    return others;
-}
-
-bool is_at_work(const Switch& s) {
-    return s.step != SwitchStep::awaiting_approval || s.fence_begun || s.stepped.has_value();
-}
-
-static const ServiceState* with_switch(const ServiceState& s, const ServiceContext& c, bool at_work) {
-    if (!c.users) return nullptr;
-    for (const ServiceIndex index : c.users->switching) {
-        const ServiceState& o = c.all[index];
-        if (o.running && (!at_work || is_at_work(*o.running)) && share_database(s, c, o)) return &o;
-    }
-    return nullptr;
-}
-
-const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c) {
-    return with_switch(s, c, true);
-}
-
-bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
-    if (with_switch(s, c, false)) return true;
-    return std::ranges::any_of(c.all, [&](const ServiceState& other) {
-        const Service& service = c.model.services[other.index];
-        if (service.failover == Service::Failover::approval || !service.follows_primary() ||
-            !share_database(s, c, other))
-            return false;
-        const ServiceContext its = context_of(c, other.index);
-        const auto claims = claims_of(other, its);
-        const Outage outage = outage_of(other, its, claims);
-        return outage.kind != Outage::Kind::none && outage.person.empty() &&
-               automatic_is_off(other, its, claims).empty();
-    });
-}
-
-std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c) {
-    for (const ServiceState& other : c.all) {
-        if (!other.followed || !other.claimed || other.another_history || !other.primaries.empty()) continue;
-        if (!share_database(s, c, other)) continue;
-        const auto there = c.model.services[other.index].endpoints[other.followed->endpoint].datacenter;
-        if (const auto e = c.service.endpoint_in(there)) return e;
-    }
-    return std::nullopt;
-}
-
 SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     const EndpointIndex e = site.endpoint;
     SiteWatch w = s.site.endpoint == e ? s.site : SiteWatch{.endpoint = e};
@@ -481,58 +401,24 @@ std::string mistyped(const ServiceContext& c, EndpointIndex e, SwitchCause cause
     }
 }
 
-std::string cannot_be_stored(const ServiceContext& c) {
-    if (!c.forgetful || c.service.hooks.empty()) return {};
-    return "nothing can be saved to disk, so a restart would not know how far the switch had come";
-}
-
 std::string database_runs_on() {
     return "the old database still runs, and no required fence hook would stop it";
 }
 
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
-                             std::span<const SiteClaim> claims) {
-    if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
-    if (c.service.failover == Service::Failover::approval)
-        return "a person has to approve each failover, as configured";
-    if (!s.followed) return "no primary has been seen yet";
-    const std::string& from = c.datacenter(s.followed->endpoint);
-    if (s.frozen) return "changes are frozen";
-    if (c.doubt) return "nearly everything is silent, so this name server may be cut off itself";
-    if (std::string why = cannot_be_stored(c); !why.empty()) return why;
-    if (std::string why = records_do_not_answer(c); !why.empty()) return why;
-    if (const auto window = hold_window(c.model.rules, c.now.wall, Held::failover)) return window->text();
-    if (s.another_history) return "the database in " + from + " has another history";
-    if (std::string why = mistyped(c, s.followed->endpoint, Outage::Kind::site_gone); !why.empty())
-        return why;
-    if (!s.primaries.empty()) return "two databases take writes";
-    if (s.running && !is_at_work(*s.running)) return "switch " + s.running->id + " waits for your approval";
-    if (const ServiceState* at_work = s.running ? &s : switching_database(s, c))
-        return "switch " + at_work->running->id + " is under way";
-    for (const SiteClaim& k : claims)
-        if (k.endpoint != s.followed->endpoint && k.databases > 0 && k.dark)
-            return "Fairway cannot reach " + c.datacenter(k.endpoint) + ", which may have a primary, too";
+std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
+    const std::string& site = c.datacenter(e);
     if (c.votes && !c.votes->acts()) {
-        const auto home = c.votes->places.find(from);
-        if (c.votes->places.names.size() - home.has_value() < 2)
-            return "only one datacenter besides " + from +
+        if (c.votes->places.names.size() - c.votes->places.find(site).has_value() < 2)
+            return "only one datacenter besides " + site +
                    " has a name server, and a cut link would look like a dead site";
-        if (!c.votes->hears_most_places()) return "too few of the other name servers are heard";
-    } else if (!refuses(c, s.followed->endpoint) && !witnessed(c, s.followed->endpoint, Instant{}))
-        return "only " + from +
-               " and this name server's own site answer. A third site or a reference has to tell a dead site "
-               "from a cut link";
-    std::string why = "no standby can take over";
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
-        if (e == s.followed->endpoint || !can_take_over(s, c, e)) continue;
-        const auto risk = rpo_guard(s, c, e);
-        if (!risk) return {};
-        why = *risk;
+        return c.votes->hears_most_places() ? "" : "too few of the other name servers are heard";
     }
-    // How far the others were behind, nobody knows who has not seen the primary for so long.
-    if (const auto& since = claims[s.followed->endpoint].unreadable)
-        return "the database in " + from + " cannot be read since " + when(c.now.wall_at(*since), c.now.wall);
-    return why;
+    if (refuses(c, e) || witnessed(c, e, Instant{})) return {};
+    return "only " + site +
+           " and this name server's own site answer. A third site or a reference has to tell a dead site from a "
+           "cut link";
 }
+
+bool site_is_silent(const ServiceContext& c, EndpointIndex e) { return site_gone(c, e) && !refuses(c, e); }
 
 } // namespace fairway::policies

@@ -45,41 +45,17 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
 /// Nothing that the service looks at in the site has answered for `fall` looks.
 bool site_gone(const ServiceContext& c, EndpointIndex e);
 
-/// Whether `other` is one of sharing_database().
-bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
-
-/// Brings a service's part of DatabaseUsers::served up to date with its members.
-void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
-
-/// Other services whose stateful checks look at the same target, or that follow the same system: they share
-/// its database, which has one switch at a time.
-std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
-
-/// Of those: the one whose switch is at work now. Null: none is.
-const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c);
-
-/// Has a switch done anything yet, or is it about to? One that only asks for an approval has not.
-bool is_at_work(const Switch& s);
-
-/// Another service of the same database has a switch, or would move it now without asking anybody.
-bool another_moves_it(const ServiceState& s, const ServiceContext& c);
-
-/// Where a service of the same database that sees its primary follows it, as an endpoint of this one (L15).
-std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c);
-
 /// What fails in a site has never passed, so the fault may be one of the configuration, and the site well.
 /// Empty: it has.
 std::string mistyped(const ServiceContext& c, EndpointIndex e, SwitchCause cause);
 
-/// Why a switch cannot be written down now; empty: it can, or has no hooks that a restart would have to know
-/// of.
-std::string cannot_be_stored(const ServiceContext& c);
-
 /// Why a person is asked where the application alone is down.
 std::string database_runs_on();
 
-/// Would the runbook start if the followed site died now? Empty: it would. Else why not, in a sentence.
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
-                             std::span<const SiteClaim> claims);
+/// Why the loss of the site could not be told from a cut link; empty: it could.
+std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e);
+
+/// The site is gone, and no machine there refuses connections either.
+bool site_is_silent(const ServiceContext& c, EndpointIndex e);
 
 } // namespace fairway::policies

@@ -2,6 +2,7 @@
 // is wrong with the followed site (L13, L14).
 #include "policies/service/decided.hpp"
 #include "policies/service/outage.hpp"
+#include "policies/service/shared_database.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
 
@@ -25,6 +26,7 @@ std::vector<SiteClaim> claims_of(const ServiceState& s, const ServiceContext& c)
     std::vector<SiteClaim> claims;
     for (EndpointIndex e = 0; e < c.bound.size(); ++e) {
         claims.push_back(claim_of(e, c.bound[e], c.members, c.now.mono));
+        claims.back().superseded = s.endpoints[e].superseded.has_value();
         if (s.running && s.running->fenced && c.datacenter(e) == s.running->from)
             end_fenced(claims.back(), c.now.at(*s.running->fenced));
     }
@@ -82,9 +84,10 @@ constexpr Duration first_claim_waits = 10s;
 FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
     FollowTerms terms{.now = c.now.mono, .hold = c.service.no_primary_hold};
     terms.overdue = c.now.mono >= s.born + first_claim_waits;
-    if (s.running && s.running->insisted && s.running->step >= SwitchStep::promote)
+    const bool goes_on = s.running && s.running->given_up.empty();
+    if (goes_on && s.running->insisted && s.running->step >= SwitchStep::promote)
         terms.accepted = c.endpoint_in(s.running->to);
-    if (s.running && s.running->blind && s.running->step >= SwitchStep::await_role)
+    if (goes_on && s.running->blind && s.running->step >= SwitchStep::await_role)
         terms.unseen = c.endpoint_in(s.running->to);
     if (s.followed && claims[s.followed->endpoint].unconfirmed) terms.shared = followed_by_another(s, c);
     return terms;

@@ -1,8 +1,10 @@
 // The old primary's way back (L18): once a switch is done and the site that was left answers again, the
 // `rejoin` hook makes its database a standby. It promotes nothing and moves nothing; what it fails at a
 // person mends.
+#include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
-#include "policies/service/service.hpp"
+#include "policies/service/standbys.hpp"
+#include "policies/service/switch_view.hpp"
 
 #include <algorithm>
 
@@ -13,15 +15,17 @@ namespace {
 /// How often a site that is waited for is looked up: a refusal there changes no verdict, so nothing else
 /// tells.
 constexpr Duration looks_again_after = 2s;
+/// The pause after a hook that did not reach the server, and has changed nothing.
+constexpr Duration tries_again_after = 15s;
 
 /// Something there answered, be it a refusal, to a look begun after the switch.
-bool answers(const Turn& t, EndpointIndex e) {
-    const Instant since = t.c.now.at(t.s.rejoin->since);
+bool answers(const Turn& t, EndpointIndex e, Instant since) {
     return t.c.any_member(
         e, [&](const MemberState& m) { return m.health.last.begun > since && m.health.last.answered(); });
 }
 
 bool a_standby(const Turn& t, EndpointIndex e) {
+    if (t.s.endpoints[e].superseded || !t.s.relaxed.empty()) return false;
     return t.c.any_member(e, [&](const MemberState& m) {
         return m.health.claim.role == Role::standby && m.health.verdict() == Readiness::ready &&
                m.health.last.begun > t.c.now.at(t.s.rejoin->since);
@@ -41,20 +45,76 @@ void end(Turn& t, std::string reason) {
     t.noted = true;
 }
 
+/// One site is waited for at a time. One that an earlier switch left takes the place if it is back first.
+void take_owed_rejoin(Turn& t) {
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+        EndpointState& state = t.s.endpoints[e];
+        t.noted |= !state.superseded && std::exchange(state.owes_rejoin, false);
+        if (!state.owes_rejoin || t.s.rejoin_running || !t.s.followed) continue;
+        t.due(t.c.now.mono + looks_again_after);
+        const auto awaited = t.s.rejoin ? t.c.endpoint_in(t.s.rejoin->datacenter) : std::nullopt;
+        const bool taken = awaited && (!t.s.rejoin->failure.empty() || answers(t, *awaited, *state.superseded));
+        if (taken || !answers(t, e, *state.superseded)) continue;
+        if (awaited) t.s.endpoints[*awaited].owes_rejoin = true;
+        const std::string& to = t.datacenter(t.s.followed->endpoint);
+        t.s.rejoin = Rejoin{t.s.rejoin ? t.s.rejoin->switch_id : t.c.service.title() + ":rejoin:" + t.datacenter(e),
+                            t.datacenter(e), to, t.c.now.wall_at(*state.superseded), "", true};
+        state.owes_rejoin = false;
+        t.noted = true;
+    }
+}
+
+/// The warning of the promote hook ends when the primary awaits a standby again, or nothing is left to rejoin.
+void review_relaxed(Turn& t) {
+    if (t.s.relaxed.empty() || t.s.running) return;
+    const auto place = seat(t.s, t.c);
+    const bool restored = place && t.c.any_member(*place, [&](const MemberState& m) {
+        return m.health.last.facts.awaits_standby && m.health.last.begun > t.s.relaxed_since;
+    });
+    const auto is_out = [](const EndpointState& e) { return e.superseded.has_value(); };
+    if (!restored && (t.s.rejoin || std::ranges::any_of(t.s.endpoints, is_out)))
+        return t.due(t.c.now.mono + looks_again_after);
+    t.s.relaxed.clear();
+    t.noted = true;
+    t.say(Change::replication_restored, Severity::info, "what the promote hook had relaxed is restored");
+}
+
+void request_rejoin(Turn& t, EndpointIndex site) {
+    Rejoin& rejoin = *t.s.rejoin;
+    if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
+    const Switch left{.id = rejoin.switch_id, .from = rejoin.datacenter, .to = rejoin.to};
+    if (foremost(blockers(GateStep::rejoin, left, {t.s, t.c, t.claims}))) return;
+    t.s.rejoin_running = true;
+    tell(t, Change::rejoin_started, Severity::info,
+         rejoin.datacenter + " answers again. The rejoin hook runs, to make its database a standby");
+    t.out.hooks.push_back({.service = t.c.service.title(),
+                           .switch_id = rejoin.switch_id,
+                           .step = Hook::Step::rejoin,
+                           .from = rejoin.datacenter,
+                           .to = rejoin.to,
+                           .reason = rejoin.datacenter + " answers again",
+                           .superseded = t.c.service.follows_primary() ? t.s.endpoints[site].superseded.has_value()
+                                                                       : rejoin.superseded});
+}
+
 } // namespace
 
 void await_rejoin(Turn& t, const Switch& done) {
     if (!t.c.service.hooks.contains(Hook::Step::rejoin) || done.from.empty()) return;
-    t.s.rejoin = Rejoin{done.id, done.from, done.to, t.c.now.wall, ""};
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
+        t.s.endpoints[e].owes_rejoin = t.s.endpoints[e].superseded && t.datacenter(e) != done.from;
+    t.s.rejoin = Rejoin{done.id, done.from, done.to, t.c.now.wall, "", done.promotion_begun};
     t.s.rejoin_running = false;
     t.noted = true;
 }
 
 void run_rejoin(Turn& t) {
+    review_relaxed(t);
     if (const Rejoin* left = t.s.rejoin || t.s.running ? nullptr : rejoin_left_behind(t.s, t.c)) {
         t.s.rejoin = *left;
         t.noted = true;
     }
+    take_owed_rejoin(t);
     if (!t.s.rejoin || t.s.rejoin_running) return;
     if (rejoined_elsewhere(t.c, *t.s.rejoin)) { // two have it after one of them was away
         t.s.rejoin.reset();
@@ -62,28 +122,43 @@ void run_rejoin(Turn& t) {
         return;
     }
     const auto site = t.c.endpoint_in(t.s.rejoin->datacenter);
-    const auto seat = t.s.followed ? std::optional(t.s.followed->endpoint) : t.s.active;
-    if (t.s.running && t.s.running->step != SwitchStep::awaiting_approval) return; // one thing at a time
+    if (t.s.running && !t.s.running->waits()) return; // it may move the service there
     if (!site || !t.c.service.hooks.contains(Hook::Step::rejoin))
         return end(t, "the rejoin hook is not configured any more");
-    if (seat == site) return end(t, "the service is in " + t.s.rejoin->datacenter + " again");
+    if (seat(t.s, t.c) == site) return end(t, "the service is in " + t.s.rejoin->datacenter + " again");
     if (a_standby(t, *site)) return end(t, "the database in " + t.s.rejoin->datacenter + " is a standby");
     if (!t.s.rejoin->failure.empty()) return; // not repeated: it waits for whoever mends it
     t.due(t.c.now.mono + looks_again_after);
-    const bool settled = !t.c.service.follows_primary() || t.s.claimed; // else there is nothing to rejoin
-    if (!settled || t.c.doubt || !answers(t, *site)) return;
-    t.s.rejoin_running = true;
-    tell(t, Change::rejoin_started, Severity::info,
-         t.s.rejoin->datacenter + " answers again. The rejoin hook runs, to make its database a standby");
-    t.out.hooks.push_back({.service = t.c.service.title(),
-                           .switch_id = t.s.rejoin->switch_id,
-                           .step = Hook::Step::rejoin,
-                           .from = t.s.rejoin->datacenter,
-                           .to = t.s.rejoin->to,
-                           .reason = t.s.rejoin->datacenter + " answers again"});
+    if (t.c.now.mono >= t.s.rejoin_pause && answers(t, *site, t.c.now.at(t.s.rejoin->since)))
+        request_rejoin(t, *site);
+}
+
+void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out) {
+    s.relaxed = warning;
+    s.relaxed_since = c.now.mono;
+    out.transitions.push_back({.change = Change::replication_relaxed,
+                               .severity = Severity::warning,
+                               .service = c.service.title(),
+                               .reason = relaxed_text(s),
+                               .decided = c.now.mono});
+}
+
+std::string relaxed_text(const ServiceState& s) {
+    return "until the old primary has rejoined, the promote hook warns: " + s.relaxed;
 }
 
 Transition rejoin_ended(ServiceState& s, const Service& service, const HookResult& result, Now now) {
+    s.rejoin_running = false;
+    if (result.refused) {
+        s.rejoin_pause = now.mono + tries_again_after;
+        return {.change = Change::rejoin_failed,
+                .severity = Severity::warning,
+                .service = service.title(),
+                .datacenter = s.rejoin->datacenter,
+                .subject = s.rejoin->switch_id,
+                .reason = "it is tried again later, because the rejoin hook failed: " + result.detail,
+                .decided = now.mono};
+    }
     Transition said{.change = result.ok ? Change::rejoin_ended : Change::rejoin_failed,
                     .severity = result.ok ? Severity::info : Severity::critical,
                     .service = service.title(),
@@ -93,7 +168,6 @@ Transition rejoin_ended(ServiceState& s, const Service& service, const HookResul
                                               s.rejoin->datacenter + " becomes a standby"
                                         : "the rejoin hook failed: " + result.detail + ". It is not repeated",
                     .decided = now.mono};
-    s.rejoin_running = false;
     if (result.ok) s.rejoin.reset();
     else s.rejoin->failure = result.detail.empty() ? "it failed" : result.detail;
     return said;

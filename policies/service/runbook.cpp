@@ -1,40 +1,13 @@
 #include "policies/service/runbook.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/mistake.hpp"
 
 #include <algorithm>
 
 namespace fairway::policies {
 
 namespace {
-
-const Hook* hook_of(const Service& s, Hook::Step step) {
-    auto it = s.hooks.find(step);
-    return it == s.hooks.end() ? nullptr : &it->second;
-}
-
-std::optional<Hook::Step> hook_step(SwitchStep s) {
-    switch (s) {
-    case SwitchStep::prepare: return Hook::Step::prepare;
-    case SwitchStep::fence: return Hook::Step::fence;
-    case SwitchStep::promote: return Hook::Step::promote;
-    case SwitchStep::failback: return Hook::Step::failback;
-    case SwitchStep::after_failover: return Hook::Step::after_failover;
-    default: return std::nullopt;
-    }
-}
-
-SwitchStep next(SwitchStep s) {
-    switch (s) {
-    case SwitchStep::announce: return SwitchStep::prepare;
-    case SwitchStep::prepare: return SwitchStep::fence;
-    case SwitchStep::fence: return SwitchStep::promote;
-    case SwitchStep::promote:
-    case SwitchStep::failback: return SwitchStep::await_role;
-    case SwitchStep::await_role: return SwitchStep::after_failover;
-    default: return SwitchStep::done;
-    }
-}
 
 /// One step of one switch, with what it says on the way.
 class Walk {
@@ -45,6 +18,8 @@ class Walk {
     RunbookStep said() && { return std::move(out_); }
 
     RunbookStep go() && {
+        // A preflight changes nothing, so no failover waits for its end.
+        if (hook_running_ && s_.step == SwitchStep::preflight && is_unplanned()) hook_running_ = false;
         while (!out_.ended && !hook_running_ && step()) {}
         return std::move(out_);
     }
@@ -56,7 +31,7 @@ class Walk {
         say(Change::switch_step, Severity::info, std::move(why));
     }
 
-    void wait(SwitchStep resume, std::string failure, Severity severity) {
+    void wait(SwitchStep resume, std::string failure) {
         s_.resume = resume;
         s_.failure = std::move(failure);
         s_.by_primary = s_.by_records = false;
@@ -64,10 +39,11 @@ class Walk {
         s_.step_since = view_.now.wall;
         wake_after(approval_lasts);
         out_.changed = true;
-        std::string text;
-        if (as_sentence(s_.failure).find(view_.danger) == std::string::npos) text = view_.danger;
-        add_sentence(text, s_.failure);
-        say(Change::switch_waiting, severity, text + " To go on: fairwayctl approve " + s_.id + view_.flags);
+        const Danger danger = view_.danger();
+        std::string text = danger.text();
+        if (text.find(as_sentence(s_.failure)) == text.npos) add_sentence(text, s_.failure);
+        add_sentence(text, to_go_on(s_, danger));
+        say(Change::switch_waiting, Severity::critical, std::move(text));
     }
 
     /// Another name server has it: nothing is lost, and nobody has to do anything.
@@ -78,18 +54,56 @@ class Walk {
 
     void failed(std::string why) { say(Change::switch_failed, Severity::critical, std::move(why)); }
 
+    /// Ends the switch, after the rollback if one is possible.
+    bool give_up(std::string why) {
+        if (!can_roll_back(s_, view_.service)) return end(Change::switch_obsolete, std::move(why));
+        s_.given_up = std::move(why);
+        s_.failure.clear();
+        s_.accepted.clear();
+        enter(SwitchStep::unfence, "the switch is rolled back: " + s_.given_up);
+        return true;
+    }
+
+    /// The fence is undone. Until the primary is seen again its absence must start no failover.
+    void await_return(std::string why) {
+        s_.unfenced = true;
+        s_.fenced.reset();
+        enter(SwitchStep::unfence, std::move(why));
+    }
+
+    /// A planned switch that has touched nothing ends with a warning.
+    bool fall_short(std::string why) {
+        say(Change::switch_failed, Severity::warning, why);
+        return end(Change::switch_obsolete, std::move(why));
+    }
+
   private:
     /// True if the switch moved and may move further.
     bool step() {
+        const bool arrived = view_.service.follows_primary() && view_.role_arrived;
+        const bool rolls_back = !s_.given_up.empty();
         if (view_.role_elsewhere) return end(Change::switch_obsolete, "the primary database is at another site");
-        if (!view_.cause_holds && (!s_.fence_begun || view_.repeats_fence) && before_promotion())
-            return end(Change::switch_obsolete, "the reason for the switch is gone: " + s_.reason);
-        if (view_.target_failed && s_.step < SwitchStep::await_role)
-            return end(Change::switch_obsolete, s_.to + " can no longer take over");
-        if (view_.service.follows_primary() && view_.role_arrived && s_.step < SwitchStep::await_role) {
+        const bool needs_reason = !s_.fence_begun || (view_.repeats_fence && !arrived);
+        if (!view_.cause_holds && needs_reason && s_.step <= SwitchStep::promote && !rolls_back)
+            return give_up("the reason for the switch is gone: " + s_.reason);
+        if (view_.target_failed && s_.step < SwitchStep::await_role && !rolls_back) {
+            std::string why = s_.to + " can no longer take over";
+            return s_.no_loss ? give_up(std::move(why)) : end(Change::switch_obsolete, std::move(why));
+        }
+        if (arrived && s_.step < SwitchStep::await_role) {
+            s_.given_up.clear();
             enter(SwitchStep::await_role, "the database in " + s_.to + " has become primary by other means");
             return true;
         }
+        if (is_unplanned())
+            return end(Change::switch_obsolete, "the primary in " + s_.from +
+                                                    " has failed, so the switch cannot be done without a loss. A "
+                                                    "failover is decided by its own rules");
+        if (rolls_back && (s_.unfenced || s_.waits()) && view_.source_serves) return end_rolled_back();
+        return take_step();
+    }
+
+    bool take_step() {
         switch (s_.step) {
         case SwitchStep::awaiting_approval: return expire();
         case SwitchStep::await_role:
@@ -103,12 +117,27 @@ class Walk {
             return true;
         case SwitchStep::done: return end(Change::switch_done, "the service has moved to " + s_.to);
         case SwitchStep::obsolete: return end(Change::switch_obsolete, s_.failure);
+        case SwitchStep::unfence:
+            if (!s_.unfenced) return run_or_pass();
+            if (!waited(view_.service.no_primary_hold)) return false;
+            return end(Change::switch_obsolete, as_sentence(s_.given_up) + " The switch was rolled back, but " +
+                                                    s_.from + " does not serve yet");
         default: return run_or_pass();
         }
     }
 
-    bool before_promotion() const {
-        return s_.step <= SwitchStep::promote; // awaiting_approval, prepare, fence, promote
+    /// Leaving a failed primary is no planned switch, and must not keep a failover from starting.
+    bool is_unplanned() const {
+        const bool touched = s_.fence_begun || s_.promotion_begun || s_.unfenced;
+        if (s_.waits() && view_.source_lost && (s_.no_loss || !s_.given_up.empty())) return true;
+        return s_.no_loss && !touched && view_.source_failed && s_.step < SwitchStep::await_role;
+    }
+
+    bool end_rolled_back() {
+        say(Change::switch_obsolete, Severity::warning,
+            as_sentence(s_.given_up) + " The switch was rolled back, and " + s_.from + " serves again");
+        out_.changed = out_.ended = true;
+        return false;
     }
 
     void wake_after(Duration limit) {
@@ -136,7 +165,7 @@ class Walk {
     /// Answers with the TTL of quiet days are waited out, unless the site that is left has no more to give.
     bool announced() {
         if (view_.source_well && !waited(s_.announced)) return false;
-        enter(s_.resume,
+        enter(step_after(s_, SwitchStep::announce, view_.service),
               view_.source_well ? "all answers are short-lived now"
                                 : s_.from + " fails, so old answers are not waited out");
         return true;
@@ -149,92 +178,63 @@ class Walk {
         auto why = "the database in " + s_.to + " did not become primary within " + brief(limit);
         failed(why);
         if (view_.still_there) return end(Change::switch_obsolete, "the primary database is still in " + s_.from);
-        wait(s_.cause == SwitchCause::requested_failback && hook_of(view_.service, Hook::Step::failback)
-                 ? SwitchStep::failback
-                 : SwitchStep::promote,
-             why, Severity::critical);
+        wait(is_direct(s_, view_.service) ? SwitchStep::failback : SwitchStep::promote, why);
         return false;
     }
 
-    /// An approval covers the lag that it was shown, and what it had come to by the step; one that has
-    /// doubled is a greater risk (L18a).
-    bool covers(const Switch& s) const {
-        if (!s.approved) return false;
-        return !s.shown_lag || !view_.lag || *view_.lag <= 2 * *s.shown_lag;
-    }
-
-    /// A site that this node cannot look at may hold a primary by now. A person's word covers those that it
-    /// was given for (L18a).
-    bool in_the_dark() const {
-        const bool named = (" " + s_.unseen + " ").find(" " + view_.dark + " ") != std::string::npos;
-        const bool covered = s_.blind && (s_.unseen.empty() || named);
-        return !view_.dark.empty() && !covered && s_.step <= SwitchStep::promote;
-    }
-
-    /// The node itself may be cut off, which ends soon or needs somebody who can see.
-    bool await_sight() {
-        if (!waited(view_.service.no_primary_hold)) return false;
-        s_.blind = true;
-        s_.unseen = view_.dark;
-        wait(s_.step, "Fairway cannot reach " + view_.dark + ", which may have a primary, too",
-             Severity::critical);
-        return false;
-    }
-
-    /// The site that is left has not shown yet whether it is still primary: after a while a person is asked.
-    bool await_source() {
-        if (!waited(view_.service.no_primary_hold)) return false;
-        wait(SwitchStep::promote,
-             "it is not known whether the database in " + s_.from + " still accepts writes",
-             Severity::critical);
+    bool stop_at(const Blocker& b) {
+        if (b.hold == Blocker::Hold::waits) {
+            if (s_.step != SwitchStep::catch_up || !waited(catch_up_lasts)) return false;
+            return fall_short(b.text + " within " + brief(catch_up_lasts) +
+                              ". Nothing was fenced. Repair the replication, and try again");
+        }
+        if (b.hold == Blocker::Hold::patient && !waited(view_.service.no_primary_hold)) return false;
+        const bool lives = b.id == Blocker::Id::old_primary;
+        wait(s_.step, lives ? b.first + ", then the switch goes on by itself" : b.text);
+        s_.by_primary = lives;
         return false;
     }
 
     bool run_or_pass() {
-        if (in_the_dark()) return await_sight();
-        if (view_.unsettled && s_.step <= SwitchStep::promote) return false;
-        if (view_.guard && !covers(s_) && s_.step <= SwitchStep::promote) {
-            wait(s_.step, *view_.guard, Severity::critical);
-            return false;
-        }
-        if (s_.step == SwitchStep::promote && !s_.insisted) {
-            if (!view_.source_claims) return await_source(); // it is being looked at
-            if (*view_.source_claims) {
-                wait(SwitchStep::promote,
-                     "stop the database in " + s_.from + ", then the switch goes on by itself",
-                     Severity::critical);
-                s_.by_primary = true;
-                return false;
-            }
-        }
-        if (!view_.guard && !std::exchange(s_.data_judged, true)) out_.changed = true;
-        if (const Hook* hook = hook_of(view_.service, *hook_step(s_.step))) return run(*hook);
-        enter(after(s_.step), "no " + std::string(to_string(s_.step)) + " hook is configured");
+        out_.blockers = view_.gate(gate_step(s_.step));
+        if (const Blocker* b = foremost(out_.blockers)) return stop_at(*b);
+        const bool judges_data = s_.step >= SwitchStep::prepare && s_.step <= SwitchStep::failback &&
+                                 std::ranges::count(out_.blockers, Blocker::Id::data_at_risk, &Blocker::id) == 0;
+        if (judges_data && !std::exchange(s_.data_judged, true)) out_.changed = true;
+        const auto hook = hook_step(s_.step);
+        if (hook && view_.service.hooks.contains(*hook)) return run(*hook);
+        if (s_.step == SwitchStep::unfence) return end(Change::switch_obsolete, s_.given_up);
+        enter(step_after(s_, s_.step, view_.service),
+              hook ? "no " + std::string(to_string(s_.step)) + " hook is configured"
+                   : "the database in " + s_.to + " has caught up");
         return true;
     }
 
-  public:
-    SwitchStep after(SwitchStep step) const {
-        const bool planned = s_.cause == SwitchCause::requested_move;
-        return step == SwitchStep::after_failover && planned ? SwitchStep::old_answers : next(step);
-    }
-
-  private:
-    bool run(const Hook&) {
+    bool run(Hook::Step hook) {
+        const bool promotes = hook == Hook::Step::promote || hook == Hook::Step::failback;
+        expect(!foremost(out_.blockers), "a hook begins only if the gate has no blocker for it");
+        expect(!hook_running_, "a switch runs one hook at a time");
+        expect(hook != Hook::Step::promote || !requires_fence(view_.service) || s_.from.empty() || s_.fenced ||
+                   s_.fence_skipped,
+               "nothing is promoted without the required fence, unless an operator has skipped it");
+        expect(!promotes || s_.given_up.empty(), "a switch that is rolled back promotes nothing");
         hook_running_ = true;
-        const bool first_fence = s_.step == SwitchStep::fence && !s_.fence_begun;
-        if (first_fence) s_.fence_begun = out_.changed = true;
+        const bool first_fence = hook == Hook::Step::fence && !s_.fence_begun;
+        out_.changed |= first_fence || (promotes && !s_.promotion_begun);
+        s_.fence_begun |= first_fence;
+        s_.promotion_begun |= promotes;
         say(Change::switch_step, Severity::info, "the " + std::string(to_string(s_.step)) + " hook runs");
         out_.hooks.push_back({.service = view_.service.title(),
                               .switch_id = s_.id,
-                              .step = *hook_step(s_.step),
+                              .step = hook,
                               .from = s_.from,
                               .to = s_.to,
                               .reason = s_.reason,
                               .lag = view_.lag,
                               .alone = s_.alone,
                               .judged = view_.now,
-                              .first_fence = first_fence});
+                              .first_fence = first_fence,
+                              .no_loss = s_.no_loss});
         return false;
     }
 
@@ -263,57 +263,8 @@ class Walk {
     RunbookStep out_;
 };
 
-} // namespace
-
-Switch new_switch(const Service& service, SwitchCause cause, std::string epoch, std::string from,
-                  std::string to, std::string reason, std::string wait, Now now) {
-    Switch s{.cause = cause, .from = std::move(from), .to = std::move(to), .reason = std::move(reason)};
-    s.id = service.title() + ":" + epoch + ":" + s.to;
-    bool direct = cause == SwitchCause::requested_failback && service.hooks.contains(Hook::Step::failback);
-    SwitchStep first = direct ? SwitchStep::failback : SwitchStep::prepare;
-    s.step = wait.empty() ? first : SwitchStep::awaiting_approval;
-    s.resume = first;
-    if (cause == SwitchCause::requested_move) s.step = SwitchStep::announce;
-    s.failure = std::move(wait);
-    s.started = s.step_since = now.wall;
-    return s;
-}
-
-std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
-    std::vector<std::string> lines;
-    if (s.step == SwitchStep::announce && s.announced > Duration{})
-        lines.push_back("DNS answers get a TTL of " + brief(service.ttl.min) + ", and for " + brief(s.announced) +
-                        " the older ones are waited out.");
-    for (SwitchStep step = s.resume; step < SwitchStep::await_role; step = next(step))
-        if (const Hook* hook = hook_of(service, *hook_step(step)))
-            lines.push_back("The " + std::string(to_string(step)) + " hook runs, for " + brief(hook->timeout) +
-                            " at most.");
-    if (service.follows_primary())
-        lines.push_back("Fairway waits until the database in " + s.to + " is primary.");
-    lines.push_back("Users go to " + s.to + (s.from.empty() ? "" : " instead of " + s.from) + ".");
-    if (hook_of(service, Hook::Step::after_failover)) lines.emplace_back("The after failover hook runs.");
-    if (!s.from.empty())
-        lines.push_back("After " + brief(service.ttl.min) + " no client has an old answer that names " + s.from + ".");
-    return lines;
-}
-
-std::optional<std::string> past_return(const Switch& s, bool hook_running, bool forced) {
-    if (hook_running) return "its " + std::string(to_string(s.step)) + " hook runs. Wait for its end";
-    if (forced && s.step <= SwitchStep::await_role) return std::nullopt;
-    if (s.fence_begun && s.step <= SwitchStep::await_role)
-        return "its fence has begun. Let it go on, or undo by hand what its hooks did and use --abort --force";
-    const bool direct = s.step == SwitchStep::failback || s.resume == SwitchStep::failback;
-    const bool early = s.step <= SwitchStep::fence && !direct;
-    if (early && s.resume <= SwitchStep::fence) return std::nullopt;
-    return "it has gone too far (" + std::string(to_string(s.step)) + ")";
-}
-
-RunbookStep advance(Switch& s, bool& hook_running, const RunbookView& view) {
-    return Walk(s, hook_running, view).go();
-}
-
 /// The right to run it could not be had (L28).
-static RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
+RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
     if (result.first_fence) s.fence_begun = false;
     if (result.late) return {.changed = true};
     Walk walk(s, hook_running, view);
@@ -321,54 +272,119 @@ static RunbookStep barred(Switch& s, bool& hook_running, const HookResult& resul
         walk.leave(result.detail);
         return std::move(walk).said();
     }
-    walk.wait(s.step, "the " + std::string(to_string(s.step)) + " hook did not begin: " + result.detail,
-              Severity::critical);
+    walk.wait(s.step, "the " + std::string(to_string(s.step)) + " hook did not begin: " + result.detail);
     s.by_records = true;
     return std::move(walk).said();
+}
+
+/// Nothing that failed is repeated by itself. A planned switch is rolled back if it provably has promoted nothing.
+/// Otherwise an approval goes past a failed prepare, and runs any other hook again.
+void take_failure(Walk& walk, Switch& s, const HookResult& result, const Service& service) {
+    const SwitchStep ended = s.step;
+    std::string what = "the " + std::string(to_string(ended)) + " hook " +
+                       (result.lost ? "is not known to have ended: " : "failed: ") + result.detail;
+    if (ended == SwitchStep::preflight) return (void)walk.fall_short(std::move(what));
+    walk.failed(what);
+    const bool promotes = ended == SwitchStep::promote || ended == SwitchStep::failback;
+    if (promotes && result.refused) s.promotion_begun = false;
+    if (ended == SwitchStep::failback && result.refused) { // it has rolled back by itself
+        s.given_up = std::move(what);
+        return walk.await_return("the failback hook has refused");
+    }
+    if (s.no_loss && !result.lost && can_roll_back(s, service)) return (void)walk.give_up(std::move(what));
+    if (result.lost) what += ". Look at what it has done, because an approval runs it again";
+    const bool passed_over = ended == SwitchStep::prepare && !result.lost;
+    walk.wait(passed_over ? step_after(s, ended, service) : ended, std::move(what));
+}
+
+} // namespace
+
+GateStep gate_step(SwitchStep step) {
+    switch (step) {
+    case SwitchStep::preflight: return GateStep::preflight;
+    case SwitchStep::prepare: return GateStep::prepare;
+    case SwitchStep::catch_up: return GateStep::catch_up;
+    case SwitchStep::fence:
+    case SwitchStep::failback: return GateStep::fence;
+    case SwitchStep::promote: return GateStep::promote;
+    case SwitchStep::unfence: return GateStep::unfence;
+    default: return GateStep::after_failover;
+    }
+}
+
+RunbookStep advance(Switch& s, bool& hook_running, const RunbookView& view) {
+    return Walk(s, hook_running, view).go();
 }
 
 RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
     if (result.switch_id != s.id || hook_step(s.step) != result.step || !hook_running) return {};
     hook_running = false;
     if (result.barred) return barred(s, hook_running, result, view);
+    const bool fence = result.step == Hook::Step::fence;
     s.stepped = view.now.wall;
-    if (result.ok && result.step == Hook::Step::fence) s.fenced = view.now.wall;
+    if (fence && result.ok) s.fenced = view.now.wall;
+    if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + result.detail;
     Walk walk(s, hook_running, view);
-    SwitchStep ended = s.step;
-    auto what = "the " + std::string(to_string(ended)) + " hook ";
-    const Hook* hook = hook_of(view.service, result.step);
-    bool may_fail =
-        ended == SwitchStep::after_failover || (ended == SwitchStep::fence && hook && !hook->required);
-    if (result.ok || may_fail) {
+    const std::string what = "the " + std::string(to_string(s.step)) + " hook ";
+    const bool may_fail = s.step == SwitchStep::after_failover ||
+                          (fence && view.service.hooks.contains(result.step) && !requires_fence(view.service));
+    if (!result.ok && !may_fail) take_failure(walk, s, result, view.service);
+    else if (s.step == SwitchStep::unfence) walk.await_return(what + "ended");
+    else {
         if (!result.ok) walk.failed(what + "failed and was not required: " + result.detail);
-        walk.enter(walk.after(ended), what + "ended");
-        return std::move(walk).said();
+        walk.enter(step_after(s, s.step, view.service), what + "ended");
     }
-    // Nothing that failed is repeated by itself. A person lets it go on: past a failed prepare or fence, or
-    // once more to a promote or failback that failed (the hook knows the id and is idempotent).
-    // One that is not known to have ended is not passed over either: the person says whether it runs again.
-    what += result.lost ? "is not known to have ended: " : "failed: ";
-    walk.failed(what + result.detail);
-    bool again = result.lost || ended == SwitchStep::promote || ended == SwitchStep::failback;
-    what += result.detail;
-    if (result.lost) what += ". Look at what it has done, because an approval runs it again";
-    walk.wait(again ? ended : walk.after(ended), std::move(what), Severity::critical);
     return std::move(walk).said();
+}
+
+void accept_blockers(Switch& s, const RunbookView& view, bool two_primaries, bool unknown) {
+    using enum Blocker::Id;
+    s.unseen.clear();
+    for (const Blocker& b : view.danger().blockers) {
+        const bool named = b.flag == Blocker::Flag::accept_unknown ? unknown : b.flag == Blocker::Flag::none;
+        // Whoever goes on although it is not known whether the old primary lives accepts that it may.
+        s.insisted |= b.id == old_primary_unseen && unknown;
+        if (!named || (b.hold != Blocker::Hold::asks && b.flag == Blocker::Flag::none && b.text != s.failure))
+            continue;
+        if (b.id == unknown_site) s.unseen += (s.unseen.empty() ? "" : " and ") + b.subject;
+        if (b.id == data_at_risk && s.cause == SwitchCause::requested_failover) s.no_loss = s.by_positions = false;
+        if (!b.accepted && std::ranges::count(s.accepted, b.key()) == 0) s.accepted.push_back(b.key());
+    }
+    s.insisted |= two_primaries;
+    if (two_primaries) s.no_loss = s.by_positions = false;
+    s.blind |= unknown;
+    s.shown_lag = view.lag;
 }
 
 RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const RunbookView& view,
                     bool two_primaries, bool unknown) {
+    accept_blockers(s, view, two_primaries, unknown);
+    const bool owes_fence = requires_fence(view.service) && !s.fenced && !s.fence_skipped && !s.from.empty() &&
+                            (s.resume == SwitchStep::promote ||
+                             (s.resume == SwitchStep::fence && !s.fence_failure.empty()));
+    if (owes_fence) {
+        s.fence_skipped = two_primaries;
+        s.resume = two_primaries ? SwitchStep::promote : SwitchStep::fence;
+    }
+    // What the standby had reached before the wait proves nothing any more.
+    const bool uncut = !s.fence_begun && !s.promotion_begun && s.resume >= SwitchStep::catch_up;
+    if (uncut && (s.by_positions ? s.resume != SwitchStep::promote : s.resume == SwitchStep::catch_up))
+        s.resume = step_after(s, SwitchStep::prepare, view.service);
     s.approved = true;
-    // Whoever goes on although nobody knows whether the old primary lives accepts that it may.
-    s.insisted |= two_primaries || (unknown && !view.source_claims);
-    s.blind |= unknown;
-    if (s.blind) s.unseen = view.dark;
-    s.shown_lag = view.lag;
     s.by_primary = s.by_records = false;
     s.operator_name = who;
     s.failure.clear();
     Walk walk(s, hook_running, view);
-    walk.enter(s.resume, "it was approved by " + who);
+    walk.enter(s.resume, "it was approved by " + who +
+                             (owes_fence && two_primaries ? ", without the fence of " + s.from : ""));
+    return std::move(walk).said();
+}
+
+RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view) {
+    expect(can_roll_back(s, view.service), "only a fence without a promotion is rolled back");
+    bool hook_running = false;
+    Walk walk(s, hook_running, view);
+    walk.give_up(std::move(why));
     return std::move(walk).said();
 }
 

@@ -35,6 +35,8 @@ struct EndpointState : LastingEndpoint {
     bool planned = false;
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
 
+    bool preflight_asked = false; ///< by a command, and not ended yet
+
     // What the services it moves with say of this datacenter; `ready` where there is no such service.
     Readiness group_verdict = Readiness::ready;
     bool group_only_braked = true; ///< those that are not fit there are all kept by the brake
@@ -106,7 +108,13 @@ struct ServiceState : Lasting {
     std::string group_held; ///< why its group cannot be where all of it is fit; empty: it can. The leader's
     Instant group_held_since{};
 
+    std::optional<SwitchEnd> last_switch;
+    std::string preflight_running; ///< the id of its hook; empty: none runs outside of a switch
+    std::string cannot_commit;     ///< what was reported of the primary; empty: it completes writes
+    Instant cannot_commit_since{};
+
     bool rejoin_running = false;              ///< its hook
+    Instant rejoin_pause{};                   ///< until when a hook that found the server away is not run again
     std::optional<Instant> objectives_turned; ///< since when it is otherwise than told
 
     std::string fault_of_ours;  ///< where its last turn ended by a mistake (policies/mistake.hpp); empty: it did not
@@ -121,7 +129,7 @@ struct ServiceState : Lasting {
 /// What a service needs to know of all others that may use its database, without visiting them (L15).
 struct DatabaseUsers {
     std::vector<std::set<ServiceIndex>> served; ///< by datacenter: no application of theirs fails there
-    std::set<ServiceIndex> switching;           ///< had a switch at their last turn
+    std::set<ServiceIndex> switching;           ///< had a switch, or a rejoin hook, at their last turn
 };
 
 /// Everything a turn may look at.
@@ -139,6 +147,7 @@ struct ServiceContext {
     bool forgetful = false;               ///< what is decided cannot be stored
     const Assembly* votes = nullptr;      ///< what the other name servers see; null: this one is alone
     const DatabaseUsers* users = nullptr; ///< set where `all` is
+    const PrimaryTracks* tracks = nullptr; ///< set where `all` is
 
     const std::string& datacenter(EndpointIndex e) const { return model.datacenter_of(service, e).name; }
     std::optional<EndpointIndex> endpoint_in(std::string_view datacenter) const {
@@ -229,6 +238,8 @@ bool some_unjudged(const Turn& t);                    ///< an endpoint that coul
 bool judged_above(const ServiceState& s, const ServiceContext& c, EndpointIndex seat); ///< all that rank higher
 std::string never_passed_text(const ServiceState& s, const ServiceContext& c);
 void run_rejoin(Turn& t);
+void run_preflight(Turn& t);
+void watch_commits(Turn& t);
 void shed_load(Turn& t);
 AnswerPlan make_plan(Turn& t);
 bool same_but_ttl(AnswerPlan a, const AnswerPlan& b);
@@ -268,6 +279,14 @@ const Override* ruling_override(const ServiceContext& c, EndpointIndex e); ///< 
 const Override* freezing_override(const ServiceContext& c); ///< null: none
 void await_rejoin(Turn& t, const Switch& done);             ///< of a switch that has come to its end
 Transition rejoin_ended(ServiceState& s, const Service& service, const HookResult& result, Now now);
+/// The promote hook has reported what it relaxed. The warning stands until the old primary has rejoined.
+void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out);
+std::string relaxed_text(const ServiceState& s);
+void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult& result, Effects& out);
+std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to); ///< of its failure
+std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c);
+/// Why the database that is the primary in `e`, or was until it became read-only, completes no write; empty: it does.
+std::string commits_fail(const ServiceContext& c, EndpointIndex e);
 Standing standing(const ServiceState& s, const ServiceContext& c);
 std::string redundancy_text(const Redundancy& r, const ServiceState& s, const ServiceContext& c);
 /// Whose answer it is: a datacenter, or the mode of on_all_down where it is no single one's.
@@ -290,8 +309,12 @@ std::string switch_epoch(const ServiceState& s, const ServiceContext& c);
 bool application_fails(const ServiceContext& c, EndpointIndex e);
 /// Why promoting `to` by itself would put data at risk (L16); empty: it would not, or nothing reports a lag.
 std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
+/// The standby's lag was measured against the primary that is followed now.
+bool follows_present_primary(const ServiceState& s, const MemberState& m);
 /// What promoting `to` would lose, as far as it is known, whoever decides it; empty: nothing worth a word.
 std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
+/// How old the data are that a switch to this site would go on with. Empty: it moves no data.
+std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 std::optional<Duration> lag_of(const ServiceContext& c, EndpointIndex e);
 /// Every member of `to` is known to be further behind than allowed.
 bool lag_exceeds(const ServiceContext& c, EndpointIndex to);
@@ -301,7 +324,9 @@ std::optional<Instant> primary_lost(const ServiceContext& c, EndpointIndex e);
 /// A fault of `e` that began at `begin`, with the lag of the others at that time.
 FaultRecord fault_of(const ServiceContext& c, EndpointIndex e, Instant begin);
 std::string risk_text(const FaultRecord& fault); ///< to be appended to the reason
-/// Could `e` take the primary over: a standby that answers, with a passing application, not excluded.
+/// `e` has a standby that answers and a passing application, and is not excluded.
+bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// Could `e` take the primary over: it has a standby that is no superseded primary.
 bool can_take_over(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 RunbookView runbook_view(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims);
 std::vector<SiteClaim> claims_of(const ServiceState& s, const ServiceContext& c);

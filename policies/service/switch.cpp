@@ -1,10 +1,11 @@
 // The stage that decides when the runbook starts, and where it leads (L12, L15 to L17).
 #include "config/sentence.hpp"
-#include "policies/service/danger.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
-#include "policies/service/rules.hpp"
+#include "policies/service/shared_database.hpp"
+#include "policies/service/standbys.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
@@ -27,58 +28,7 @@ bool application_fails(const ServiceContext& c, EndpointIndex e) {
     return a.application == Readiness::unready;
 }
 
-bool can_take_over(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const EndpointState& state = s.endpoints[e];
-    if (state.excluded || state.assessment.application != Readiness::ready || group_fails(state))
-        return false;
-    bool standby = false;
-    c.each_stateful(e, [&](const MemberState& m) {
-        const RoleTrack& claim = m.health.claim;
-        const bool young =
-            claim.ended != Instant{} && c.now.mono - claim.ended <= believed_for(m.spec.check->timing);
-        standby |= m.health.verdict() == Readiness::ready && claim.role == Role::standby && young;
-    });
-    return standby;
-}
-
 namespace {
-
-/// The eligible standby with the least lag, ties by order (L15).
-std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceContext& c) {
-    std::optional<EndpointIndex> best;
-    const auto lag = [&](EndpointIndex e) { return lag_of(c, e).value_or(Duration::max()); };
-    for (EndpointIndex e : std::get<ActivePassive>(c.service.policy).order) {
-        if ((s.followed && s.followed->endpoint == e) || !can_take_over(s, c, e)) continue;
-        if (!best || lag(e) < lag(*best)) best = e;
-    }
-    return best;
-}
-
-/// What keeps a switch from starting by itself at any time; empty: nothing does.
-std::string needs_a_person_anyway(const ServiceState& s, const ServiceContext& c, SwitchCause cause,
-                                  EndpointIndex to) {
-    if (c.service.failover == Service::Failover::approval)
-        return c.datacenter(to) + " can take over and waits for your approval";
-    if (c.votes && !c.service.hooks.empty() && !runs_hooks(s, c, to, false))
-        return "no name server that may run the hooks is heard";
-    if (std::string why = records_do_not_answer(c); !why.empty()) return why;
-    if (cause == SwitchCause::application_down) {
-        const auto fence = c.service.hooks.find(Hook::Step::fence);
-        if (fence == c.service.hooks.end() || !fence->second.required) return database_runs_on();
-    }
-    return rpo_guard(s, c, to).value_or("");
-}
-
-/// The same now: in a hold window with `also_failover`, and while nothing can be stored, a person is asked
-/// who would not be otherwise.
-std::string needs_a_person(const ServiceState& s, const ServiceContext& c, SwitchCause cause,
-                           EndpointIndex to) {
-    std::string always = needs_a_person_anyway(s, c, cause, to);
-    if (always.empty()) always = cannot_be_stored(c);
-    if (!always.empty()) return always;
-    const auto window = hold_window(c.model.rules, c.now.wall, Held::failover);
-    return window ? window->text() : "";
-}
 
 /// A database has one switch at a time, whichever service began it (L15). One that would only ask for an
 /// approval leaves it to the others to ask, or to go on without.
@@ -120,17 +70,49 @@ class Stage {
         if (!d_.running) take_over();
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
-        if (needs_reason() && !cause_holds(*d_.running, s_, c_, claims_)) { // not known yet
-            if (!d_.running->fence_begun) return probe_source();
-            // The first try may have stopped the primary, so a person is asked in the end.
-            const Instant asks = c_.now.at(d_.running->step_since) + c_.service.no_primary_hold;
-            if (!d_.running->approved && c_.now.mono < asks) return due(asks), probe_source();
-        }
+        prefer_most_advanced();
         advance_runbook();
+    }
+
+    /// What keeps a switch to `to` from beginning by itself.
+    Blockers at_start(SwitchCause cause, EndpointIndex to, const std::string& unproved = {}) {
+        const auto from = seat(s_, c_);
+        const Switch draft{.cause = cause, .from = from ? c_.datacenter(*from) : "", .to = c_.datacenter(to)};
+        Blockers all = blockers(GateStep::start, draft, {s_, c_, claims_, unproved});
+        await(all);
+        return all;
+    }
+
+    void await(const Blockers& all) {
+        for (const Blocker& b : all) {
+            if (b.accepted) continue;
+            if (b.due) due(*b.due);
+            d_.notes.look.insert(d_.notes.look.end(), b.look.begin(), b.look.end());
+        }
+    }
+
+    /// With synchronous replication the positions after the failure, or after the fence, choose the target. One
+    /// that an operator has named or approved never changes (L16).
+    void prefer_most_advanced() {
+        Switch& running = *d_.running;
+        if (!by_itself(running) || d_.hook_running || running.promotion_begun || !running.given_up.empty() ||
+            running.step > SwitchStep::promote)
+            return;
+        const auto better = more_advanced_standby(running, s_, c_);
+        if (!better) return;
+        const std::string from = std::exchange(running.to, c_.datacenter(*better));
+        if (c_.service.hooks.contains(Hook::Step::prepare)) running.step = SwitchStep::prepare;
+        running.step_since = c_.now.wall;
+        d_.durable = true;
+        d_.notes
+            .say(c_, Change::switch_step, Severity::warning,
+                 "the database in " + running.to + " has more than the one in " + from + ", and is promoted instead")
+            .subject = running.id;
     }
 
     void end_waiting(const std::string& why) {
         d_.notes.say(c_, Change::switch_obsolete, Severity::info, why).subject = d_.running->id;
+        d_.ended = {d_.running->id, d_.running->to, d_.running->cause, false, why};
         d_.running.reset();
         d_.durable = true;
     }
@@ -198,7 +180,10 @@ class Stage {
         if (!waits() || !s_.followed) return;
         Switch& running = *d_.running;
         const SiteClaim& site = claims_[s_.followed->endpoint];
-        if (!running.by_primary || s_.claimed || c_.doubt || !site.ended() || !site.known) return;
+        if (!running.by_primary || s_.claimed || c_.doubt || !site.known) return;
+        const Blockers all = blockers(GateStep::promote, running, {s_, c_, claims_});
+        await(all);
+        if (std::ranges::count(all, Blocker::Id::old_primary, &Blocker::id) > 0) return;
         running.by_primary = false;
         running.failure.clear();
         running.step = running.resume;
@@ -220,8 +205,6 @@ class Stage {
         if (touched || running.cause >= SwitchCause::requested_failover) return;
         if (another_can_take_over()) return;
         if (std::ranges::any_of(claims_, &SiteClaim::dark)) return; // would be asked about again
-        if (const auto window = hold_window(c_.model.rules, c_.now.wall, Held::failover))
-            due(c_.now.at(window->until));
         SwitchCause cause = running.cause;
         const bool follows = c_.service.follows_primary();
         if (follows || s_.active) {
@@ -232,15 +215,19 @@ class Stage {
             if (o.loses_primary() && follows) cause = SwitchCause::primary_gone;
         }
         const auto to = follows ? best_standby(s_, c_) : c_.endpoint_in(running.to);
-        if (to && needs_a_person(s_, c_, cause, *to).empty())
+        if (to && needs_operator(at_start(cause, *to)).empty())
             end_waiting("no approval is needed any more, so the switch is decided anew");
     }
 
     /// The person is asked about a standby that has failed since, or that cannot be read, while another one
-    /// is well.
+    /// is well; or another one has more of a synchronous primary's commits.
     bool another_can_take_over() {
         const auto to = c_.endpoint_in(d_.running->to);
         if (!c_.service.follows_primary() || !to) return false;
+        if (const auto ahead = more_advanced_standby(*d_.running, s_, c_)) {
+            end_waiting("the database in " + c_.datacenter(*ahead) + " has more than the one in " + d_.running->to);
+            return true;
+        }
         if (!target_failed(s_, c_, *to) && !stays_unreadable(c_, *to)) return false;
         const auto better = best_standby(s_, c_);
         if (!better || better == to) return false;
@@ -272,10 +259,13 @@ class Stage {
         if (!to || left_to_another_node(s_, c_, *to)) return; // it goes where the primary is then
         const bool application = o.kind == Outage::Kind::application_down;
         const SwitchCause cause = application ? SwitchCause::application_down : SwitchCause::primary_gone;
-        const bool asks = !o.person.empty() || !needs_a_person(s_, c_, cause, *to).empty();
-        const Instant when = asks ? o.asks : o.starts;
+        const Blockers all = at_start(cause, *to, o.person);
+        const std::string wait = needs_operator(all);
+        const Instant when = wait.empty() ? o.starts : o.asks;
         if (c_.now.mono < when) return due(when);
-        if (!left_to_another(s_, c_, asks)) begin(cause, *to, o.what, o.person);
+        const auto is_read = [](const Blocker& b) { return !b.look.empty(); }; // its position may change the target
+        if (std::ranges::none_of(all, is_read) && !left_to_another(s_, c_, !wait.empty()))
+            begin(cause, *to, o.what, wait);
     }
 
     /// Active/passive without `follow`: only where hooks, an approval or the RPO guard stand between.
@@ -290,7 +280,7 @@ class Stage {
             s_.endpoints[*to].group_verdict != Readiness::ready)
             return;
         if (left_to_another_node(s_, c_, *to)) return;
-        const bool free = needs_a_person(s_, c_, SwitchCause::site_down, *to).empty();
+        const bool free = needs_operator(at_start(SwitchCause::site_down, *to)).empty();
         if (free && c_.service.hooks.empty()) return; // the latch moves it
         // Where the runbook touches data, what can come back by itself has the time to do so (L15).
         const Outage o =
@@ -299,13 +289,12 @@ class Stage {
         if (c_.votes && free && asks && c_.now.mono < o.asks) return due(o.asks); // The others may catch up.
         if (o.kind != Outage::Kind::none && !asks && c_.now.mono < o.starts) return due(o.starts);
         begin(SwitchCause::site_down, *to,
-              c_.datacenter(*s_.active) + " is down: " + unfit_reason(s_, c_, *s_.active), o.person);
+              c_.datacenter(*s_.active) + " is down: " + unfit_reason(s_, c_, *s_.active),
+              needs_operator(at_start(SwitchCause::site_down, *to, o.person)));
     }
 
-    void begin(SwitchCause cause, EndpointIndex to, std::string reason, const std::string& person) {
+    void begin(SwitchCause cause, EndpointIndex to, std::string reason, const std::string& wait) {
         const auto from = seat(s_, c_);
-        std::string wait = needs_a_person(s_, c_, cause, to);
-        if (wait.empty()) wait = person;
         if (from && only_played(c_, *from)) return stay_in_drill(to, reason, wait);
         d_.running = new_switch(c_.service, cause, switch_epoch(s_, c_), from ? c_.datacenter(*from) : "",
                                 c_.datacenter(to), std::move(reason), wait, c_.now);
@@ -336,6 +325,10 @@ class Stage {
     /// Before the next step, the site that is left is probed once more.
     void probe_source() {
         const Switch& running = *d_.running;
+        if (const auto from = seat(s_, c_); from && !running.given_up.empty() && running.stepped && !d_.hook_running)
+            return c_.each_member(*from, [&](const MemberState& m) {
+                if (m.health.last.begun < c_.now.at(*running.stepped)) d_.notes.look.push_back(m.id);
+            });
         if (!s_.followed || d_.hook_running || running.step > SwitchStep::promote) return;
         if (running.step == SwitchStep::awaiting_approval) return;
         const bool promotes = running.step == SwitchStep::promote;
@@ -352,6 +345,10 @@ class Stage {
         RunbookStep step = advance(*d_.running, d_.hook_running, view_of(*d_.running, s_, c_, claims_));
         d_.durable |= step.changed;
         d_.hooks = std::move(step.hooks);
+        await(step.blockers);
+        if (step.ended)
+            d_.ended = {d_.running->id, d_.running->to, d_.running->cause, d_.running->step == SwitchStep::done,
+                        step.transitions.back().reason};
         std::ranges::move(step.transitions, std::back_inserter(d_.notes.transitions));
         const SwitchStep is = d_.running->step;
         const bool moved = was < SwitchStep::after_failover && is >= SwitchStep::after_failover &&

@@ -1,7 +1,8 @@
 #include "policies/service/switch_view.hpp"
 
-#include "policies/service/danger.hpp"
+#include "policies/service/gate.hpp"
 #include "policies/service/outage.hpp"
+#include "policies/service/standbys.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -19,6 +20,10 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
     if (target.serves_group) return false;
     if (target.assessment.application == Readiness::unready) return true;
     if (!c.service.follows_primary()) return target.readiness == Readiness::unready && !target.last_resort;
+    return target_down(c, to);
+}
+
+bool target_down(const ServiceContext& c, EndpointIndex to) {
     bool any = false, alive = false;
     c.each_stateful(to, [&](const MemberState& m) {
         any = true;
@@ -27,9 +32,39 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
     return any && !alive;
 }
 
+std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from) {
+    if (running.fenced) return c.now.at(*running.fenced);
+    return witness_of(c, from).lapses ? std::nullopt : primary_lost(c, from);
+}
+
+namespace {
+
+/// A database there has been the primary, and none serves as that now, by its verdict.
+bool primary_failed(const ServiceContext& c, EndpointIndex from) {
+    const SiteClaim site = claim_of(from, c.bound[from], c.members, c.now.mono);
+    const bool had = c.any_member(from, [](const MemberState& m) { return m.health.claim.was_primary; });
+    return had && (site.ended() || target_down(c, from));
+}
+
+/// The old primary serves, by a probe that began after the last step.
+bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex from) {
+    const SiteClaim site = claim_of(from, c.bound[from], c.members, c.now.mono);
+    const bool later = !running.stepped || site.latest_begun >= c.now.at(*running.stepped);
+    const bool writes = site.databases == 0 || (site.fresh && site.serves && !site.read_only && later);
+    return writes && !application_fails(c, from);
+}
+
+} // namespace
+
+bool source_is_healthy(const ServiceState& s, const ServiceContext& c, EndpointIndex from) {
+    if (application_fails(c, from) || group_fails(s.endpoints[from])) return false;
+    if (!c.service.follows_primary()) return s.endpoints[from].readiness != Readiness::unready;
+    return !primary_failed(c, from) && !s.another_history;
+}
+
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
-    const SwitchStep next = running.step == SwitchStep::awaiting_approval ? running.resume : running.step;
-    return c.votes && running.fence_begun && !s.hook_running && next == SwitchStep::fence;
+    return (c.votes || !running.fence_failure.empty()) && running.fence_begun && !s.hook_running &&
+           running.next_step() == SwitchStep::fence;
 }
 
 Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c) {
@@ -51,10 +86,6 @@ bool seen_since_last_step(const Switch& running, const ServiceState& s, const Se
 }
 
 namespace {
-
-bool by_itself(const Switch& running) {
-    return running.operator_name.empty() && running.step != SwitchStep::awaiting_approval;
-}
 
 std::optional<bool> primary_stays_gone(const Switch& running, const ServiceState& s, const ServiceContext& c,
                                        std::span<const SiteClaim> claims) {
@@ -108,7 +139,9 @@ std::optional<bool> cause_holds(const Switch& running, const ServiceState& s, co
 
 std::optional<bool> source_claims(const Switch& running, const ServiceContext& c, const SiteClaim& site) {
     const Instant since = running.stepped ? c.now.at(*running.stepped) : Instant{};
-    if (site.fresh) return site.latest_begun >= since ? std::optional(true) : std::nullopt;
+    // A fence may leave the server running read-only.
+    if (site.fresh)
+        return site.latest_begun >= since ? std::optional(!running.fenced || !site.read_only) : std::nullopt;
     if (site.unconfirmed || site.back_unseen()) return true;
     if (!running.fenced) return site.judged || site.known ? std::optional(false) : std::nullopt;
     bool answered = false, probed = true;
@@ -124,44 +157,28 @@ std::optional<bool> source_claims(const Switch& running, const ServiceContext& c
 RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceContext& c,
                     std::span<const SiteClaim> claims) {
     RunbookView view{.service = c.service, .now = c.now};
-    const auto to = c.endpoint_in(running.to);
+    view.gate = [&running, &s, &c, claims](GateStep step) { return blockers(step, running, {s, c, claims}); };
+    view.danger = [&running, &s, &c, claims] { return danger_of(s, c, running, claims); };
+    const auto to = c.endpoint_in(running.to), left = seat(s, c);
     view.cause_holds = cause_holds(running, s, c, claims).value_or(true);
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
         view.target_failed = target_failed(s, c, *to);
-        view.guard = rpo_guard(s, c, *to);
         view.lag = lag_of(c, *to);
-        // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
-        if (running.data_judged && !lag_exceeds(c, *to)) view.guard.reset();
     }
-    if (view.repeats_fence && !view.guard && !cause_holds(running, s, c, claims))
-        view.guard = "the fence of " + running.from +
-                     " was interrupted, and it is not known whether it is still needed";
-    const auto left = seat(s, c);
-    view.source_well =
-        left && s.endpoints[*left].readiness != Readiness::unready && !group_fails(s.endpoints[*left]);
+    if (left) {
+        const EndpointState& source = s.endpoints[*left];
+        view.source_well = source.readiness != Readiness::unready && !group_fails(source);
+        view.source_failed = primary_failed(c, *left);
+        view.source_lost = running.fenced ? site_is_silent(c, *left) : site_gone(c, *left);
+        view.source_serves = source_serves(running, c, *left);
+    } else view.source_well = false;
     if (!c.service.follows_primary()) {
         view.role_arrived = true;
         return view;
     }
     const std::string& at = s.followed ? c.datacenter(s.followed->endpoint) : running.from;
     view.role_arrived = at == running.to;
-    if (s.followed) view.source_claims = source_claims(running, c, claims[s.followed->endpoint]);
-    // Another name server may be the first to notice that the old primary is back.
-    if (c.votes && s.followed && view.source_claims == false && by_itself(running) &&
-        !claims[s.followed->endpoint].answers && database_is_disputed(c, s.followed->endpoint))
-        view.source_claims.reset();
-    const Danger danger = danger_of(s, c, running, claims);
-    view.danger = danger.text();
-    view.flags = danger.flags();
-    for (const SiteClaim& k : claims)
-        if (k.dark && k.endpoint != left) // of the site that is left its claim and the danger tell
-            view.dark += (view.dark.empty() ? "" : " and ") + c.datacenter(k.endpoint);
-    for (const SiteClaim& k : claims) // a primary that appears anywhere ends the race before it is a race
-        view.unsettled |=
-            k.fresh && continues(k, s.followed) && (!s.followed || k.endpoint != s.followed->endpoint);
-    const bool accepted = to && running.blind && claims[*to].mute; // as it is: nobody will see more
-    view.unsettled |= to && !claims[*to].answers && !accepted;
     view.still_there = s.claimed && at == running.from;
     view.role_elsewhere = at != running.to && at != running.from;
     return view;

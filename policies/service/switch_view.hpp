@@ -19,8 +19,21 @@ inline bool group_fails(const EndpointState& e) { return e.group_verdict == Read
 /// fails.
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
-/// In a cluster a fence that has begun may be tried again much later: on another node, after a restart, or
-/// when the etcd answers again. The primary may be back by then (L28).
+/// All databases there are down.
+bool target_down(const ServiceContext& c, EndpointIndex to);
+
+/// No operator has asked for the switch or approved it, and it does not wait for one.
+inline bool by_itself(const Switch& running) { return running.operator_name.empty() && !running.waits(); }
+
+/// From when on the standbys get nothing more from the primary in `from`; unset: they may still.
+std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from);
+
+/// The datacenter that is left serves: its application does not fail, and its database accepts connections as the
+/// primary, if it has one. A switch that is requested now is a planned one.
+bool source_is_healthy(const ServiceState& s, const ServiceContext& c, EndpointIndex from);
+
+/// A fence may be tried again much later: after it failed, or in a cluster on another node, after a restart, or
+/// when the etcd answers again. The primary may be back by then (L17, L28).
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c);
 
 /// Returns from when on a probe of this member counts for the next step.

@@ -1,6 +1,7 @@
 // The turn itself: the stages in their order, and what of the result is new to the world.
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/superseded.hpp"
 
 #include <algorithm>
 #include <array>
@@ -147,12 +148,14 @@ static void expect_sound(const ServiceState& s, const ServiceContext& c) {
     expect(!s.no_primary_critical || s.no_primary, "no primary is critical only while there is none");
     expect(!s.hook_running || s.running, "a hook runs for a switch");
     expect(!s.rejoin_running || s.rejoin, "a rejoin hook runs for a rejoin");
+    expect(!s.followed || !s.endpoints[s.followed->endpoint].superseded, "no replaced primary is followed");
     expect(s.primaries.size() != 1, "one primary is not several");
 }
 
 /// True: a fresh claim of the followed site is confirmed.
 static bool follow_primary(Turn& t) {
     if (!t.c.service.follows_primary()) return false;
+    end_supersessions(t);
     t.claims = claims_of(t.s, t.c);
     // The record of the other name servers goes before this one's first choice (L27).
     const bool asks = t.c.votes && !t.s.followed &&
@@ -224,6 +227,8 @@ static bool told(const Effects& out) {
 Effects end_turn(Turn& t) {
     for (EndpointState& e : t.s.endpoints) e.last_resort_told &= e.last_resort;
     t.s.fault_of_ours.clear();
+    run_preflight(t);
+    watch_commits(t);
     watch_redundancy(t);
     watch_divergence(t);
     bool opened = !t.was_served && t.s.served;

@@ -1,0 +1,211 @@
+// What the facts of a passing database come to: its primary's samples, its lag, and what it testifies (L15, L16).
+#include "policies/engine/state.hpp"
+#include "policies/service/switch_view.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace fairway::policies {
+
+namespace {
+
+std::string_view host_of(std::string_view target) { return target.substr(0, target.rfind(':')); }
+
+/// The servers among which a standby's primary is looked for: those of one of its services.
+class Peers {
+  public:
+    Peers(const ServiceContext& c, const MemberState& standby, const Facts& facts)
+        : c_(c), standby_(standby), facts_(facts) {
+        const auto slot = static_cast<MemberSlot>(&standby - c.members.data());
+        each_check([&](EndpointIndex, const BoundCheck& b) {
+            if (std::ranges::find(b.members, slot) != b.members.end()) check_ = b.check;
+        });
+    }
+
+    /// Null: there is none, or nothing tells which of several it is.
+    const MemberState* primary(const ServiceState& s) const {
+        const auto place = seat(s, c_);
+        const MemberState* best = nullptr;
+        std::tuple<bool, bool, bool, std::optional<std::uint64_t>, std::optional<Instant>> highest;
+        unsigned serving = 0;
+        each([&](EndpointIndex e, const MemberState& m) {
+            if (s.followed && e != place) return;
+            const RoleTrack& claim = m.health.claim;
+            const PrimaryTrack* track = track_of(m);
+            const bool named = is_upstream(m), serves = claim.role == Role::primary && !claim.unclaimed;
+            if (!named && !track) return;
+            serving += serves;
+            const auto rank = std::tuple(named, serves, e == place, claim.epoch,
+                                         track ? track->newest() : std::nullopt);
+            if (!best || rank > highest) best = &m, highest = rank;
+        });
+        const bool shards = serving > 1 && facts_.system.empty() && facts_.log.empty() && !std::get<0>(highest);
+        return shards ? nullptr : best;
+    }
+
+    /// Whether the standby provably receives from this primary. A pooler has another port on the same host.
+    bool is_upstream(const MemberState& m) const {
+        if (facts_.upstream.empty() || m.health.claim.known != Role::primary) return false;
+        if (!m.replication.server.empty()) return facts_.upstream == m.replication.server;
+        const std::string target = m.spec.target_text();
+        if (facts_.upstream == target) return true;
+        bool only = host_of(facts_.upstream) == host_of(target) &&
+                    host_of(standby_.spec.target_text()) != host_of(target);
+        each([&](EndpointIndex, const MemberState& other) {
+            only = only && (&other == &m || host_of(other.spec.target_text()) != host_of(target));
+        });
+        return only;
+    }
+
+  private:
+    template<class F> void each_check(F f) const {
+        for (EndpointIndex e = 0; e < c_.bound.size(); ++e)
+            for (auto* tier : {&c_.bound[e].application, &c_.bound[e].stateful})
+                for (const BoundCheck& b : *tier) f(e, b);
+    }
+
+    /// The others of the same system; without an identifier, of the same check.
+    template<class F> void each(F f) const {
+        each_check([&](EndpointIndex e, const BoundCheck& b) {
+            for (const MemberSlot slot : b.members) {
+                const MemberState& m = c_.members[slot];
+                const bool same = m.health.claim.system == facts_.system &&
+                                  (!facts_.system.empty() || b.check == check_);
+                if (same && &m != &standby_) f(e, m);
+            }
+        });
+    }
+
+    const PrimaryTrack* track_of(const MemberState& m) const {
+        const auto found = c_.tracks->find({facts_.system, track_name(m.spec)});
+        return found == c_.tracks->end() || found->second.log() != facts_.log ? nullptr : &found->second;
+    }
+
+    const ServiceContext& c_;
+    const MemberState& standby_;
+    const Facts& facts_;
+    CheckIndex check_ = 0;
+};
+
+/// A position that falls is that of another history: only kinds whose log never falls within one epoch can tell
+/// (L13). It stays another history when its own writes pass the old position: only a database that has stopped in
+/// between may be the old one again.
+void sample_primary(PrimaryTracks& tracks, MemberState& m, const Observation& seen) {
+    const Facts& f = seen.facts;
+    PrimaryTrack& track = tracks[{f.system, track_name(m.spec)}];
+    const CheckKind& kind = m.spec.check->kind;
+    const bool never_falls =
+        std::holds_alternative<PostgresCheck>(kind) || std::holds_alternative<PatroniCheck>(kind);
+    if (!m.fallen && never_falls) m.fell_from = track.minute_before(f.epoch).value_or(0);
+    const bool goes_on = m.health.last.facts.role == Role::primary;
+    m.fallen = *f.position < m.fell_from || (m.fallen && goes_on);
+    if (!m.fallen) track.sample(seen.ended, *f.position, f.epoch, f.log);
+}
+
+void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m, const Observation& seen) {
+    const Facts& f = seen.facts;
+    Replication& r = m.replication;
+    if (is_upstream && f.told_position && f.told_ago) {
+        track.relay(seen.ended - *f.told_ago, *f.told_position, f.epoch);
+        if (!r.testimony || r.testimony->after < seen.begun - *f.told_ago)
+            r.testimony = Testimony{seen.begun - *f.told_ago, seen.ended - *f.told_ago};
+    }
+    const bool same_epoch = !f.epoch || !track.epoch() || f.epoch == track.epoch();
+    const bool grew = r.read && m.position < f.position;
+    if (same_epoch && track.note_received(*f.position) && grew) r.testimony = Testimony{*r.read, seen.ended};
+    if (same_epoch && (grew || track.is_at(*f.position))) r.moved = seen.ended;
+    m.lag = track.behind(*f.position);
+    if (m.lag) m.lag->basis = Lag::Basis::positions;
+}
+
+/// The only primary with this identifier, which another service probes; null: there is none, or several.
+const PrimaryTrack* namesake(const PrimaryTracks& tracks, const Facts& f) {
+    constexpr int most_compared = 16;
+    const PrimaryTrack* only = nullptr;
+    auto at = f.system.empty() ? tracks.end() : tracks.lower_bound({f.system, ""});
+    for (int n = 0; n < most_compared && at != tracks.end() && at->first.first == f.system; ++n, ++at) {
+        if (at->second.epoch() < f.epoch) continue;
+        if (std::exchange(only, &at->second)) return nullptr;
+    }
+    return only;
+}
+
+/// Of a standby whose service knows no position of its primary.
+std::optional<Lag> hearsay(PrimaryTracks& tracks, const MemberState& m, const Observation& seen) {
+    const Facts& f = seen.facts;
+    const PrimaryTrack* track = namesake(tracks, f);
+    if (!track && !f.system.empty()) {
+        PrimaryTrack& upstream = tracks[{"upstream of " + f.system, track_name(m.spec)}];
+        if (f.told_position && f.told_ago) upstream.relay(seen.ended - *f.told_ago, *f.told_position, f.epoch);
+        track = &upstream;
+    }
+    auto lag = track ? track->behind(*f.position) : std::nullopt;
+    if (!lag && f.lag) lag = Lag{.time = *f.lag, .sampled = seen.ended};
+    if (lag) lag->basis = Lag::Basis::hearsay;
+    return lag;
+}
+
+} // namespace
+
+void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now) {
+    const Facts& f = seen.facts;
+    const bool positions = reports_position(m.spec, f);
+    if (m.services.empty() || (!positions && !f.lag)) return; // one that reports nothing keeps what it had
+    const auto follows = std::ranges::find_if(m.services, [&](auto s) { return services[s].followed.has_value(); });
+    const ServiceState& s = services[follows == m.services.end() ? m.services.front() : *follows];
+    const ServiceContext c = context(s.index, now);
+    if (!positions) {
+        // Many products count the time since their primary died, in which nothing was written.
+        if (!s.followed || !primary_lost(c, s.followed->endpoint))
+            m.lag = Lag{.time = *f.lag, .sampled = seen.ended};
+        return;
+    }
+    const Peers peers(c, m, f);
+    const MemberState* primary = peers.primary(s);
+    PrimaryTrack* track = primary ? &tracks[{f.system, track_name(primary->spec)}] : nullptr;
+    m.lag.reset();
+    if (track && track->log() == f.log) compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
+    if (!m.lag) m.lag = hearsay(tracks, m, seen);
+}
+
+MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
+    const Facts& f = seen.facts;
+    const bool primary = f.role == Role::primary, positions = reports_position(m.spec, f);
+    if (primary && positions) sample_primary(tracks, m, seen);
+    if (primary) m.lag.reset();
+    else measure_lag(m, seen, now);
+    if (m.lag) m.lags.note(seen.ended, m.lag->time);
+    if (f.position) {
+        if (m.position && *f.position > *m.position) m.advanced = seen.ended;
+        m.position = f.position;
+    }
+    Replication& r = m.replication;
+    r.read = positions && !primary ? std::optional(seen.begun) : std::nullopt;
+    r.server = f.server;
+    r.in_transactions = f.counts_transactions;
+    if (primary) r.awaits_standby = f.awaits_standby;
+    r.stuck = commit_failure(m, f).empty() ? std::nullopt : std::optional(r.stuck.value_or(seen.ended));
+    m.synchronous = f.synchronous;
+    if (f.role == Role::standby && f.epoch) m.follows_epoch = std::max(m.follows_epoch.value_or(0), *f.epoch);
+    if (f.behind) m.lags.note(seen.ended, *f.behind);
+    if (f.replicates == false) m.unlinked = m.unlinked.value_or(seen.ended);
+    else if (f.replicates) m.unlinked.reset();
+
+    const Requirements& want = m.spec.check->requirements;
+    // Readers see what is applied, which the product's own figure tells, and not what is received.
+    const auto lag = std::max(m.lag ? std::optional(m.lag->time) : std::nullopt, f.lag);
+    const bool role = !want.role || f.role == want.role, quorum = !want.quorum || f.quorum != false;
+    // A standby whose replication stands falls behind by an unknown amount, which is within no limit (L1).
+    const bool stands = seen.reason == Reason::lag && f.role == Role::standby && !f.lag;
+    const bool keep_up = !want.max_lag || (!stands && (!lag || *lag <= *want.max_lag));
+    return {.meet = role && quorum, .keep_up = keep_up};
+}
+
+void Engine::State::forget_tracks() {
+    std::set<std::string> probed;
+    if (!tracks.empty())
+        for (const MemberState& m : members) probed.insert(track_name(m.spec));
+    std::erase_if(tracks, [&](const auto& track) { return !probed.contains(track.first.second); });
+}
+
+} // namespace fairway::policies

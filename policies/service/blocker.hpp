@@ -1,0 +1,81 @@
+// What stands in the way of a step of a switch (policies/service/gate.hpp).
+#pragma once
+
+#include "policies/observation.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace fairway::policies {
+
+/// What the gate is asked about.
+enum class GateStep : std::uint8_t {
+    start, ///< may a switch begin without an operator?
+    preflight,
+    prepare,
+    catch_up,
+    fence, ///< also the failback hook, which fences by itself
+    promote,
+    unfence,
+    after_failover,
+    rejoin,
+    routine_preflight
+};
+
+struct Blocker {
+    enum class Id : std::uint8_t {
+        // The old primary may accept writes.
+        unfenced,
+        old_primary,
+        old_primary_unseen,
+        primary_witnessed,
+        // Writes would be lost.
+        data_at_risk,
+        less_advanced,
+        not_caught_up,
+        // Something is not known.
+        never_passed,
+        unknown_site,
+        target_unseen,
+        reason_unconfirmed,
+        another_claim,
+        without_cluster,
+        // No switch begins by itself.
+        needs_approval,
+        no_runner,
+        no_required_fence,
+        not_storable,
+        hold_window,
+        outage_unproved,
+        cannot_commit,
+        not_ready,
+        hook_runs
+    };
+    /// The option that an approval needs to override it.
+    enum class Flag : std::uint8_t { none, accept_two_primaries, accept_unknown, without_cluster };
+    enum class Hold : std::uint8_t {
+        waits,   ///< until it is gone; no approval overrides it
+        patient, ///< an operator is asked after `no_primary_hold`
+        asks     ///< an operator is asked at once
+    };
+
+    Id id{};
+    Hold hold = Hold::asks;
+    std::string text; ///< a sentence
+    Flag flag = Flag::none;
+    std::string subject{}; ///< the datacenter that it is about, where an approval covers only that one
+    std::string first{};   ///< the next right act: "stop the database in east"
+    bool accepted = false; ///< by an operator, so it stops nothing
+    std::vector<MemberId> look{};  ///< probes that may clear it
+    std::optional<Instant> due{};  ///< when time alone may clear it
+
+    std::string key() const; ///< as it is stored in Switch::accepted: "unknown_site eu"
+};
+
+using Blockers = std::vector<Blocker>;
+
+/// The one that decides what a step does: the first that asks, else the first that stops it. Null: the step may go.
+const Blocker* foremost(const Blockers& all);
+
+} // namespace fairway::policies

@@ -1,0 +1,53 @@
+// The stage that reports a primary which answers and completes no write (L14).
+#include "policies/service/service.hpp"
+#include "policies/service/switch_view.hpp"
+
+namespace fairway::policies {
+
+namespace {
+
+/// The primary in `e` that completes no write; null: there is none, or one that does.
+const MemberState* stuck_primary(const ServiceContext& c, EndpointIndex e) {
+    const MemberState* stuck = nullptr;
+    for (const BoundCheck& b : c.bound[e].stateful) {
+        bool commits = false;
+        for (const MemberSlot slot : b.members) {
+            const MemberState& m = c.members[slot];
+            const Observation& last = m.health.last;
+            if (last.outcome == Outcome::fail || !last.facts.role) continue;
+            if (m.replication.stuck) stuck = &m;
+            else commits |= last.facts.role == Role::primary;
+        }
+        if (stuck && !commits) return stuck;
+        stuck = nullptr;
+    }
+    return nullptr;
+}
+
+} // namespace
+
+std::string commits_fail(const ServiceContext& c, EndpointIndex e) {
+    const MemberState* m = stuck_primary(c, e);
+    return m ? "the primary database in " + c.datacenter(e) + " (" + m->spec.target_text() +
+                   ") completes no write: " + commit_failure(*m, m->health.last.facts)
+             : "";
+}
+
+void watch_commits(Turn& t) {
+    if (!t.s.served) return;
+    const auto place = seat(t.s, t.c);
+    const bool moves = t.s.running && (t.s.running->fence_begun || t.s.running->promotion_begun);
+    const MemberState* m = place && !moves ? stuck_primary(t.c, *place) : nullptr;
+    // A promotion, and a standby that reconnects, hold writes for a moment.
+    const Instant told = m ? *m->replication.stuck + believed_for(m->spec.check->timing) : Instant::max();
+    if (m && t.c.now.mono < told) t.due(told);
+    const std::string text = t.c.now.mono < told ? "" : commits_fail(t.c, *place);
+    const bool was = !std::exchange(t.s.cannot_commit, text).empty();
+    if (!text.empty()) t.s.cannot_commit_since = *m->replication.stuck;
+    if (!text.empty() && !was)
+        t.say(Change::cannot_commit, Severity::critical, text).datacenter = t.datacenter(*place);
+    if (text.empty() && was)
+        t.say(Change::cannot_commit_over, Severity::info, "no primary database reports any more that it cannot commit");
+}
+
+} // namespace fairway::policies

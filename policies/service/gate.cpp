@@ -1,0 +1,378 @@
+#include "policies/service/gate.hpp"
+
+#include "policies/service/line.hpp"
+#include "policies/service/outage.hpp"
+#include "policies/service/rules.hpp"
+#include "policies/service/shared_database.hpp"
+#include "policies/service/standbys.hpp"
+#include "policies/service/switch_view.hpp"
+#include "policies/service/unreadable.hpp"
+#include "policies/service/when.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// While a standby catches up, it and its primary are probed this often.
+constexpr Duration catch_up_probed_every = 500ms;
+
+class Gate {
+    using enum Blocker::Id;
+    using enum Blocker::Hold;
+    using Flag = Blocker::Flag;
+
+  public:
+    Gate(const Switch& w, const Evidence& e)
+        : w_(w), e_(e), s_(e.s), c_(e.c), from_(c_.endpoint_in(w.from)), to_(c_.endpoint_in(w.to)) {}
+
+    Blockers of(GateStep step) && {
+        switch (step) {
+        case GateStep::start: check_start(); break;
+        case GateStep::preflight: break; // it changes nothing
+        case GateStep::routine_preflight: check_routine(); break;
+        case GateStep::rejoin: check_rejoin(); break;
+        case GateStep::after_failover: check_hooks(); break;
+        case GateStep::unfence: check_rollback(); break;
+        default: check_forward(step);
+        }
+        return std::move(all_);
+    }
+
+    Blockers ahead() && {
+        if (!w_.given_up.empty()) check_rollback();
+        else {
+            check_never_passed();
+            check_forward(GateStep::promote);
+        }
+        check_records();
+        return std::move(all_);
+    }
+
+  private:
+    Blocker& add(Blocker::Id id, Blocker::Hold hold, std::string text, Flag flag = Flag::none,
+                 std::string subject = {}) {
+        Blocker& b = all_.emplace_back(Blocker{id, hold, std::move(text), flag, std::move(subject)});
+        b.accepted = hold != waits && std::ranges::find(w_.accepted, b.key()) != w_.accepted.end();
+        return b;
+    }
+    void add_if(Blocker::Id id, Blocker::Hold hold, std::string text) {
+        if (!text.empty()) add(id, hold, std::move(text));
+    }
+    bool follows() const { return c_.service.follows_primary(); }
+    bool has(Hook::Step step) const { return c_.service.hooks.contains(step); }
+
+    // ---- before a switch begins by itself
+
+    void check_start() {
+        const bool hooks = !c_.service.hooks.empty();
+        if (c_.service.failover == Service::Failover::approval)
+            add(needs_approval, asks,
+                e_.assumed ? "a person has to approve each failover, as configured"
+                           : w_.to + " can take over and waits for your approval");
+        if (e_.assumed) check_standstill();
+        else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false))
+            add(no_runner, asks, "no name server that may run the hooks is heard");
+        check_records();
+        if (w_.cause == SwitchCause::application_down && !requires_fence(c_.service))
+            add(no_required_fence, asks, database_runs_on());
+        if (c_.forgetful && hooks)
+            add(not_storable, asks,
+                "nothing can be saved to disk, so a restart would not know how far the switch had come");
+        if (const auto window = policies::hold_window(c_.model.rules, c_.now.wall, Held::failover))
+            add(Blocker::Id::hold_window, asks, window->text()).due = c_.now.at(window->until);
+        if (e_.assumed) return check_readiness();
+        check_witnesses();
+        if (from_ && has(Hook::Step::promote) && w_.cause != SwitchCause::application_down)
+            add_if(cannot_commit, asks, commits_fail(c_, *from_));
+        check_data();
+        check_ranking();
+        add_if(outage_unproved, asks, e_.unproved);
+    }
+
+    /// In these states no outage is judged at all.
+    void check_standstill() {
+        if (!s_.followed) add(not_ready, waits, "no primary has been seen yet");
+        if (s_.frozen) add(not_ready, waits, "changes are frozen");
+        if (c_.doubt) add(not_ready, waits, "nearly everything is silent, so this name server may be cut off itself");
+    }
+
+    /// What would stop the failover of a site that is only assumed to be lost.
+    void check_readiness() {
+        if (!from_) return;
+        if (s_.another_history) add(not_ready, waits, "the database in " + w_.from + " has another history");
+        add_if(never_passed, asks, mistyped(c_, *from_, SwitchCause::site_down));
+        if (!s_.primaries.empty()) add(another_claim, waits, "two databases take writes");
+        if (s_.running && !is_at_work(*s_.running))
+            add(not_ready, waits, "switch " + s_.running->id + " waits for your approval");
+        else if (const ServiceState* at_work = s_.running ? &s_ : switching_database(s_, c_))
+            add(not_ready, waits, "switch " + at_work->running->id + " is under way");
+        check_hooks();
+        check_sites();
+        add_if(outage_unproved, asks, cannot_prove_loss(c_, *from_));
+        const std::size_t before = all_.size();
+        if (to_) check_data();
+        else add(not_ready, waits, "no standby can take over");
+        // How far the others were behind is not known to one who has not seen the primary for so long.
+        if (const auto& since = e_.claims[*from_].unreadable; since && all_.size() > before)
+            all_.back().text = "the database in " + w_.from + " cannot be read since " +
+                               when(c_.now.wall_at(*since), c_.now.wall);
+        if (to_ && !preflight_text(s_, c_, *to_).empty())
+            add(not_ready, waits, "the preflight hook does not pass for " + w_.to);
+    }
+
+    void check_never_passed() {
+        std::string why = from_ ? mistyped(c_, *from_, w_.cause) : "";
+        if (!why.empty())
+            add(never_passed, asks, std::move(why), Flag::accept_unknown).first = "look at the configuration";
+    }
+
+    void check_records() {
+        std::string why = records_do_not_answer(c_);
+        if (!why.empty()) add(without_cluster, asks, std::move(why), Flag::without_cluster);
+    }
+
+    // ---- from prepare to promote
+
+    void check_forward(GateStep step) {
+        check_reason();
+        check_hooks();
+        if (step == GateStep::promote) check_fence(), check_old_primary();
+        check_witnesses();
+        check_data();
+        check_ranking();
+        check_sites();
+        check_claims();
+        if (step == GateStep::catch_up) check_catch_up();
+    }
+
+    void check_hooks() {
+        if (const ServiceState* other = rejoining_database(s_, c_))
+            add(hook_runs, waits, "the rejoin hook runs for " + other->rejoin->datacenter).due = c_.now.mono + 1s;
+    }
+
+    /// Until the fence begins, and before it is tried again, probes that began after the previous step confirm
+    /// the reason.
+    void check_reason() {
+        const bool again = repeats_fence(w_, s_, c_);
+        if ((w_.fence_begun && !again) || cause_holds(w_, s_, c_, e_.claims).has_value()) return;
+        // The first try may have stopped the primary, so an operator is asked in the end.
+        if (again)
+            add(reason_unconfirmed, patient,
+                "the fence of " + w_.from + " was interrupted, and it is not known whether it is still needed")
+                .accepted = w_.approved;
+        else add(reason_unconfirmed, waits, "the failure in " + w_.from + " is probed once more");
+    }
+
+    /// Silence does not prove that the primary is off: only the fence does.
+    void check_fence() {
+        if (w_.fenced || w_.from.empty() || !requires_fence(c_.service)) return;
+        const bool again = fence_ahead(w_, c_.service);
+        if (again && w_.fence_failure.empty()) return;
+        std::string text = fence_text(w_);
+        if (text.empty()) text = "the required fence of " + w_.from + " has not succeeded";
+        add(unfenced, again ? waits : asks, std::move(text), again ? Flag::none : Flag::accept_two_primaries)
+            .accepted = w_.fence_skipped;
+    }
+
+    /// What is known of the old primary: in the present where it is fresh, else with its age.
+    std::string old_primary_text(const SiteClaim& site) const {
+        const std::string database = "the database in " + w_.from;
+        if (site.fresh && site.serves && !site.read_only) return database + " still accepts writes";
+        if (site.fresh) return database + " still says that it is primary";
+        if (!site.was_primary) return "it is not known whether " + database + " accepts writes";
+        const MemberState* mute = unreadable_member(c_, site.endpoint);
+        return database + " was primary until " + when(c_.now.wall_at(site.claimed), c_.now.wall) +
+               ". Since then " + (mute ? refusal_cause(*mute) : "Fairway cannot reach it");
+    }
+
+    void check_old_primary() {
+        if (!follows() || !from_ || !s_.followed) return;
+        const SiteClaim& site = e_.claims[*from_];
+        std::optional<bool> claims = source_claims(w_, c_, site);
+        // Another name server may be the first to notice that the old primary is back.
+        if (c_.votes && claims == false && by_itself(w_) && !site.answers && database_is_disputed(c_, *from_))
+            claims.reset();
+        const bool fence = fence_ahead(w_, c_.service), stands = !site.ended() || site.back_unseen();
+        const Contradiction witness = w_.fenced || stands ? Contradiction{} : witness_of(c_, *from_);
+        if (stands && claims == false) return;
+        Blocker* b = nullptr;
+        if (stands || (!witness.text.empty() && !requires_fence(c_.service))) {
+            const std::string is = stands ? old_primary_text(site) : witness.text;
+            if (fence) b = &add(old_primary, waits, is + ". The fence hook has to stop it first");
+            else {
+                b = &add(old_primary, claims ? asks : patient,
+                         is + ". Promoting " + w_.to + (site.fresh ? " would" : " could") + " make two primaries",
+                         Flag::accept_two_primaries);
+                b->first = "stop the database in " + w_.from;
+                b->due = witness.lapses;
+            }
+        } else if (!claims && !fence) {
+            b = site.known ? &add(old_primary_unseen, patient,
+                                  "it is not known whether the database in " + w_.from + " still accepts writes")
+                           : &add(old_primary_unseen, patient, old_primary_text(site), Flag::accept_unknown);
+        }
+        if (b) b->accepted = w_.insisted;
+    }
+
+    void check_witnesses() {
+        const bool touches_data = has(Hook::Step::fence) || has(Hook::Step::promote);
+        if (!from_ || w_.requested() || w_.fenced || !touches_data) return;
+        const bool fails = application_fails(c_, *from_) || group_fails(s_.endpoints[*from_]);
+        if (fails && requires_fence(c_.service)) return;
+        Contradiction witness = witness_of(c_, *from_);
+        if (!witness.text.empty()) add(primary_witnessed, asks, std::move(witness.text)).due = witness.lapses;
+        else if (const auto heard = fails ? std::nullopt : witnesses_awaited(c_, *from_))
+            add(reason_unconfirmed, waits, "the standbys may still receive from " + w_.from).due = heard;
+    }
+
+    void check_data() {
+        // A planned switch proves by positions that nothing is lost. A failover may be approved with a loss.
+        const bool proves = w_.by_positions && (w_.cause != SwitchCause::requested_failover || w_.fence_begun);
+        // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
+        if (!to_ || proves || (w_.data_judged && !lag_exceeds(c_, *to_))) return;
+        auto risk = rpo_guard(s_, c_, *to_);
+        if (!risk) return;
+        const auto lag = lag_of(c_, *to_);
+        add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
+    }
+
+    /// With synchronous replication another standby may be the only one that has the last commits.
+    void check_ranking() {
+        if (!from_ || !to_ || w_.no_loss || w_.promotion_begun) return;
+        const auto since = positions_final(w_, c_, *from_);
+        if (!since) return;
+        Ranking r = rank_standbys(s_, c_, *from_, *to_, *since);
+        if (!r.complete)
+            add(less_advanced, patient, "it is not known yet which standby has the last commits").look =
+                std::move(r.unread);
+        else if (r.ahead)
+            add(less_advanced, asks,
+                "replication was synchronous, and the database in " + c_.datacenter(*r.ahead) +
+                    " has more than the one in " + w_.to + ". Acknowledged writes may be lost",
+                Flag::none, c_.datacenter(*r.ahead));
+        else if (r.incomparable)
+            add(less_advanced, asks,
+                "replication was synchronous, and the position of the database in " +
+                    c_.datacenter(*r.incomparable) + " is not known. Only it may have the last commits",
+                Flag::none, c_.datacenter(*r.incomparable));
+    }
+
+    /// A site that cannot be probed may hold a primary by now.
+    void check_sites() {
+        if (!follows()) return;
+        for (const SiteClaim& k : e_.claims) {
+            const std::string& site = c_.datacenter(k.endpoint);
+            const bool target = k.endpoint == to_;
+            if (k.endpoint == from_ || k.databases == 0) continue;
+            if (target && k.mute)
+                add(unknown_site, patient,
+                    "Fairway cannot read the database in " + site + ". It may not be able to take over",
+                    Flag::accept_unknown, site);
+            else if (k.dark || (k.unconfirmed && !target && !e_.assumed))
+                add(unknown_site, patient, "Fairway cannot reach " + site + ", which may have a primary, too",
+                    Flag::accept_unknown, site);
+            else if (target && !k.answers && !e_.assumed)
+                add(target_unseen, waits, "the database in " + site + " has not answered lately");
+        }
+    }
+
+    /// A primary that appears anywhere ends the race before it is one.
+    void check_claims() {
+        if (!follows()) return;
+        for (const SiteClaim& k : e_.claims)
+            if (k.fresh && continues(k, s_.followed) && k.endpoint != seat(s_, c_))
+                add(another_claim, waits, "the database in " + c_.datacenter(k.endpoint) + " reports that it is primary");
+    }
+
+    void check_catch_up() {
+        if (!from_ || !to_ || has_caught_up(s_, c_, *to_, c_.now.at(w_.step_since))) return;
+        Blocker& b = add(not_caught_up, waits, "the database in " + w_.to + " has not caught up with " + w_.from);
+        b.due = c_.now.mono + catch_up_probed_every;
+        const Instant begun = c_.now.at(w_.step_since), lately = c_.now.mono - catch_up_probed_every;
+        for (const EndpointIndex e : {*from_, *to_})
+            c_.each_stateful(e, [&](const MemberState& m) {
+                if (m.health.last.begun < std::max(begun, lately)) b.look.push_back(m.id);
+            });
+    }
+
+    // ---- the other hooks
+
+    /// The old primary gets its writes back only if the target is provably still a standby.
+    void check_rollback() {
+        expect(!w_.promotion_begun, "a promotion that may have happened is not rolled back");
+        check_hooks();
+        check_claims();
+        if (!to_ || c_.bound[*to_].stateful.empty()) return;
+        const Instant since = w_.stepped ? c_.now.at(*w_.stepped) : c_.now.at(w_.started);
+        std::vector<MemberId> unread;
+        bool standby = false;
+        c_.each_stateful(*to_, [&](const MemberState& m) {
+            if (m.health.last.begun < since) unread.push_back(m.id);
+            else standby |= m.health.last.facts.role == Role::standby || !reports_of(m.spec.check->kind).role;
+        });
+        if (standby && unread.empty() && !target_down(c_, *to_)) return;
+        add(target_unseen, target_down(c_, *to_) ? asks : patient,
+            "it is not known whether the database in " + w_.to + " is still a standby")
+            .look = std::move(unread);
+    }
+
+    /// The old primary is rewound only to a primary that is beyond doubt.
+    void check_rejoin() {
+        check_hooks();
+        const ServiceState* at_work = s_.running && !s_.running->waits() ? &s_ : switching_database(s_, c_);
+        if (at_work) add(hook_runs, waits, "switch " + at_work->running->id + " is under way");
+        if (c_.doubt || (follows() && (!s_.claimed || s_.another_history || !s_.primaries.empty())))
+            add(not_ready, waits, "it is not certain which database is the primary");
+    }
+
+    /// A preflight that fails because a site is down, or is being switched, would report nothing new.
+    void check_routine() {
+        check_hooks();
+        if (s_.running || switching_database(s_, c_)) add(hook_runs, waits, "a switch is under way");
+        const bool runs_none = c_.votes && (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness
+                                                                    : !c_.model.node.runbook);
+        if (runs_none) add(no_runner, waits, "this name server runs no hooks");
+        const bool well = follows() ? s_.claimed && can_take_over(s_, c_, *to_)
+                                    : usable_here(s_.endpoints[*from_]) && usable_here(s_.endpoints[*to_]);
+        if (!s_.served || !well) add(not_ready, waits, "no switch to " + w_.to + " is possible now");
+    }
+
+    const Switch& w_;
+    const Evidence& e_;
+    const ServiceState& s_;
+    const ServiceContext& c_;
+    std::optional<EndpointIndex> from_, to_;
+    Blockers all_;
+};
+
+} // namespace
+
+Blockers blockers(GateStep step, const Switch& w, const Evidence& e) { return Gate(w, e).of(step); }
+
+Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w, std::span<const SiteClaim> claims) {
+    const Evidence e{s, c, claims};
+    Danger danger{Gate(w, e).ahead()};
+    if (!w.given_up.empty()) return danger;
+    const auto to = c.endpoint_in(w.to);
+    if (to && c.service.follows_primary() && !w.by_positions) danger.loss = loss_of(s, c, *to);
+    danger.fence_again = !w.fence_failure.empty() && fence_ahead(w, c.service);
+    return danger;
+}
+
+std::string needs_operator(const Blockers& at_start) {
+    const auto first = std::ranges::find(at_start, Blocker::Hold::asks, &Blocker::hold);
+    return first == at_start.end() ? "" : first->text;
+}
+
+std::string automatic_is_off(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
+    if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
+    Switch draft{.cause = SwitchCause::primary_gone};
+    if (s.followed) draft.from = c.datacenter(s.followed->endpoint);
+    if (const auto to = best_standby(s, c)) draft.to = c.datacenter(*to);
+    const Blockers all = blockers(GateStep::start, draft, {.s = s, .c = c, .claims = claims, .assumed = true});
+    return all.empty() ? "" : all.front().text;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,118 @@
+#include "policies/service/shared_database.hpp"
+
+#include "policies/service/gate.hpp"
+#include "policies/service/outage.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// In some datacenter one primary was further than the other one was later, so they are copies of a database.
+bool are_clones(const ServiceContext& c, const ServiceContext& its, const std::string& system) {
+    const auto track_of = [&](const MemberState& m) {
+        const auto found = c.tracks->find({system, track_name(m.spec)});
+        return found == c.tracks->end() ? nullptr : &found->second;
+    };
+    bool differ = false;
+    for (EndpointIndex e = 0; c.tracks && e < c.bound.size(); ++e) {
+        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
+        if (!there) continue;
+        c.each_stateful(e, [&](const MemberState& ours) {
+            its.each_stateful(*there, [&](const MemberState& theirs) {
+                const PrimaryTrack *a = track_of(ours), *b = track_of(theirs);
+                differ |= a && b &&
+                          (a->was_ahead_of(*b, theirs.spec.check->timing.timeout) ||
+                           b->was_ahead_of(*a, ours.spec.check->timing.timeout));
+            });
+        });
+    }
+    return differ;
+}
+
+} // namespace
+
+ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
+    return {c.model, c.model.services[other], c.binding->services[other], c.members, c.overrides, c.doubt,
+            c.now, c.drill, c.all, c.binding, c.forgetful, c.votes, c.users, c.tracks};
+}
+
+bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
+    if (!c.binding || other.index == s.index) return false;
+    const auto& theirs = c.binding->databases[other.index];
+    const auto probed_by_both = [&](std::uint32_t own) { return std::ranges::binary_search(theirs, own); };
+    if (std::ranges::any_of(c.binding->databases[s.index], probed_by_both)) return true;
+    const std::string& its_name = c.model.services[other.index].database;
+    if (!c.service.database.empty() && !its_name.empty()) return c.service.database == its_name;
+    return s.followed && other.followed && !s.followed->system.empty() &&
+           s.followed->system == other.followed->system &&
+           !are_clones(c, context_of(c, other.index), s.followed->system);
+}
+
+void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c) {
+    for (EndpointIndex e = 0; c.service.stateful && e < c.bound.size(); ++e) {
+        auto& served = users.served[c.service.endpoints[e].datacenter];
+        if (c.bound[e].application.empty() || !application_fails(c, e)) served.insert(index);
+        else served.erase(index);
+    }
+}
+
+std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {
+    std::vector<ServiceIndex> others;
+    for (const ServiceState& o : c.all)
+        if (share_database(s, c, o)) others.push_back(o.index);
+    return others;
+}
+
+bool is_at_work(const Switch& s) {
+    return s.step != SwitchStep::awaiting_approval || s.fence_begun || s.stepped.has_value();
+}
+
+static const ServiceState* with_switch(const ServiceState& s, const ServiceContext& c, bool at_work) {
+    if (!c.users) return nullptr;
+    for (const ServiceIndex index : c.users->switching) {
+        const ServiceState& o = c.all[index];
+        if (o.running && (!at_work || is_at_work(*o.running)) && share_database(s, c, o)) return &o;
+    }
+    return nullptr;
+}
+
+const ServiceState* rejoining_database(const ServiceState& s, const ServiceContext& c) {
+    if (s.rejoin_running) return &s;
+    if (!c.users) return nullptr;
+    for (const ServiceIndex index : c.users->switching)
+        if (c.all[index].rejoin_running && share_database(s, c, c.all[index])) return &c.all[index];
+    return nullptr;
+}
+
+const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c) {
+    return with_switch(s, c, true);
+}
+
+bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
+    if (with_switch(s, c, false)) return true;
+    return std::ranges::any_of(c.all, [&](const ServiceState& other) {
+        const Service& service = c.model.services[other.index];
+        if (service.failover == Service::Failover::approval || !service.follows_primary() ||
+            !share_database(s, c, other))
+            return false;
+        const ServiceContext its = context_of(c, other.index);
+        const auto claims = claims_of(other, its);
+        const Outage outage = outage_of(other, its, claims);
+        return outage.kind != Outage::Kind::none && outage.person.empty() &&
+               automatic_is_off(other, its, claims).empty();
+    });
+}
+
+std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c) {
+    for (const ServiceState& other : c.all) {
+        if (!other.followed || !other.claimed || other.another_history || !other.primaries.empty()) continue;
+        if (!share_database(s, c, other)) continue;
+        const auto there = c.model.services[other.index].endpoints[other.followed->endpoint].datacenter;
+        if (const auto e = c.service.endpoint_in(there)) return e;
+    }
+    return std::nullopt;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,36 @@
+// Services that share a database. It has one followed datacenter and one switch at a time (L15).
+#pragma once
+
+#include "policies/service/service.hpp"
+
+namespace fairway::policies {
+
+/// The same moment, as another service sees it.
+ServiceContext context_of(const ServiceContext& c, ServiceIndex other);
+
+/// Whether `other` is one of sharing_database().
+bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
+
+/// Brings a service's part of DatabaseUsers::served up to date with its members.
+void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
+
+/// The other services of its database: they probe the same target, have the same `database`, or follow the same
+/// system without being known for its clones.
+std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
+
+/// Of those: the one whose switch is at work now. Null: none is.
+const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c);
+
+/// The service of the database, this one included, whose rejoin hook runs. Null: none does.
+const ServiceState* rejoining_database(const ServiceState& s, const ServiceContext& c);
+
+/// Has a switch done anything yet, or is it about to? One that only asks for an approval has not.
+bool is_at_work(const Switch& s);
+
+/// Another service of the same database has a switch, or would move it now without asking anybody.
+bool another_moves_it(const ServiceState& s, const ServiceContext& c);
+
+/// Where a service of the same database that sees its primary follows it, as an endpoint of this one (L15).
+std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c);
+
+} // namespace fairway::policies

@@ -1,0 +1,58 @@
+#include "policies/service/superseded.hpp"
+
+namespace fairway::policies {
+
+namespace {
+
+/// That a standby begins to receive changes no verdict, so nothing else would start a turn.
+constexpr Duration rejoined_checked_every = 1s;
+
+bool has_rejoined(const MemberState& m, const Followed& followed, Instant since) {
+    const Observation& last = m.health.last;
+    const Facts& f = last.facts;
+    const bool passes = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
+    if (!passes || last.begun < since || f.role != Role::standby || f.receives == false) return false;
+    if (!f.system.empty() && !followed.system.empty() && f.system != followed.system) return false;
+    if (!reports_position(m.spec, f)) return true;
+    if (f.epoch && followed.epoch && *f.epoch < *followed.epoch) return false;
+    const bool compared = m.lag && m.lag->basis == Lag::Basis::positions && m.lag->sampled >= since;
+    return compared && (f.receives == true || m.replication.moved > since);
+}
+
+} // namespace
+
+bool expect_promotion(ServiceState& s, EndpointIndex e, bool begun) {
+    if (!s.followed || s.followed->endpoint == e) return false;
+    if (begun) s.endpoints[e].superseded.reset();
+    return std::exchange(s.endpoints[e].promoted, begun) != begun;
+}
+
+void leave_primary(ServiceState& s, EndpointIndex to, Instant now) {
+    const bool moves = s.followed && s.followed->endpoint != to;
+    if (moves) s.followed_since = now;
+    if (s.endpoints[to].promoted)
+        for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+            if (std::exchange(s.endpoints[e].promoted, false) || (moves && s.followed->endpoint == e))
+                s.endpoints[e].superseded = now;
+    s.endpoints[to].superseded.reset();
+}
+
+void end_supersessions(Turn& t) {
+    if (!t.s.followed) return;
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+        EndpointState& state = t.s.endpoints[e];
+        if (!state.superseded) continue;
+        bool rejoined = false, stands_by = false, claims = false;
+        t.c.each_stateful(e, [&](const MemberState& m) {
+            rejoined |= has_rejoined(m, *t.s.followed, *state.superseded);
+            stands_by |= m.health.last.facts.role == Role::standby;
+            claims |= m.health.last.facts.role == Role::primary;
+        });
+        if (rejoined && !claims) {
+            state.superseded.reset();
+            t.noted = true;
+        } else if (stands_by) t.due(t.c.now.mono + rejoined_checked_every);
+    }
+}
+
+} // namespace fairway::policies
