@@ -103,7 +103,7 @@ pg_ctl_start() { # OPTIONS for postgres, which pg_ctl passes to a shell
 start_server() {
     report doing "starting the database"
     if [[ $start_command ]]; then
-        bash -c "$start_command" 9<&- || fail "start_command failed. Read the server's log."
+        bash -c "$start_command" 9<&- >>"$data/startup.log" 2>&1 || fail "start_command failed. See $data/startup.log."
     else
         pg_ctl_start '' || fail "the database does not start: $(tail -n 3 "$data/startup.log"). See $data/startup.log."
     fi

@@ -20,6 +20,7 @@ require() { sql_true "SELECT $1" || fail "$2"; }
 
 check_server() {
     [[ $postmaster ]] || fail "no server runs in $data. Start it, or check data in the configuration."
+    ! get fairway.fenced || fail "the settings of a fence are in effect. Run the hook rejoin for a standby, or unfence for the primary."
     sql 'SHOW is_superuser' || fail "cannot log in: $result. Check admin and conninfo in the configuration."
     [[ $result == *on ]] || fail "the hooks have no superuser login on this machine. Allow one on the local socket, or set admin."
     sql 'SHOW data_directory'

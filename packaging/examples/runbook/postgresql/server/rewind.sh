@@ -87,10 +87,12 @@ resume_rewind() {
 finish_rewind() {
     if [[ $state == 'shut down'* ]]; then # pg_rewind changes the control file last
         run_pg_rewind || fail "pg_rewind failed: $output. The server cannot start. Run rejoin again, or use pg_basebackup."
+    else
+        sync -f "$data" "$data/pg_wal/" "$data"/pg_tblspc/*/
     fi
     cp -a --remove-destination "$copy"/configuration/* "$data"
     : >>"$data/standby.signal"
-    sync -f "$data"
+    sync "$data"/*.conf "$data/standby.signal" "$data"
     chmod o= "$data"
     rm "$saved_wal/unfinished"
     inspect

@@ -1,0 +1,314 @@
+#!/usr/bin/python3
+"""The runbook's hooks for PostgreSQL, run directly against real servers while a client writes."""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+
+from hooks_postgresql_world import AS_USER, BIN, USER, Server, World, Writer, run
+from lab import Process, Skip, check, equal, story, tell, wait_until
+from lab.world import accepts
+
+SYNC = "synchronous_standby_names"
+REFUSED = 113
+
+
+def own_settings(server: Server) -> set[str]:
+    return {line for line in (server.data / "postgresql.auto.conf").read_text().splitlines() if not line.startswith(("#", "primary_conninfo"))}
+
+
+def saved_commits(output: str) -> int:
+    """Counts the commits in the WAL that a hook says it has saved."""
+    found = re.search(r"from (\S+) on, is saved in (.*)", output)
+    assert found, f"the hook names no copy of the WAL:\n{output}"
+    check("data/" not in found[2], "the copy is outside the data directory")
+    dump = subprocess.run([f"{BIN}/pg_waldump", "-p", found[2], "-s", found[1], "-r", "Transaction"], capture_output=True, text=True)
+    return dump.stdout.count("COMMIT")
+
+
+def recycle_wal(server: Server) -> None:
+    for _ in range(3):
+        server.sql("INSERT INTO rows VALUES (0)", "SELECT pg_switch_wal()", "CHECKPOINT")
+
+
+@story("preflight passes without a third site, changes nothing, and names a wrong path, login or grant")
+def preflight(world: World) -> None:
+    east, west = world.pair()
+    before = [own_settings(east), own_settings(west), sorted(world.home.iterdir())]
+    world.hook("preflight", east, west, conf="host[north]=north", TOKEN=5)
+    equal(world.calls(), ["east", "west"], "remote calls")
+    equal([own_settings(east), own_settings(west), sorted(world.home.iterdir())], before, "settings and files")
+    world.hook("preflight", east, west, 1, "could not be started", conf="settings[west]=/missing saved_wal[east]=/missing")
+    world.hook("preflight", east, west, 1, "cannot log in to west", conf="conninfo[west]+=' user=stranger'")
+    world.hook("preflight", east, west, 1, "no superuser", conf="admin[east]=${conninfo[east]}")
+    east.sql("REVOKE EXECUTE ON FUNCTION pg_stat_file(text, boolean) FROM replicator")
+    world.hook("preflight", east, west, 1, "pg_rewind needs")
+
+
+@story("a wrong path or an old token fails the fence, and only a machine that is unreachable or hangs is cut off")
+def cut_off(world: World) -> None:
+    east, west = world.east, world.west
+    world.hook("fence", east, west, 1, "not a data directory", conf="data[east]=/missing")
+    world.hook("fence", east, west, 1, "Check data", conf=f"data[east]={world.home}/template")
+    world.hook("fence", east, west, 1, "Check bin", conf="bin=/missing")
+    world.hook("fence", east, west, 1, "status 127", conf="remote=(/missing)")
+    world.hook("unfence", east, west, TOKEN=7)
+    world.hook("fence", east, west, 1, "a later step", TOKEN=6)
+    world.hook("promote", east, west, 1, "a later step", TOKEN=6)
+    (world.lab.directory / "off-east").touch()
+    world.hook("fence", east, west, 1, "planned switch", NO_LOSS=1)
+    world.hook("fence", east, west, 1, "no cut_off", conf="unset -f cut_off")
+    world.hook("fence", east, west, 1, "cut_off failed", conf="cut_off() { false; }")
+    check(east.is_primary() and not west.is_primary() and not world.cut.exists(), "nothing has happened so far")
+    world.hook("fence", east, west, 0, "cut off east")
+    equal(world.calls(), ["east"], "connection attempts")
+    world.hook("rejoin", east, west, REFUSED, "Nothing was changed", SECONDS_LEFT=4)
+    world.cut.unlink()
+    (world.lab.directory / "off-east").unlink()
+    world.hook("fence", east, west, 0, "cut off east", conf=world.wrap("pg_controldata", "exec sleep 20"), SECONDS_LEFT=3)
+    check(world.cut.exists(), "a machine whose disk hangs is cut off")
+
+
+@story("with real ssh, an unknown host key, a refused key or a closed port cuts nothing off, but a timeout does")
+def real_ssh(world: World) -> None:
+    if not (shutil.which("ssh") and os.path.exists("/usr/sbin/sshd")):
+        raise Skip("needs openssh-client and openssh-server")
+    east, west = world.pair()
+    home, address = world.home, east.address
+    port = world.lab.free_port(address)
+    run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", home / "host_key")
+    key = world.lab.directory / "key"
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+
+    def fence(status: int, last: str, to_port: int = port, timeout: int = 30) -> None:
+        options = f"-q -F none -i {key} -p {to_port} -o BatchMode=yes -o IdentitiesOnly=yes -o ConnectTimeout={timeout} -o UserKnownHostsFile={home}/known"
+        world.hook("fence", east, west, status, last, conf=f"remote=(ssh {options}) host[east]={USER.pw_name}@{address}")
+
+    fence(1, "Connection refused")
+    (home / "sshd.conf").write_text(f"ListenAddress {address}:{port}\nHostKey {home}/host_key\nAuthorizedKeysFile {home}/authorized\n"
+                                    "StrictModes no\nPidFile none\nPasswordAuthentication no\n")
+    sshd = Process(world.lab, "sshd", ["/usr/sbin/sshd", "-D", "-e", "-f", home / "sshd.conf"], user=USER.pw_name)
+    wait_until("sshd listens", lambda: accepts(address, port), 10)
+    fence(1, "Host key verification failed")
+    (home / "known").write_text(f"[{address}]:{port} {(home / 'host_key.pub').read_text()}")
+    fence(1, "Permission denied")
+    check(east.is_primary() and not world.cut.exists(), "nothing has happened so far")
+    with socket.create_server((address, 0), backlog=0) as mute:
+        for _ in ("the greeting times out", "the queue is full, so the connection times out"):
+            fence(0, "cut off east", mute.getsockname()[1], timeout=1)
+    shutil.copy(f"{key}.pub", home / "authorized")
+    fence(0, "stopped and fenced")
+    sshd.stop()
+
+
+@story("a switchover to a standby with delayed and paused replay loses nothing, and slots move with the primary")
+def switchover(world: World) -> None:
+    world.clear(world.east, world.west)
+    east = world.east.create()
+    east.sql("SELECT pg_create_physical_replication_slot('for_west', true)")
+    west = world.west.create(east, primary_slot_name="for_west", recovery_min_apply_delay="1h")
+    west.sql("SELECT pg_wal_replay_pause()")
+    writer = Writer(east)
+    world.hook("promote", east, west, REFUSED, "not fenced", NO_LOSS=1)
+    for _ in range(2):
+        world.hook("failback", east, west)
+    equal(writer.lost_in(west), set(), "lost writes")
+    east.replicates(west)
+    equal(west.sql("SELECT slot_name FROM pg_replication_slots WHERE active"), ["east"], "slots of west")
+    equal(east.sql("SELECT slot_name FROM pg_replication_slots"), [], "slots of east")
+    check("fairway" not in str(own_settings(east) | own_settings(west)), "no temporary setting is left")
+    world.hook("rejoin", west, east, 1, "not a running primary", SUPERSEDED=1)
+    check(west.is_primary(), "swapped arguments harm nothing")
+
+
+@story("a stalled standby blocks the fast shutdown and is not promoted, and failback rolls back")
+def rollback(world: World) -> None:
+    east, west = world.pair()
+    before = own_settings(east)
+    writer = Writer(east)
+    west.link.flowing.clear()
+    writer.more()
+    # The standby's connection times out during the shutdown, which is shorter than waiting for the hook's limit.
+    east.set("wal_sender_timeout", "2s")
+    output = world.hook("failback", east, west, REFUSED, "Rolled back", SECONDS_LEFT=36)
+    check("lacks WAL" in output and not west.is_primary(), f"west is refused:\n{output}")
+    equal(writer.lost_in(east), set(), "lost writes")
+    equal(own_settings(east) - {"wal_sender_timeout = '2s'"}, before, "settings of east")
+    west.link.flowing.set()
+    west.replicates(east)
+
+
+@story("the fence ends a hung postmaster and its backends, holds at boot despite a stale primary_conninfo, and can be undone")
+def hung(world: World) -> None:
+    world.clear(world.east, world.west)
+    east = world.east.create(primary_conninfo=world.west.conninfo.replace("'", "''"), restore_command="false")
+    west = world.west.create(east)
+    writer, postmaster = Writer(east), east.postmaster()
+    os.kill(postmaster, signal.SIGSTOP)
+    writer.more()
+    world.hook("fence", east, west)
+    equal(east.processes(), [], "processes of east")
+    os.waitpid(postmaster, 0)  # as init would
+    east.boot()
+    equal([east.value(f"SHOW {name}") for name in ("transaction_read_only", "primary_conninfo", "restore_command")], ["on", "", ""], "east at boot")
+    (world.lab.directory / "off-west").touch()
+    world.hook("unfence", east, west, 1, "two primaries")
+    (world.lab.directory / "off-west").unlink()
+    world.hook("unfence", east, west)
+    equal(writer.lost_in(east), set(), "lost writes")
+    east.shows("restore_command", "false")
+    west.replicates(east)
+
+
+@story("the final position of a crashed primary is read from its WAL, also after it has started as a standby")
+def final_position(world: World) -> None:
+    east, west = world.pair()
+    writer = Writer(east)
+    west.link.flowing.clear()
+    writer.more()
+    east.crash()
+    world.hook("fence", east, west)
+    world.hook("promote", east, west, REFUSED, "lacks WAL", NO_LOSS=1, SECONDS_LEFT=13)
+    east.boot()
+    west.link.flowing.set()  # a fenced server still sends its WAL
+    world.hook("promote", east, west, NO_LOSS=1)
+    equal(writer.lost_in(west), set(), "lost writes")
+    world.hook("unfence", east, west, 1, "two primaries")
+    world.hook("rejoin", east, west)
+    east.replicates(west)
+
+
+@story("a commit that waits for a standby is not acknowledged by the fence; synchronous replication is relaxed until the rejoin")
+def synchronous(world: World) -> None:
+    east, west = world.pair(synchronous_standby_names="east")
+    east.set(SYNC, "west")
+    east.set("work_mem", "3MB")
+    before = [own_settings(east), own_settings(west)]
+    writer = Writer(east)
+    west.link.flowing.clear()
+    wait_until("a commit waits", lambda: east.value("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"), 10)
+    check("did not shut down in time" in world.hook("fence", east, west), "the walsender blocks the shutdown")
+    for _ in range(2):
+        world.hook("promote", east, west, 0, "FAIRWAY_WARNING=Synchronous replication is relaxed")
+    equal(writer.lost_in(west), set(), "lost writes")
+    west.sql("ALTER SYSTEM SET work_mem = '5MB'", "ALTER SYSTEM RESET work_mem")  # rewrites the file that has the hooks' notes
+    recycle_wal(west)
+    world.hook("rejoin", east, west, 1, "stays fenced", conf="saved_wal[east]=/dev/null/wal")
+    check(not east.processes() and (east.data / "standby.signal").exists(), "east stays fenced")
+    check(saved_commits(world.hook("rejoin", east, west)) >= 1, "the waiting commit is saved")
+    equal([own_settings(east), own_settings(west)], before, "settings")
+    equal(west.sql("SELECT sync_state FROM pg_stat_replication"), ["sync"], "east as a standby")
+    east.replicates(west)
+
+
+@story("an old primary that boots after a power loss is fenced and rewound, also if the rewind is interrupted")
+def power_loss(world: World) -> None:
+    east, west = world.pair(synchronous_standby_names="west")  # as in a copy of a primary that waits for west
+    east.sql("CHECKPOINT", "INSERT INTO rows VALUES (0)", "SELECT pg_switch_wal()")
+    west.replicates(east)
+    writer = Writer(east)
+    west.link.flowing.clear()
+    writer.more()
+    east.power_off()
+    world.hook("fence", east, west, 0, "cut off east")
+    world.hook("promote", east, west)
+    lost = writer.lost_in(west)
+    east.boot()  # its checkpoint recycles the segment of the last common checkpoint
+    world.hook("rejoin", west, east, 1, "does not continue")
+    world.hook("failback", west, east, 1, "nothing proves")
+    check(east.is_primary() and west.is_primary(), "swapped arguments harm nothing")
+    # The rewind is cut short after it has changed all files but the last two.
+    interrupted = world.wrap("pg_rewind", """[[ $* == *--dry-run ]] && exec $real "$@"
+        cp "$2/global/pg_control" "$2.control"; $real "$@"; mv "$2.control" "$2/global/pg_control"; rm "$2/backup_label"; exit 1""")
+    check(saved_commits(world.hook("rejoin", east, west, 1, "pg_rewind failed", conf=interrupted)) >= len(lost) > 0, "the lost writes are saved")
+    start = subprocess.run([*AS_USER, f"{BIN}/postgres", "-D", east.data], capture_output=True, text=True, cwd="/", timeout=30)
+    check("invalid permissions" in start.stderr, f"a half-rewound server does not start: {start.stderr}")
+    world.hook("rejoin", east, west)
+    east.replicates(west)
+    equal(west.sql("SELECT sync_state FROM pg_stat_replication"), ["sync"], "east as a standby")
+
+
+@story("a third standby that is ahead is rewound and follows with its slot, and a quorum is lowered only as far as needed")
+def third_ahead(world: World) -> None:
+    world.clear(*world.servers)
+    east = world.east.create()
+    east.sql("SELECT pg_create_physical_replication_slot('for_north', true)")
+    west = world.west.create(east, synchronous_standby_names="ANY 2 (east, north)")
+    north = world.north.create(east, primary_slot_name="for_north")
+    west.link.flowing.clear()
+    east.sql("INSERT INTO rows VALUES (-1)")
+    north.replicates(east)
+    east.power_off()
+    check(saved_commits(world.hook("promote", east, west, 0, "FAIRWAY_WARNING=")) == 2, "what only north had is saved")
+    west.shows(SYNC, "ANY 1 (east, north)")
+    north.replicates(west)
+    east.boot()
+    world.hook("rejoin", east, west, SUPERSEDED=1)
+    west.shows(SYNC, "ANY 2 (east, north)")
+    east.replicates(west)
+    west.set(SYNC, "")
+    east.set(SYNC, "ANY 1 (west, north)")
+    world.hook("fence", west, east, NO_LOSS=1)
+    check("WARNING" not in world.hook("promote", west, east, NO_LOSS=1), "nothing is relaxed while north can confirm")
+    north.replicates(east)
+
+
+@story("a cascading standby keeps its upstream server, and a third site that is down stops no switch")
+def cascade(world: World) -> None:
+    world.clear(*world.servers)
+    east = world.east.create()
+    west = world.west.create(east)
+    north = world.north.create(west)
+    upstream = north.value("SHOW primary_conninfo")
+    world.hook("failback", east, west)
+    north.replicates(west)
+    equal(north.value("SHOW primary_conninfo"), upstream, "primary_conninfo of north")
+    north.power_off()
+    check("rejoin.sh north east" in world.hook("failback", west, east), "the hook names the next step")
+    north.boot()
+    world.hook("rejoin", north, east)
+    north.replicates(east)
+
+
+@story("each hook may be killed and run again, and a promotion that is under way is never rolled back")
+def killed(world: World) -> None:
+    east, west = world.pair()
+    writer = Writer(east)
+
+    def kill(step: str, when: pathlib.Path, exists: bool = True) -> None:
+        process = world.begin(step, east, west, NO_LOSS=1)
+        wait_until(f"{step} has got as far as {when.name}", lambda: when.exists() == exists, 20, every=0.005)
+        os.killpg(process.pid, signal.SIGKILL)
+        process.communicate()
+
+    kill("fence", east.data / "standby.signal")
+    kill("unfence", east.data / "standby.signal", exists=False)
+    world.hook("unfence", east, west)
+    second = Writer(east)
+    kill("failback", east.data / "standby.signal")
+    world.hook("fence", east, west, NO_LOSS=1)
+    startup = int(west.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")[0])
+    os.kill(startup, signal.SIGSTOP)
+    world.hook("promote", east, west, 1, "has not completed", conf=world.wrap("pg_ctl", 'exec $real "$@" -W'), SECONDS_LEFT=7)
+    world.hook("unfence", east, west, 1, "being promoted")
+    os.kill(startup, signal.SIGCONT)
+    world.hook("promote", east, west, NO_LOSS=1)
+    kill("rejoin", east.data / "postmaster.pid")
+    world.hook("failback", east, west)
+    equal(writer.lost_in(west) | second.lost_in(west), set(), "lost writes")
+    east.replicates(west)
+
+
+@story("rejoin fails if the server does not stream")
+def no_stream(world: World) -> None:
+    east, west = world.east, world.west
+    west.sql("ALTER ROLE replicator NOREPLICATION", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+    wait_until("east has lost its connection", lambda: not east.value("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'"), 10)
+    world.hook("rejoin", east, west, 1, "does not stream", SECONDS_LEFT=8)
+
+
+tell(World)
