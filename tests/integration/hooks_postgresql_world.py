@@ -119,7 +119,9 @@ class Server:
     """Its address is in postgresql.auto.conf, which pg_rewind overwrites, and its paths need quoting."""
 
     def __init__(self, world: "World", name: str, host: int) -> None:
-        self.world, self.name, self.address, self.port = world, name, world.lab.address(host), world.port
+        self.world, self.name = world, name
+        self.address: str = world.lab.address(host)
+        self.port: int = world.port
         self.data = world.home / f"{name}'s & data"
         self.file = world.home / f"{name}'s settings.conf"
         self.conninfo = f"host={self.address} port={self.port} user=replicator dbname=postgres options='-c work_mem=1MB'"
@@ -234,7 +236,7 @@ class World:
         self.lab, self.home = lab, lab.directory / "home"
         self.home.mkdir()
         os.chown(self.home, USER.pw_uid, -1)
-        self.port = lab.free_port(*(lab.address(host) for host in (1, 2, 3)))
+        self.port: int = lab.free_port(*(lab.address(host) for host in (1, 2, 3)))
         self.east, self.west, self.north = self.servers = [Server(self, name, n + 1) for n, name in enumerate(("east", "west", "north"))]
         template = self.home / "template"
         run(f"{BIN}/initdb", "-D", template, "-A", "trust", "-N", "--no-locale", "--wal-segsize=1")

@@ -14,6 +14,8 @@ hooks:
   fence:    {exec: ["$scripts/fence.sh"], timeout: 60s}
   promote:  {exec: ["$scripts/promote.sh"], timeout: 60s}
   failback: {exec: ["$scripts/failback.sh"], timeout: 120s}
+  unfence:  {exec: ["$scripts/unfence.sh"], timeout: 60s}
+  preflight: {exec: ["$scripts/preflight.sh"], timeout: 60s}
 """
 # What stands for ssh: the machines are this one, and one that "is off" does not answer.
 REMOTE = """#!/bin/bash
@@ -66,6 +68,12 @@ class World:
         for name, site in self.sites.items():
             subprocess.run([self.lab.directory / "remote", name, f"{site.database.bin}/pg_ctl -D {site.database.home} stop -m immediate -s"],
                            capture_output=True)
+
+
+@story("fairwayctl preflight tries the hooks and leaves the primary running")
+def _(world):
+    world.fairway.ctl("preflight", SHOP, timeout=120)
+    check(world.east.database.is_primary(), "east is still the primary")
 
 
 @story("fairwayctl failover: fence.sh and promote.sh move the primary, and nothing that was committed is lost", stop=True)

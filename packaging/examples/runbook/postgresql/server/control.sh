@@ -74,10 +74,21 @@ find_processes() {
     done
 }
 
-stopped() { find_processes; ((${#processes[@]} == 0)); }
-stopping() { stopped || [[ ${pid_file[7]:-} == stopping* ]]; }
+stopped() {
+    [[ ! ${postmaster:-} || ! /proc/$postmaster/cwd -ef $data ]] || return 1 # saves the search
+    find_processes
+    ((${#processes[@]} == 0))
+}
+
+stopping() {
+    local status=()
+    { mapfile -t -s 7 status <"$data/postmaster.pid"; } 2>/dev/null || true
+    [[ ${status[0]:-} == stopping* ]] || stopped
+}
+
+signal_all() { find_processes; kill "-$1" "${processes[@]}" 2>/dev/null || true; }
 checkpointed() { stopped || { read_control; [[ $state == 'shut down'* ]]; }; }
-killed() { stopped || { kill -KILL "${processes[@]}" 2>/dev/null; false; }; }
+killed() { stopped || { signal_all KILL; false; }; }
 reload() { [[ ! $postmaster ]] || kill -HUP "$postmaster"; }
 
 # Ends every process of the server. A fast shutdown comes first, because it sends the standbys all WAL.
@@ -90,7 +101,7 @@ stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint]
     fi
     stopped && return
     say "the database of $site did not shut down in time: ending its processes"
-    kill -QUIT "${processes[@]}" 2>/dev/null || true
+    signal_all QUIT
     within 1 stopped || within 5 killed || fail "processes of the database survive SIGKILL (${processes[*]})." hung
 }
 

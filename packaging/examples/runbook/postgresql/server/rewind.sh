@@ -95,6 +95,8 @@ finish_rewind() {
     sync "$data"/*.conf "$data/standby.signal" "$data"
     chmod o= "$data"
     rm "$saved_wal/unfinished"
+    # It becomes consistent at the primary's insert position, which an idle primary would not flush for many seconds.
+    query "$source" "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'fairway', '')" >/dev/null || true
     inspect
     # Its history is the new primary's from now on.
     put fairway.fenced standby
