@@ -20,7 +20,7 @@ from lab.chromium import Chromium
 from lab.fairwayd import program
 
 LONG = bool(os.environ.get("FAIRWAY_LONG"))
-SINCE = r"\d\d:\d\d UTC"
+SINCE = r"(?:\d+ \w+, )?\d\d:\d\d UTC"  # a time on another day has its date
 
 
 class World(Evening):
