@@ -15,7 +15,7 @@ from lab.conda import installed
 from lab.mariadb import MariaDB
 from lab.mysql import MySQL
 from lab.runbook import Runbook, Writer
-from lab.world import Lab, accepts
+from lab.world import Lab
 
 ORACLE = sys.argv[1:] == ["mysql"]
 REPLICA, SOURCE = ("REPLICA", "source") if ORACLE else ("SLAVE", "master")
@@ -87,15 +87,20 @@ class World:
     def has(self, site: str, writer: Writer) -> None:
         equal(writer.acknowledged - self.rows(site), set(), f"acknowledged writes that {site} lacks")
 
+    def pid(self, site: str) -> int:
+        return int(next(self.servers[site].home.glob("*.pid")).read_text())
+
     def signal(self, site: str, number: int) -> None:
-        os.kill(int(next(self.servers[site].home.glob("*.pid")).read_text()), number)
+        os.kill(self.pid(site), number)
 
     def crash(self, site: str) -> None:
         self.signal(site, signal.SIGKILL)
         self.await_end(site)
 
     def await_end(self, site: str) -> None:
-        wait_until(f"{site} has ended", lambda: not accepts(self.servers[site].address, self.servers[site].port), 10, every=0.1)
+        """Reaps the killed server, as its service manager would. MySQL does not start while its old process id exists."""
+        pid = self.pid(site)
+        wait_until(f"{site} has ended", lambda: os.waitpid(pid, os.WNOHANG)[0], 10, every=0.1)
 
     def stored(self, site: str) -> str:
         return (self.servers[site].home / "fairway.cnf").read_text()
@@ -207,11 +212,13 @@ def _(w: World) -> None:
         w.signal("west", signal.SIGSTOP)
         wait_until("a commit waits", lambda: "semi-sync" in str(w.sql("east", "SHOW PROCESSLIST")).lower(), 10, every=0.2)
         acknowledged = set(writer.acknowledged)
-        w.hooks.run("fence", "east", "west")
+        output = w.hooks.run("fence", "east", "west")
         equal(writer.acknowledged, acknowledged, "acknowledged writes")
         w.signal("west", signal.SIGCONT)
     check(not w.hooks.was_cut_off(), "nothing is cut off")
-    w.sql("west", f"SET GLOBAL {SEMI} = ON")
+    if "stopped" in output:
+        w.await_end("east")
+    w.sql("west", f"SET GLOBAL {SEMI} = ON")  # as with the same option file on all servers
     w.hooks.run("promote", "east", "west", says="FAIRWAY_WARNING=")
     w.hooks.run("promote", "east", "west", says="FAIRWAY_WARNING=")
     w.has("west", writer)
@@ -225,7 +232,6 @@ def _(w: World) -> None:
 
 @story("a hung primary is killed and starts fenced; a third site keeps commits semi-synchronous", stop=True)
 def _(w: World) -> None:
-    w.sql("east", f"SET GLOBAL {SEMI} = ON")  # as with the same option file on all servers
     w.signal("west", signal.SIGSTOP)
     w.hooks.run("fence", "west", "east", says="stopped")
     w.await_end("west")

@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import json
 import os
+import pathlib
 import signal
 import subprocess
 import urllib.request
@@ -185,6 +186,17 @@ def _(w: World) -> None:
     check(not w.accepts_write(w.east) and not w.hooks.was_cut_off(), "east is fenced, and was not cut off")
     w.hooks.run("unfence", "east", "west")
     w.has(w.east, writer)
+    w.settle(w.east, w.west, w.west2)
+
+
+@story("a hung PostgreSQL whose Patroni answers is killed through the shell, within the recommended timeout", stop=True)
+def _(w: World) -> None:
+    postmaster = w.east.postmaster()
+    for pid in [postmaster, *map(int, pathlib.Path(f"/proc/{postmaster}/task/{postmaster}/children").read_text().split())]:
+        os.kill(pid, signal.SIGSTOP)
+    w.hooks.run("fence", "east", "west", says="stopped PostgreSQL", seconds_left=60)
+    check(not w.accepts_write(w.east) and not w.hooks.was_cut_off(), "east is fenced, and was not cut off")
+    w.hooks.run("unfence", "east", "west")
     w.settle(w.east, w.west, w.west2)
 
 

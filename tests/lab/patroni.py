@@ -1,5 +1,6 @@
 """Patroni over etcd: each member with its PostgreSQL, of one cluster or of a standby cluster that copies another."""
 
+import contextlib
 import glob
 import json
 import os
@@ -131,12 +132,23 @@ class Patroni:
         postmasters = set()
         while not self.ended.wait(0.2):
             postmasters |= {member.postmaster() for member in self.members} - {None}
+            postmasters |= self.failed_starts()
             for pid in list(postmasters):
                 try:
                     if os.waitpid(pid, os.WNOHANG)[0]:
                         postmasters.discard(pid)
                 except ChildProcessError:
                     pass  # Patroni has not detached it yet
+
+    def failed_starts(self) -> set[int]:
+        """Postmasters among our children that ended before they wrote a pid file."""
+        found = set()
+        with open(f"/proc/self/task/{os.getpid()}/children") as children:
+            for pid in set(map(int, children.read().split())) - {process.pid for process in self.lab.processes}:
+                with contextlib.suppress(OSError), open(f"/proc/{pid}/stat") as stat:
+                    if "(postgres) Z" in stat.read():
+                        found.add(pid)
+        return found
 
     def start(self):
         self.members[0].start()

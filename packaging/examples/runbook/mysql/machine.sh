@@ -78,13 +78,12 @@ SOURCE_SIDE='(master|source)_enabled' REPLICA_SIDE='(slave|replica)_enabled'
 # role             fenced, replica, promoting or primary
 # events           event_scheduler before the fence
 # source_side      an option that overrides semi-synchronous replication as a primary; replica_side: as a replica
-# semi_wanted      ON while semi-synchronous replication has to be restored here
-# semi_as_standby  whether the source side was enabled here before the promotion
+# semi_wanted      ON if semi-synchronous replication has to be enabled as soon as this is a primary with enough replicas
 # token            the highest FAIRWAY_TOKEN that changed this server
 declare -A state
 load() {
     local mark entry
-    state=([role]='' [events]='' [source_side]='' [replica_side]='' [semi_wanted]='' [semi_as_standby]='' [token]='')
+    state=([role]='' [events]='' [source_side]='' [replica_side]='' [semi_wanted]='' [token]='')
     [ -e "$data/fairway.cnf" ] || return 0
     while read -r mark entry; do
         [ "$mark" != '#:' ] || state[${entry%%=*}]=${entry#*=}
@@ -230,7 +229,7 @@ facts() {
     local status=0 name values output
     answers || status=$?
     ((status != 2)) || hung "the server runs but does not answer client[$site]"
-    for name in role semi_wanted semi_as_standby; do echo "$name=${state[$name]}"; done
+    for name in role semi_wanted; do echo "$name=${state[$name]}"; done
     ((status == 0)) || { printf '%s\n' running=no source= read_only=; return 0; }
     if [ -n "$mariadb" ]; then
         values="@@server_id, CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos), @@gtid_current_pos"
@@ -373,7 +372,6 @@ detach() {
     if [ "${state[role]}" != promoting ]; then
         [[ ${state[role]} == fenced || ${state[role]} == replica ]] || state[events]=$(sql 'SELECT @@event_scheduler')
         state[role]=promoting
-        state[semi_as_standby]=$(semi_variable "$SOURCE_SIDE" | cut -f 2)
     fi
     store
     sql "STOP $REPLICA; RESET $REPLICA ALL"
@@ -408,10 +406,17 @@ semi_restored() {
     store
 }
 
-become_replica() { # SOURCE-SIDE
+# With the source side enabled, a replica waits for acknowledgements that nobody sends. Unless that wait is short, the
+# setting is put off until the next promotion.
+become_replica() {
+    local waits timeout
     begin_change
-    state[role]=replica state[semi_wanted]=''
-    [ "$(semi_variable "$SOURCE_SIDE" | cut -f 2)" = "$1" ] || set_semi source_side "$SOURCE_SIDE" "$1"
+    state[role]=replica
+    if [[ (${state[semi_wanted]} == ON && -n ${state[source_side]}) || $(semi_variable "$SOURCE_SIDE" | cut -f 2) == ON ]]; then
+        state[semi_wanted]=ON
+        waits=$(semi_variable '(master|source)_wait_no_(slave|replica)' | cut -f 2) timeout=$(semi_variable '(master|source)_timeout' | cut -f 2)
+        set_semi source_side "$SOURCE_SIDE" "$([[ $waits == OFF || (${#timeout} -le 5 && $timeout -le 10000) ]] && echo ON || echo OFF)"
+    fi
     store
 }
 

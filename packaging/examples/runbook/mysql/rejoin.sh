@@ -49,20 +49,12 @@ has_all_of "$to" "$from" || {
     fail "$from has errant transactions that $to lacks ($said) and stays fenced: save them from its binary log, then restore it from a backup of $to"
 }
 
-# The servers exchange their semi-synchronous settings along with their roles.
-semi=${fact[$to.semi_wanted]} source_side=${fact[$from.semi]:-OFF}
-if ! is_replica "$from"; then
-    source_side=${fact[$to.semi_as_standby]:-OFF}
-    if is "$from" semi ON || is "$from" semi_wanted ON; then semi=ON; fi
-fi
-if is "$to" semi ON; then semi=ON; fi
-[ -z "$semi" ] || must "$to" 20 want_semi
-must "$from" 30 become_replica "$source_side"
+semi=''
+if is "$to" semi ON || is "$to" semi_wanted ON; then semi=ON; fi
+if ! is_replica "$from" && { is "$from" semi ON || is "$from" semi_wanted ON; }; then semi=ON; fi
+for site in "$to" "$from"; do [ -z "$semi" ] || must "$site" 20 want_semi; done
+must "$from" 30 become_replica
 follow "$from" "$to" "$semi" || fail "$said"
-if [ "$source_side" = ON ] && ! await_stream "$from" "$to" 15; then
-    echo "disabling the source side of semi-synchronous replication in $from, which has no replica to wait for"
-    must "$from" 30 become_replica OFF
-fi
 await_stream "$from" "$to" "$(at_most 120 15)" || fail "$from does not replicate from $to: $said"
 if [ -n "$semi" ]; then
     at "$to" 30 restore_semi 10 || fail "semi-synchronous replication stays off in $to: ${said:-too few replicas acknowledge commits}"

@@ -131,17 +131,33 @@ save_wal() { # HOST PORT FENCED
     echo "the divergent WAL of $machine is in $saved${foreign:+; it needs a copy}"
 }
 
+# The control file of a base backup says "in production". Patroni 3.0 takes that for a crash and recovers in single-user
+# mode, which writes WAL of its own. A short run as a standby changes the state.
+begin_recovery() {
+    local scratch
+    scratch=$(mktemp -d)
+    printf '%s\n' "listen_addresses = ''" "unix_socket_directories = '$scratch'" 'hot_standby = off' >"$scratch/postgresql.conf"
+    echo 'local all all reject' >"$scratch/pg_hba.conf"
+    touch "$scratch/pg_ident.conf"
+    "$bin/pg_ctl" start -D "$copy" -t 3600 -s -l "$scratch/log" -o "-D $scratch -c data_directory=$copy" || fail "the fresh copy does not start: see $scratch/log"
+    "$bin/pg_ctl" stop -D "$copy" -t 3600 -s -m fast
+    rm -r "$scratch" "$copy/postmaster.opts"
+}
+
 fetch_copy() { # HOST PORT
     local file output
     [ ! -e "$copy.complete" ] || return 0
     [[ -z $(ls -A "$data/pg_tblspc") && ! -L $data && ! -L $data/pg_wal && $(stat -c %d "$data") == "$(stat -c %d "$data/..")" ]] ||
         fail "it needs a fresh copy of the primary, which the hook cannot put in place with tablespaces, links or a mount point: use pg_basebackup"
+    "$bin/pg_ctl" stop -D "$copy" -s -m immediate >/dev/null 2>&1 || true # left by a hook that was killed
     rm -rf "$copy"
     output=$("$bin/pg_basebackup" -w -d "host=$1 port=$2 $replication" -D "$copy" -c fast -X stream 2>&1) || fail "$output"
     for file in "$data"/*.conf "$data"/*.conf.backup "$data"/*.{crt,key} "$data/patroni.dynamic.json"; do
         [ ! -e "$file" ] || cp -p "$file" "$copy/"
     done
-    touch "$copy/standby.signal" "$copy.complete"
+    touch "$copy/standby.signal"
+    begin_recovery
+    touch "$copy.complete"
 }
 
 swap_copy() {
