@@ -1,6 +1,7 @@
 #include "tests/sim/database.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace fairway::sim {
 
@@ -17,6 +18,44 @@ std::uint64_t Writes::at(Moment when) const {
     const Piece& piece = after == pieces_.begin() ? pieces_.front() : *std::prev(after);
     auto seconds = std::chrono::duration<double>(std::max(when - piece.since, Moment{})).count();
     return piece.position + static_cast<std::uint64_t>(seconds * piece.rate);
+}
+
+Duration Writes::time_beyond(std::uint64_t position, Moment end) const {
+    double seconds = 0;
+    for (std::size_t i = 0; i < pieces_.size(); ++i) {
+        const std::uint64_t reached = i + 1 < pieces_.size() ? pieces_[i + 1].position : at(end);
+        const std::uint64_t begin = std::max(position, pieces_[i].position);
+        if (reached > begin) seconds += static_cast<double>(reached - begin) / pieces_[i].rate;
+    }
+    return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+}
+
+std::uint64_t Database::written() const { return writes_.at(cluster_.time_.now()); }
+
+Duration Database::time_beyond(std::uint64_t position) const {
+    return writes_.time_beyond(position, cluster_.time_.now());
+}
+
+bool Database::continues(const Database& primary) const {
+    return timeline_ == primary.timeline_ && system_ == primary.system_;
+}
+
+void Database::fence() {
+    cluster_.settle();
+    if (role_ == Role::primary) {
+        received_ = written();
+        for (auto& s : cluster_.servers_)
+            if (s.upstream_ == this) s.received_ = received_;
+        writes_.from(cluster_.time_.now(), 0);
+        fenced_ = true;
+    }
+    role_ = Role::standby;
+    crash();
+}
+
+void Database::unfence() {
+    if (std::exchange(fenced_, false)) role_ = Role::primary;
+    recover();
 }
 
 void Database::crash() {
@@ -45,6 +84,7 @@ void Database::steps_down() {
         if (s.upstream_ == this) s.received_ = all;
     role_ = Role::standby;
     received_ = all;
+    writes_.from(cluster_.time_.now(), 0);
     for (auto& s : cluster_.servers_)
         if (s.upstream_ == this) s.upstream_ = nullptr;
     cluster_.settle();
@@ -55,6 +95,8 @@ void Database::rejoin() {
     role_ = Role::standby;
     state_ = State::running;
     upstream_ = nullptr;
+    fenced_ = false;
+    writes_.from(cluster_.time_.now(), 0);
     received_ = 0; // rewound: what it had alone is gone, and it receives the rest at once
     cluster_.settle();
 }
@@ -84,6 +126,10 @@ Facts Database::facts(Moment when) const {
     facts.epoch = timeline_;
     facts.system = system_;
     facts.position = position(when);
+    if (role_ == Role::primary) facts.awaits_standby = cluster_.synchronous;
+    else facts.receives = upstream_ != nullptr;
+    if (role_ == Role::primary && read_only) facts.read_only = true;
+    if (role_ == Role::standby && upstream_) facts.upstream = upstream_->address;
     if (role_ == Role::standby && upstream_ && cluster_.tells_primary) {
         facts.told_position = upstream_->writes_.at(when);
         facts.told_ago = Duration{};
@@ -119,6 +165,7 @@ void Cluster::promote(Database& server, std::uint64_t timeline) {
     settle();
     auto position = server.position(time_.now());
     server.role_ = Role::primary;
+    server.fenced_ = false;
     server.timeline_ = timeline;
     server.upstream_ = nullptr;
     server.writes_.start_at(time_.now(), position);
@@ -133,8 +180,9 @@ void Cluster::settle() {
     for (auto& s : servers_) {
         if (s.role_ == Role::primary) continue;
         s.received_ = s.position(now);
-        bool streams = source && s.state_ == Database::State::running && s.system_ == source->system_ &&
-                       connected_(s.site_, source->site_) && s.timeline_ <= source->timeline_;
+        bool streams = source && !s.fenced_ && s.state_ == Database::State::running &&
+                       s.system_ == source->system_ && connected_(s.site_, source->site_) &&
+                       s.timeline_ <= source->timeline_;
         s.upstream_ = streams ? source : nullptr;
         if (streams) s.timeline_ = source->timeline_;
     }

@@ -24,6 +24,8 @@ class Writes {
     void start_at(Moment when, std::uint64_t position); ///< forgets what was before
     void from(Moment when, double bytes_per_second);
     std::uint64_t at(Moment when) const;
+    /// For how long it went on writing after it had reached `position`, until `end`.
+    Duration time_beyond(std::uint64_t position, Moment end) const;
 
   private:
     struct Piece {
@@ -51,6 +53,8 @@ class Database {
     void promote();   ///< takes writes from now on, on a timeline one higher than its own
     void promote_to(std::uint64_t timeline);
     void steps_down(); ///< a clean stop: its standbys have everything, and it comes back as one of them
+    void fence();      ///< a clean stop that holds: it comes back as a standby of nobody
+    void unfence();    ///< the primary that it was before
     void rejoin();     ///< rewound and made a standby of the present primary (pg_rewind)
     void lags(Duration behind);                  ///< receives what the primary wrote so long ago
     void another_system(std::string identifier); ///< restored from elsewhere: not our data
@@ -62,6 +66,13 @@ class Database {
     std::uint64_t timeline() const { return timeline_; }
     std::uint64_t position(Moment when) const;
     bool takes_writes() const;
+    bool fenced() const { return fenced_; }
+    /// How far it wrote as a primary, at its last moment as one; all of that was acknowledged.
+    std::uint64_t written() const;
+    Duration time_beyond(std::uint64_t position) const; ///< see Writes
+    bool continues(const Database& primary) const; ///< its log is a prefix of that one's
+    std::string address; ///< "host:port"
+    bool read_only = false;
     Facts facts(Moment when) const;
 
   private:
@@ -78,6 +89,7 @@ class Database {
     Writes writes_;              // as a primary
     std::uint64_t received_ = 0; // as a standby, up to its last settling
     const Database* upstream_ = nullptr;
+    bool fenced_ = false;
 };
 
 /// The servers of one system, and whom each of them receives from.
@@ -92,6 +104,7 @@ class Cluster {
     void settle();                          ///< after any change of sites, links or servers
     void write(double bytes_per_second);    ///< 0: idle
     bool tells_primary = false; ///< standbys tell how far their primary has written (pg_stat_wal_receiver)
+    bool synchronous = false;   ///< a commit is acknowledged when any standby has it
     Database* primary(); ///< of the highest timeline among those that take writes; null if none
     std::deque<Database>& servers() { return servers_; }
 

@@ -10,6 +10,8 @@ std::string_view to_string(Hook::Step step) {
     case Hook::Step::after_failover: return "after_failover";
     case Hook::Step::rejoin: return "rejoin";
     case Hook::Step::failback: return "failback";
+    case Hook::Step::unfence: return "unfence";
+    case Hook::Step::preflight: return "preflight";
     }
     return "?";
 }
@@ -18,7 +20,8 @@ std::string Runbook::text(Moment since) const {
     std::string all;
     for (const auto& r : runs_) {
         if (r.begun < since) continue;
-        const bool left = r.step == Hook::Step::fence || r.step == Hook::Step::rejoin;
+        const bool left =
+            r.step == Hook::Step::fence || r.step == Hook::Step::rejoin || r.step == Hook::Step::unfence;
         const auto& site = left ? r.from : r.to;
         all += (all.empty() ? "" : ", ") + std::string(to_string(r.step)) + " " + site;
     }
@@ -54,11 +57,13 @@ void Runbook::start(const Hook& hook, const Service& service, const policies::Ho
                      .to = request.to,
                      .reason = request.reason,
                      .token = request.token,
-                     .lag = request.lag});
+                     .lag = request.lag,
+                     .no_loss = request.no_loss,
+                     .superseded = request.superseded});
     auto program = programs[request.step];
     auto which = runs_.size() - 1;
     bool late = program.hangs || program.takes > hook.timeout;
-    if (request.step == Hook::Step::failback && !late && program.failure.empty())
+    if (request.step == Hook::Step::failback && !verifies && !late && program.failure.empty())
         step_down(world_.cluster_of(service), request.from);
     auto end = [this, which, late, program, service, timeout = hook.timeout, told = std::move(told)] {
         std::string wrong = late ? "timed out after " + fairway::to_string(timeout) : program.failure;
@@ -66,20 +71,61 @@ void Runbook::start(const Hook& hook, const Service& service, const policies::Ho
         auto& run = runs_[which];
         run.ended = time_.now();
         run.ok = wrong.empty();
-        told({.service = run.service, .switch_id = run.id, .step = run.step, .ok = run.ok, .detail = wrong});
+        told({.service = run.service,
+              .switch_id = run.id,
+              .step = run.step,
+              .ok = run.ok,
+              .detail = wrong,
+              .refused = wrong.starts_with("exit status 113"),
+              .warning = program.warning});
     };
     time_.at(time_.now() + (late ? hook.timeout : program.takes), std::move(end));
 }
 
-std::string Runbook::promote(Cluster& cluster, const std::string& site) {
-    Database* best = nullptr;
+bool Runbook::reaches(const std::string& site) const {
+    return world_.site(site).alive && world_.site(site).reachable;
+}
+
+std::string Runbook::promote(Cluster& cluster, const Run& run) {
+    const auto now = time_.now();
+    Database *best = nullptr, *old = nullptr;
     for (auto& s : cluster.servers()) {
-        bool there = s.site() == site && s.state() == Database::State::running && world_.site(site).alive;
+        if (s.site() == run.from && (!old || s.written() > old->written())) old = &s;
+        bool there = s.site() == run.to && s.state() == Database::State::running && world_.site(run.to).alive;
         if (there && s.role() == Role::primary) return {}; // idempotent: it is one already
-        if (there && (!best || s.position(time_.now()) > best->position(time_.now()))) best = &s;
+        if (there && (!best || s.position(now) > best->position(now))) best = &s;
     }
-    if (!best) return "exit status 1: no standby answers in " + site;
+    if (!best) return "exit status 1: no standby answers in " + run.to;
+    Promotion p{.run = run, .old_primary = old, .promoted = best};
+    if (old) {
+        p.lost = old->time_beyond(best->continues(*old) ? best->position(now) : 0);
+        p.old_primary_writes = old->takes_writes();
+    }
+    if (verifies && run.no_loss && (p.lost > 0s || p.old_primary_writes))
+        return "exit status 113: the standby lacks the last writes";
+    for (const auto& s : cluster.servers())
+        p.standby_passed_over |= &s != old && s.role() == Role::standby &&
+                                 s.state() == Database::State::running && reaches(s.site()) &&
+                                 s.continues(*best) && s.position(now) > best->position(now);
+    promotions_.push_back(p);
     best->promote();
+    return {};
+}
+
+std::string Runbook::fence(Cluster& cluster, const Run& run) {
+    if (verifies && run.no_loss && !reaches(run.from))
+        return "exit status 1: " + run.from + " does not answer";
+    for (auto& s : cluster.servers())
+        if (s.site() == run.from) verifies&& reaches(run.from) ? s.fence() : s.crash();
+    return {};
+}
+
+std::string Runbook::unfence(Cluster& cluster, const Run& run) {
+    if (!reaches(run.from)) return "exit status 1: " + run.from + " does not answer";
+    for (auto& s : cluster.servers())
+        if (s.site() != run.from && s.takes_writes()) return "exit status 1: " + s.site() + " is a primary";
+    for (auto& s : cluster.servers())
+        if (s.site() == run.from) s.unfence();
     return {};
 }
 
@@ -92,12 +138,15 @@ std::string Runbook::carry_out(const Service& service, const Run& run) {
     if (!world_.has_cluster(service)) return {};
     auto& cluster = world_.cluster_of(service);
     switch (run.step) {
-    case Hook::Step::fence:
-        for (auto& s : cluster.servers())
-            if (s.site() == run.from) s.crash();
-        return {};
-    case Hook::Step::promote:
-    case Hook::Step::failback: return promote(cluster, run.to);
+    case Hook::Step::fence: return fence(cluster, run);
+    case Hook::Step::unfence: return unfence(cluster, run);
+    case Hook::Step::promote: return promote(cluster, run);
+    case Hook::Step::failback: {
+        std::string wrong = verifies ? fence(cluster, run) : "";
+        if (wrong.empty()) wrong = promote(cluster, run);
+        if (wrong.starts_with("exit status 113")) unfence(cluster, run);
+        return wrong;
+    }
     case Hook::Step::rejoin:
         for (auto& s : cluster.servers())
             if (s.site() == run.from && world_.site(run.from).alive) s.rejoin();

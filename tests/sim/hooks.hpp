@@ -3,7 +3,7 @@
 // Unless the story says otherwise, fence switches the old site's servers off for good, promote promotes the
 // standby of the new site that has received most, failback is an ordinary switchover, and rejoin makes a
 // standby of what was fenced. Programs go on when the daemon that started them dies; only their answer is
-// then heard by nobody.
+// then heard by nobody. With `verifies` they do what the shipped hooks do.
 #pragma once
 
 #include "daemon/hooks/runner.hpp"
@@ -18,6 +18,7 @@ namespace fairway::sim {
 struct Program {
     Duration takes = 1s;
     std::string failure; ///< not empty: it ends with this instead of doing anything
+    std::string warning; ///< printed when it succeeds
     bool hangs = false;  ///< until it is killed at its timeout
 };
 
@@ -30,6 +31,17 @@ struct Run {
     std::optional<Duration> lag;
     std::optional<Moment> ended;
     bool ok = false;
+    bool no_loss = false, superseded = false;
+};
+
+/// What a promotion by a hook did to the data, as the world knows it.
+struct Promotion {
+    Run run;
+    const Database* old_primary = nullptr; ///< null: the site that was left never had one
+    const Database* promoted = nullptr;
+    Duration lost{}; ///< for so long the old primary acknowledged writes that the new one lacks
+    bool old_primary_writes = false;  ///< at that moment
+    bool standby_passed_over = false; ///< a running standby in a reachable site had more
 };
 
 /// The programs, and what they have done. Belongs to the story.
@@ -38,6 +50,10 @@ class Runbook {
     Runbook(Timeline& timeline, World& world) : time_(timeline), world_(world) {}
 
     std::map<Hook::Step, Program> programs;
+    /// The fence stops a reachable primary cleanly and for good; promote refuses a loss where none is
+    /// allowed.
+    bool verifies = false;
+    const std::vector<Promotion>& promotions() const { return promotions_; }
     const std::vector<Run>& runs() const { return runs_; }
     std::string text(Moment since = {}) const; ///< "fence east, promote west"
     /// Of what a cluster with shared records must never do: two programs at work at once, or a token that
@@ -49,12 +65,16 @@ class Runbook {
 
   private:
     std::string carry_out(const Service& service, const Run& run); ///< what went wrong, or nothing
-    std::string promote(Cluster& cluster, const std::string& site);
+    std::string promote(Cluster& cluster, const Run& run);
+    std::string fence(Cluster& cluster, const Run& run);
+    std::string unfence(Cluster& cluster, const Run& run);
+    bool reaches(const std::string& site) const;
     void step_down(Cluster& cluster, const std::string& site);
 
     Timeline& time_;
     World& world_;
     std::vector<Run> runs_;
+    std::vector<Promotion> promotions_;
 };
 
 std::string_view to_string(Hook::Step step);

@@ -318,6 +318,10 @@ CommandResult Story::move(const std::string& name, const std::string& to, bool d
     return command(Move{service(name).title(), to, dry_run});
 }
 
+CommandResult Story::preflight(const std::string& service) {
+    return command(policies::Preflight{meant(service)});
+}
+
 CommandResult Story::gives_up(const std::string& name, bool force) {
     return command(Abort{service(name).title(), force});
 }

@@ -109,6 +109,7 @@ class Story {
     /// With --accept-two-primaries, --accept-unknown, or both.
     policies::CommandResult approve_accepting(const std::string& switch_id, bool two_primaries, bool unknown);
     policies::CommandResult move(const std::string& service, const std::string& to, bool dry_run = false);
+    policies::CommandResult preflight(const std::string& service);
     policies::CommandResult gives_up(const std::string& service, bool force = false);
     policies::CommandResult loses(const std::string& site, Duration lasts,
                                   bool with_hooks = false); ///< a drill

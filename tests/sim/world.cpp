@@ -30,6 +30,7 @@ void Sight::into(Observation& seen) const {
     seen.detail = detail;
     seen.facts = facts;
     seen.perhaps_ours = perhaps_ours;
+    seen.cause_open = cause_open;
 }
 
 World::World(const Timeline& timeline, ModelPtr model) : time_(timeline), model_(std::move(model)) {
@@ -102,6 +103,7 @@ void World::serve(Target& target, Cluster*& cluster) {
     auto connected = [this](const std::string& a, const std::string& b) { return this->connected(a, b); };
     if (!cluster) cluster = &clusters_.emplace_back(time_, system, connected);
     target.database = &cluster->add(target.site->name);
+    target.database->address = target.name;
 }
 
 Target& World::aim(const ProbeSpec& spec) { return add(spec.target_text(), spec.datacenter); }

@@ -24,6 +24,7 @@ struct Sight {
     Facts facts;
     bool silent = false; ///< it takes as long as the prober has patience
     bool perhaps_ours = false;
+    bool cause_open = false;
     void into(Observation& seen) const;
 };
 

@@ -16,7 +16,7 @@ std::string stuck(Drill& s) {
 }
 } // namespace
 
-TEST_CASE("L17: a required fence that fails stops the switch; approving goes on without it") {
+TEST_CASE("L17: a required fence that fails stops the switch; only a flag goes on without it") {
     Drill s{sites(2, {{"shop", automatic}})};
     s.program(Hook::Step::fence).failure = "exit status 1: the power switch does not answer";
     auto id = stuck(s);
@@ -25,10 +25,16 @@ TEST_CASE("L17: a required fence that fails stops the switch; approving goes on 
     s.runs(1h);
     CHECK(s.runbook().text() == "fence east");
     REQUIRE_FALSE(id.empty());
-    // when a person who has pulled the plug says go on
+    CHECK(alarm_text(s, "approval")
+              .starts_with("The fence of east failed, so the database there may still accept"));
+    CHECK(s.approve(id, false, true).details.front().starts_with("The fence of east failed"));
     CHECK(s.approve(id).accepted);
     s.runs(1min);
-    CHECK(s.runbook().text() == "fence east, promote west");
+    CHECK(s.runbook().text() == "fence east, fence east");
+    // when a person who has pulled the plug says go on
+    CHECK(s.approve_accepting(id, true, false).accepted);
+    s.runs(1min);
+    CHECK(s.runbook().text() == "fence east, fence east, promote west");
     CHECK(s.answers("shop") == "west");
 }
 

@@ -27,6 +27,7 @@ void Faults::look() {
 
 void Faults::strike(Random random) {
     random_ = random;
+    last_strike_ = story_.now();
     switch (random_.below(19)) {
     case 16:
     case 17:
@@ -95,6 +96,7 @@ void Faults::database() {
     for (auto& cluster : story_.world().clusters())
         for (auto& server : cluster.servers()) all.push_back(&server);
     if (all.empty()) return;
+    last_database_fault_ = story_.now();
     auto& server = *random_.pick(all);
     auto role = server.role() == Role::primary ? "primary " : "standby ";
     auto did = [&](const char* what) { note(what + std::string(" ") + role + server.site()); };

@@ -36,7 +36,11 @@ class Faults {
     Moment last_misinformed() const { return last_misinformed_; }
     Moment own_fault() const { return own_fault_; }   ///< last moment our node, disk or process was hurt
 
+    Moment last_database_fault() const { return last_database_fault_; }
+    Moment last_strike() const { return last_strike_; }
+
   private:
+    Moment last_database_fault_ = -1h, last_strike_ = -1h;
     void site();
     void application();
     void database();

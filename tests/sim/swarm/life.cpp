@@ -30,6 +30,8 @@ Lived live(const Script& script, const Watch::Invariant& invariant) {
     const auto settings = draw_settings(random, script.without);
     if (settings.services.empty()) return {};
     Story story(settings.yaml, of_story);
+    story.runbook().verifies = true;
+    for (Cluster& cluster : story.world().clusters()) cluster.synchronous = script.seed % 3 == 0;
     Faults faults(story, settings);
     Watch watch(story, settings, faults, invariant);
     faults.before_restart = [&] { watch.before_restart(); };

@@ -15,7 +15,10 @@ std::string runbook(Random& random) {
         one_of(random, {"fence: {exec: [/srv/fence], timeout: 10s}, ", "fence: {exec: [/srv/fence]}, ",
                         "fence: {exec: [/srv/fence], required: false}, "});
     auto prepare = random.chance(0.3) ? "prepare: {exec: [/srv/prepare]}, " : "";
-    return "    hooks: {" + std::string(prepare) + fence +
+    const auto more = one_of(random, {"", "unfence: {exec: [/srv/unfence]}, ",
+                                      "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}, "
+                                      "preflight: {exec: [/srv/preflight]}, "});
+    return "    hooks: {" + std::string(prepare) + fence + more +
            "promote: {exec: [/srv/promote], timeout: 30s}, failback: {exec: [/srv/switchover]}}\n";
 }
 

@@ -109,6 +109,7 @@ void Watch::look() {
     see_truth();
     if (invariant_)
         if (auto broken = invariant_(story_); !broken.empty()) problem(broken);
+    for (const std::string& violation : data_.look()) problem(violation);
     if (!story_.running()) return;
     if (!report().doubt) doubts_since_.reset();
     else {
@@ -308,7 +309,8 @@ void Watch::judge_switches() {
         const auto& run = runs[runs_judged_];
         for (std::size_t i = 0; i < runs_judged_; ++i) {
             const auto& other = runs[i];
-            bool together = other.service == run.service && (!other.ended || *other.ended > run.begun);
+            const bool harmless = run.step == Hook::Step::preflight || other.step == Hook::Step::preflight;
+            bool together = !harmless && other.service == run.service && (!other.ended || *other.ended > run.begun);
             if (together && other.id != run.id)
                 problem(run.service + ": two switches at a time, " + other.id + " and " + run.id);
             const bool one_database =
@@ -322,6 +324,8 @@ void Watch::judge_switches() {
             if (one_database && apart && !asked(run.service) && !asked(other.service))
                 problem("one database, two standbys promoted: " + other.id + " and " + run.id);
         }
+        if (run.step == Hook::Step::preflight || run.step == Hook::Step::rejoin || run.step == Hook::Step::unfence)
+            continue;
         judge_fence(run);
         if (run.step != Hook::Step::promote) continue;
         for (const auto& s : story_.model().services) {

@@ -7,6 +7,7 @@
 // in Story.)
 #pragma once
 
+#include "tests/sim/swarm/data_watch.hpp"
 #include "tests/sim/swarm/faults.hpp"
 
 namespace fairway::sim {
@@ -62,6 +63,7 @@ class Watch {
     const Settings& settings_;
     const Faults& faults_;
     Invariant invariant_;
+    DataWatch data_{story_, settings_, faults_};
     std::map<Key, Truth> truth_;
     const policies::Report& report(); ///< of this look; made once for all that judge it
     const policies::ServiceReport& report(const std::string& service);

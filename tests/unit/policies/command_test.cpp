@@ -179,7 +179,9 @@ TEST_CASE("L14: a failover of a following service runs the hooks and waits for t
     auto result = d.command(Failover{"shop.test", "west"});
     REQUIRE(result.accepted);
     CHECK_FALSE(d.services.empty()); // L17: durable from its first step
-    CHECK(d.services.back().fields.find("running")->text("step") == "fence");
+    CHECK(d.services.back().fields.find("running")->text("step") == "catch up");
+    d.beats(2);
+    REQUIRE(d.hooks.size() == 1);
     CHECK(d.hooks.back().step == Hook::Step::fence);
     CHECK_FALSE(d.command(Failover{"shop.test", "west"}).accepted); // one at a time
     d.now_sees("east", "db", Sight::refuse);                        // the fence has stopped it
@@ -199,6 +201,7 @@ TEST_CASE("L14: a failover of a following service runs the hooks and waits for t
 TEST_CASE("L17: a fence that says it worked while the primary still answers promotes nothing") {
     Desk d = all_well();
     REQUIRE(d.command(Failover{"shop.test", "west"}).accepted);
+    d.beats(2);
     d.hook_ends(true);
     d.beats(3);
     CHECK(d.hooks.back().step == Hook::Step::fence);
@@ -249,11 +252,16 @@ TEST_CASE("approve names a switch that waits") {
     Desk d = all_well();
     CHECK(has(d.command(Approve{"nothing"}).message, "No switch"));
     d.command(Failover{"shop.test", "west"});
+    d.beats(2);
+    REQUIRE(d.hooks.size() == 1);
     CHECK(has(d.command(Approve{d.hooks.back().switch_id}).message, "waits for no approval"));
     d.hook_ends(false, "exit status 1");
     CHECK(d.alarmed("approval"));
     const std::string id = d.hooks.back().switch_id;
-    CHECK(has(d.command(Approve{id}).message, "would make two primaries")); // the fence has failed
+    CHECK(d.command(Approve{id}).accepted); // the fence has failed, and runs again
+    d.beats(1);
+    CHECK(d.hooks.back().step == Hook::Step::fence);
+    d.hook_ends(false, "exit status 1");
     auto result = d.command(Approve{.switch_id = id, .accept_two_primaries = true});
     CHECK(result.accepted);
     CHECK(d.hooks.back().step == Hook::Step::promote);

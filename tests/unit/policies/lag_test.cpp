@@ -46,16 +46,31 @@ TEST_CASE("once the primary is no longer sampled its lag is reckoned to its last
     CHECK(t.behind(100)->sampled == dawn + 2s);
 }
 
-TEST_CASE("a new epoch begins anew, and an old primary that lives on is not listened to") {
+TEST_CASE("a new epoch begins anew, and what a standby relays of an old primary is ignored") {
     PrimaryTrack t;
     t.sample(dawn, 1000, 1);
     t.sample(dawn + 2s, 1100, 1);
     t.sample(dawn + 4s, 1050, 2);
     CHECK(t.behind(1050)->bytes == 0);
     CHECK(t.behind(1000)->bytes == 50);
-    t.sample(dawn + 6s, 9000, 1);
+    t.relay(dawn + 6s, 9000, 1);
     CHECK(t.behind(1050)->bytes == 0);
     CHECK(t.behind(1050)->sampled == dawn + 4s);
+}
+
+TEST_CASE("a position that was long on its way to a standby does not hide its lag") {
+    PrimaryTrack t;
+    t.sample(dawn, 100, 1);
+    t.sample(dawn + 20s, 900, 1);
+    t.relay(dawn + 21s, 110, 1);
+    CHECK(t.behind(110)->time == 20s);
+}
+
+TEST_CASE("behind the oldest sample the lag is only a lower bound") {
+    PrimaryTrack t;
+    t.sample(dawn, 100, 1);
+    CHECK(t.behind(99)->at_least);
+    CHECK_FALSE(t.behind(100)->at_least);
 }
 
 TEST_CASE("the track is what remembering every sample would say") {

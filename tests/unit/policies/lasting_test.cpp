@@ -55,8 +55,22 @@ ServiceState eventful(const Model& m) {
                        .data_judged = true,
                        .by_window = true,
                        .by_primary = true,
-                       .failure = "exit status 1"};
-    s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2"};
+                       .failure = "exit status 1",
+                       .no_loss = true,
+                       .by_positions = true,
+                       .promotion_begun = true,
+                       .fence_failure = "exit status 3",
+                       .fence_skipped = true,
+                       .given_up = "it refused",
+                       .unfenced = true,
+                       .accepted = {"unknown_site eu"}};
+    s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
+    s.relaxed = "no standby confirms";
+    s.relaxed_since = now.mono - 4min;
+    s.endpoints[0].superseded = now.mono - 5min;
+    s.endpoints[0].promoted = s.endpoints[0].owes_rejoin = true;
+    s.endpoints[0].preflight_ended = now.mono - 6min;
+    s.endpoints[0].preflight_failure = "exit status 4";
     s.diverging_since = now.wall - 3min;
     s.fault = FaultRecord{"west", now.wall - 2h, 250ms};
     s.shedding.limits = {0.5, 1, 0.25};

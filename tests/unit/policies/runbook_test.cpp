@@ -23,11 +23,18 @@ struct Walkthrough {
     }
     Service& service() { return model.services[0]; }
     RunbookView view() const {
+        const auto gate = [this](GateStep step) -> Blockers {
+            if (!guard || step > GateStep::promote) return {};
+            Blocker b{.id = Blocker::Id::data_at_risk, .text = *guard};
+            b.accepted = std::ranges::count(s.accepted, b.key()) > 0;
+            return {b};
+        };
         return {.service = model.services[0],
+                .gate = gate,
+                .danger = [gate] { return Danger{gate(GateStep::promote)}; },
                 .cause_holds = cause_holds,
                 .role_arrived = role_arrived,
                 .role_elsewhere = role_elsewhere,
-                .guard = guard,
                 .lag = 3s,
                 .now = at(time)};
     }
@@ -42,8 +49,8 @@ struct Walkthrough {
         take(hook_ended(s, hook_running, {"shop.test", s.id, step, ok, detail}, view()));
         if (!ended) go();
     }
-    void approved() {
-        take(approve(s, hook_running, "ann", view()));
+    void approved(bool two_primaries = false) {
+        take(approve(s, hook_running, "ann", view(), two_primaries));
         go();
     }
     std::vector<Step> order() const {
@@ -124,7 +131,7 @@ TEST_CASE("hooks that are not there are passed over") {
     }
 }
 
-TEST_CASE("L17: a required fence that fails stops the switch; approval goes on without it") {
+TEST_CASE("L17: a required fence that fails stops the switch; approval runs it again") {
     Walkthrough w({Step::fence, Step::promote});
     w.go();
     w.hook(Step::fence, false, "exit status 1");
@@ -135,7 +142,10 @@ TEST_CASE("L17: a required fence that fails stops the switch; approval goes on w
     w.go();
     CHECK(w.order() == Steps{Step::fence}); // nothing is repeated, nothing promoted
     w.approved();
-    CHECK(w.order() == Steps{Step::fence, Step::promote});
+    CHECK(w.order() == Steps{Step::fence, Step::fence});
+    w.hook(Step::fence, false, "exit status 1");
+    w.approved(true);
+    CHECK(w.order() == Steps{Step::fence, Step::fence, Step::promote});
     CHECK(w.s.operator_name == "ann");
 }
 

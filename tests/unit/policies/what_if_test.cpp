@@ -115,10 +115,11 @@ TEST_CASE("an approval tells lag and data at risk; asked for alone it approves n
     for (Duration t = 61s; t < 90s; t += 1s) {
         std::vector<Observation> batch;
         for (const Member& m : engine.members()) {
-            const bool lost = m.spec.datacenter == "east";
-            Observation o = lost ? refused(at(t).mono) : passed(at(t).mono);
+            const bool east = m.spec.datacenter == "east";
+            if (east && t == 61s) continue; // the product's figure counts as it stood before the failure
+            Observation o = east ? refused(at(t).mono) : passed(at(t).mono);
             o.member = m.id;
-            if (!lost && m.spec.check->name == "db") {
+            if (!east && m.spec.check->name == "db") {
                 o.facts = standby(1);
                 o.facts.system = "assumed";
                 o.facts.lag = 3s;
