@@ -101,7 +101,8 @@ constexpr Key services_keys[] = {
         "run."}
         .within(0, 86400),
     {"services.*.database", text, "",
-     "A name for its database. Services with the same name share one database. Different names separate copies "
+     "A name for its database. Services with the same name share one database. Different names separate "
+     "copies "
      "that report the same system identifier."},
     {"services.*.hooks", mapping, "", "The programs that switch the database over."},
     {"services.*.hooks.prepare", mapping, "", "Runs before anything is touched."},

@@ -133,8 +133,10 @@ void read_hooks(const Mapping& service, Draft& d, Binding& b) {
     const Mapping m(*n, "services.*.hooks", b.problems);
     using enum Hook::Step;
     constexpr std::pair<std::string_view, Hook::Step> steps[] = {
-        {"prepare", prepare}, {"fence", fence},      {"promote", promote}, {"after_failover", after_failover},
-        {"rejoin", rejoin},   {"failback", failback}, {"unfence", unfence}, {"preflight", preflight}};
+        {"prepare", prepare}, {"fence", fence},
+        {"promote", promote}, {"after_failover", after_failover},
+        {"rejoin", rejoin},   {"failback", failback},
+        {"unfence", unfence}, {"preflight", preflight}};
     for (const auto& [name, step] : steps)
         if (const Node* hook = m.get(name)) d.service.hooks[step] = read_hook(*hook, step == fence, b);
     if (d.notes.usable && !has_order(d.service))

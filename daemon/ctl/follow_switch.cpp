@@ -19,20 +19,22 @@ constexpr auto longest = 15min; // beyond it a person should look; the switch it
 /// A failover that follows a planned switch may have its id, but has another cause.
 std::string identity(const daemon::JsonValue& one) { return one.text("id") + " " + one.text("cause"); }
 
-/// `to`: as it was said, or as the switch said while it ran. `own`: the identity of the switch. Both are empty
-/// if it was over before the first look.
+/// `to`: as it was said, or as the switch said while it ran. `own`: the identity of the switch. Both are
+/// empty if it was over before the first look.
 int ended(Context& c, const daemon::JsonValue& service, std::string to, const std::string& own) {
     const auto last = service.at("last_switch");
     const bool known = !last.is_null() && (own.empty() || identity(last) == own);
     if (to.empty()) to = known ? last.text("to") : service.text("preferred");
     const std::string active = service.text("active");
-    const bool there = active == to && service.at("switch").is_null() && (own.empty() || !known || last.flag("done"));
+    const bool there =
+        active == to && service.at("switch").is_null() && (own.empty() || !known || last.flag("done"));
     if (!c.json)
         c.terminal.line(service.text("name") + " is answered by " + (active.empty() ? "nobody" : active),
                         there ? Colour::good : Colour::bad);
     if (!there)
-        c.terminal.error("The switch to " + to + " has ended, and the service has not moved. " +
-                         as_sentence(known && !last.flag("done") ? last.text("reason") : service.text("reason")));
+        c.terminal.error(
+            "The switch to " + to + " has ended, and the service has not moved. " +
+            as_sentence(known && !last.flag("done") ? last.text("reason") : service.text("reason")));
     return there ? ok : refused;
 }
 

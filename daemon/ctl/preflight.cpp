@@ -16,7 +16,8 @@ int show_preflights(Context& c, const daemon::JsonValue& results) {
         const std::string failure = one.text("failure");
         passed &= failure.empty();
         if (!failure.empty()) c.terminal.error(as_sentence(failure));
-        else if (!c.json) c.terminal.line("The preflight for " + one.text("datacenter") + " has passed.", Colour::good);
+        else if (!c.json)
+            c.terminal.line("The preflight for " + one.text("datacenter") + " has passed.", Colour::good);
     }
     return passed ? ok : refused;
 }
@@ -25,7 +26,8 @@ int run_preflight(Context& c) {
     using namespace std::chrono_literals;
     int exit = ok;
     if (!complete_service(c, "service", exit)) return exit;
-    exit = show_result(c, c.client.post("/v1/preflight", daemon::json_object({{"service", c.text("service")}})));
+    exit =
+        show_result(c, c.client.post("/v1/preflight", daemon::json_object({{"service", c.text("service")}})));
     if (exit != ok) return exit;
     const auto until = std::chrono::steady_clock::now() + 15min;
     for (; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(300ms)) {
@@ -36,7 +38,8 @@ int run_preflight(Context& c) {
             const bool meant = service.text("name") == own.text("name") ||
                                (!own.text("group").empty() && service.text("group") == own.text("group"));
             const auto results = service.at("preflights").items();
-            if (meant && !results.empty() && std::ranges::none_of(results, [](auto& r) { return r.flag("pending"); }))
+            if (meant && !results.empty() &&
+                std::ranges::none_of(results, [](auto& r) { return r.flag("pending"); }))
                 return show_preflights(c, service.at("preflights"));
         }
     }

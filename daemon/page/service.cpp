@@ -43,7 +43,8 @@ std::string facts(const Facts& f, const ServiceReport& s) {
         all +=
             fact("Switch", link("datacenter", s.running->from) + " → " + link("datacenter", s.running->to) +
                                ", " + escape(to_string(s.running->step)));
-    if (s.running && !fence_text(*s.running).empty()) all += fact("Fence", escape(as_sentence(fence_text(*s.running))));
+    if (s.running && !fence_text(*s.running).empty())
+        all += fact("Fence", escape(as_sentence(fence_text(*s.running))));
     if (!s.missed.empty()) all += fact("Objectives that could not be kept", escape(s.missed));
     if (!s.automatic_off.empty())
         all += fact("Automatic failover is off", escape(as_sentence(s.automatic_off)));

@@ -1,4 +1,5 @@
-// What the facts of a passing database come to: its primary's samples, its lag, and what it testifies (L15, L16).
+// What the facts of a passing database come to: its primary's samples, its lag, and what it testifies (L15,
+// L16).
 #include "policies/engine/state.hpp"
 #include "policies/service/switch_view.hpp"
 
@@ -35,11 +36,12 @@ class Peers {
             const bool named = is_upstream(m), serves = claim.role == Role::primary && !claim.unclaimed;
             if (!named && !track) return;
             serving += serves;
-            const auto rank = std::tuple(named, serves, e == place, claim.epoch,
-                                         track ? track->newest() : std::nullopt);
+            const auto rank =
+                std::tuple(named, serves, e == place, claim.epoch, track ? track->newest() : std::nullopt);
             if (!best || rank > highest) best = &m, highest = rank;
         });
-        const bool shards = serving > 1 && facts_.system.empty() && facts_.log.empty() && !std::get<0>(highest);
+        const bool shards =
+            serving > 1 && facts_.system.empty() && facts_.log.empty() && !std::get<0>(highest);
         return shards ? nullptr : best;
     }
 
@@ -69,8 +71,8 @@ class Peers {
         each_check([&](EndpointIndex e, const BoundCheck& b) {
             for (const MemberSlot slot : b.members) {
                 const MemberState& m = c_.members[slot];
-                const bool same = m.health.claim.system == facts_.system &&
-                                  (!facts_.system.empty() || b.check == check_);
+                const bool same =
+                    m.health.claim.system == facts_.system && (!facts_.system.empty() || b.check == check_);
                 if (same && &m != &standby_) f(e, m);
             }
         });
@@ -87,9 +89,9 @@ class Peers {
     CheckIndex check_ = 0;
 };
 
-/// A position that falls is that of another history: only kinds whose log never falls within one epoch can tell
-/// (L13). It stays another history when its own writes pass the old position: only a database that has stopped in
-/// between may be the old one again.
+/// A position that falls is that of another history: only kinds whose log never falls within one epoch can
+/// tell (L13). It stays another history when its own writes pass the old position: only a database that has
+/// stopped in between may be the old one again.
 void sample_primary(PrimaryTracks& tracks, MemberState& m, const Observation& seen) {
     const Facts& f = seen.facts;
     PrimaryTrack& track = tracks[{f.system, track_name(m.spec)}];
@@ -136,7 +138,8 @@ std::optional<Lag> hearsay(PrimaryTracks& tracks, const MemberState& m, const Ob
     const PrimaryTrack* track = namesake(tracks, f);
     if (!track && !f.system.empty()) {
         PrimaryTrack& upstream = tracks[{"upstream of " + f.system, track_name(m.spec)}];
-        if (f.told_position && f.told_ago) upstream.relay(seen.ended - *f.told_ago, *f.told_position, f.epoch);
+        if (f.told_position && f.told_ago)
+            upstream.relay(seen.ended - *f.told_ago, *f.told_position, f.epoch);
         track = &upstream;
     }
     auto lag = track ? track->behind(*f.position) : std::nullopt;
@@ -151,7 +154,8 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     const Facts& f = seen.facts;
     const bool positions = reports_position(m.spec, f);
     if (m.services.empty() || (!positions && !f.lag)) return; // one that reports nothing keeps what it had
-    const auto follows = std::ranges::find_if(m.services, [&](auto s) { return services[s].followed.has_value(); });
+    const auto follows =
+        std::ranges::find_if(m.services, [&](auto s) { return services[s].followed.has_value(); });
     const ServiceState& s = services[follows == m.services.end() ? m.services.front() : *follows];
     const ServiceContext c = context(s.index, now);
     if (!positions) {
@@ -181,6 +185,7 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     }
     Replication& r = m.replication;
     r.read = positions && !primary ? std::optional(seen.begun) : std::nullopt;
+    r.cut = f.receives == false ? std::optional(r.cut.value_or(seen.ended)) : std::nullopt;
     r.server = f.server;
     r.in_transactions = f.counts_transactions;
     if (primary) r.awaits_standby = f.awaits_standby;

@@ -227,9 +227,11 @@ class Alarms {
                 c_.now.at(s_.rejoin->since), s_.rejoin->datacenter);
         if (const auto place = seat(s_, c_); place && !s_.cannot_commit.empty())
             add("cannot_commit", Severity::critical,
-                s_.cannot_commit + ". No failover starts for this, because the standby often has the same problem",
+                s_.cannot_commit +
+                    ". No failover starts for this, because the standby often has the same problem",
                 s_.cannot_commit_since, dc(*place));
-        if (!s_.relaxed.empty()) add("replication_relaxed", Severity::warning, relaxed_text(s_), s_.relaxed_since);
+        if (!s_.relaxed.empty())
+            add("replication_relaxed", Severity::warning, relaxed_text(s_), s_.relaxed_since);
         if (s_.diverging_since)
             add("diverging", Severity::critical,
                 "both sites take writes, and replication between them is down. Their data drift apart",
@@ -370,7 +372,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
     if (!w.given_up.empty()) add_sentence(stake.known, "the switch is rolled back: " + w.given_up);
-    if (!w.given_up.empty()) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
+    if (!w.given_up.empty())
+        add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
     if (to && w.given_up.empty() && danger.data().empty() && (stake.loss.empty() || danger.fence_again))
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data: only the answer changes.";

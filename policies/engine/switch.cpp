@@ -90,9 +90,11 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     if (s.endpoints[to].excluded) return with_capital(dc) + " is out: " + unfit_reason(s, c, to);
     if (s.endpoints[to].group_verdict != Readiness::ready)
         return dc + " cannot take over: " + s.endpoints[to].group_reason;
-    // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has failed.
+    // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has
+    // failed.
     if (s.endpoints[to].superseded && (planned || (seat && source_is_healthy(s, c, *seat))))
-        return "the database in " + dc + " was replaced as the primary and has not rejoined. Make it a standby of " +
+        return "the database in " + dc +
+               " was replaced as the primary and has not rejoined. Make it a standby of " +
                (seat ? c.datacenter(*seat) : "the primary") + " first";
     if (follow && !has_standby(s, c, to))
         if (const std::string unknown = standby_unknown(s, c, to); !unknown.empty()) {
@@ -303,7 +305,8 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         if (const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr)
             return refused(votes.cluster.nodes[other->node].name + " is heard and has switch " +
                            other->is.id + ": approve that one");
-        s.running->alone = danger.needs(Blocker::Flag::without_cluster); // else the records are asked all the same
+        s.running->alone =
+            danger.needs(Blocker::Flag::without_cluster); // else the records are asked all the same
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
                                    a.accept_two_primaries, a.accept_unknown);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
@@ -345,7 +348,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
             result.details.push_back("Before it promotes, it waits until you have stopped the database in " +
                                      draft.from + ", because no fence hook does that.");
         else if (b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none)
-            result.details.push_back("Before it prepares, it waits for your approval: " + as_sentence(b.text));
+            result.details.push_back("Before it prepares, it waits for your approval: " +
+                                     as_sentence(b.text));
         else if (b.id == Blocker::Id::hook_runs) result.details.push_back("It waits while " + b.text + ".");
     }
     if (const auto risk = draft.by_positions ? rpo_guard(s, c, *to) : std::nullopt)
@@ -361,7 +365,8 @@ CommandResult Engine::State::run(const Preflight& p, const std::string&, Effects
         return refused(p.service + " has no preflight hook. Add hooks.preflight to the service");
     const auto from = seat(services[*index], c);
     if (!from) return refused("it is not known yet where " + p.service + " is");
-    for (EndpointIndex to = 0; to < c.bound.size(); ++to) services[*index].endpoints[to].preflight_asked = to != from;
+    for (EndpointIndex to = 0; to < c.bound.size(); ++to)
+        services[*index].endpoints[to].preflight_asked = to != from;
     mark(*index);
     return {.accepted = true, .message = "the preflight hook of " + c.service.title() + " runs"};
 }
@@ -387,12 +392,14 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
             "--service " +
             c.service.title());
     if (rolls_back) {
-        RunbookStep step = roll_back(*s.running, who + " has given the switch up", runbook_view(s, c, claims_of(s, c)));
+        RunbookStep step =
+            roll_back(*s.running, who + " has given the switch up", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
         out.services.push_back(stored(s, *model, now));
         mark(*index);
         return {.accepted = true,
-                .message = "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};
+                .message =
+                    "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};
     }
     out.transitions.push_back({.change = Change::switch_obsolete,
                                .service = model->services[*index].title(),

@@ -19,13 +19,14 @@ namespace fairway::policies {
 
 struct Lag {
     std::uint64_t bytes = 0;
-    Duration time{};   ///< since the primary passed the received position, at the primary's last sample
-    Instant sampled{}; ///< when the primary was last sampled
+    Duration time{};       ///< since the primary passed the received position, at the primary's last sample
+    Instant sampled{};     ///< when the primary was last sampled
     bool at_least = false; ///< the standby is behind the oldest sample, so `time` is only a lower bound
     enum class Basis : std::uint8_t {
         product,   ///< its own figure; it reports no positions
         positions, ///< compared with the primary of its service
-        hearsay    ///< it reports positions, and that primary's are not known: good for health, not for a promotion
+        hearsay    ///< it reports positions, and that primary's are not known: good for health, not for a
+                   ///< promotion
     };
     Basis basis = Basis::product;
 
@@ -68,7 +69,9 @@ class PrimaryTrack {
 
     std::optional<std::uint64_t> epoch() const { return epoch_; }
     const std::string& log() const { return log_; }
-    bool is_at(std::uint64_t position) const { return !samples_.empty() && samples_.back().position == position; }
+    bool is_at(std::uint64_t position) const {
+        return !samples_.empty() && samples_.back().position == position;
+    }
 
     /// Where the primary of this epoch was a minute before its last sample; nullopt: that is not known.
     std::optional<std::uint64_t> minute_before(std::optional<std::uint64_t> epoch) const;
@@ -91,7 +94,8 @@ class PrimaryTrack {
     std::uint64_t received_ = 0;
 };
 
-/// By system identifier and server. Copies of a database share the identifier, so samples are never pooled by it.
+/// By system identifier and server. Copies of a database share the identifier, so samples are never pooled by
+/// it.
 using PrimaryTracks = std::map<std::pair<std::string, std::string>, PrimaryTrack>;
 
 } // namespace fairway::policies

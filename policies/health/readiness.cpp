@@ -221,7 +221,8 @@ const MemberState* culprit(const BoundEndpoint& bound, std::span<const MemberSta
 
 bool reports_position(const ProbeSpec& spec, const Facts& facts) {
     const CheckKind& kind = spec.check->kind;
-    const bool anonymous = std::holds_alternative<MysqlCheck>(kind) || std::holds_alternative<RedisCheck>(kind);
+    const bool anonymous =
+        std::holds_alternative<MysqlCheck>(kind) || std::holds_alternative<RedisCheck>(kind);
     return facts.position && (anonymous || !facts.system.empty());
 }
 
@@ -232,8 +233,9 @@ std::string track_name(const ProbeSpec& spec) {
 
 std::string commit_failure(const MemberState& m, const Facts& facts) {
     // MySQL has no role: a primary that was set read-only is a standby of nobody.
-    const bool demoted = std::holds_alternative<MysqlCheck>(m.spec.check->kind) && m.health.claim.was_primary &&
-                         facts.receives == false && facts.upstream.empty() && !facts.quorum;
+    const bool demoted = std::holds_alternative<MysqlCheck>(m.spec.check->kind) &&
+                         m.health.claim.was_primary && facts.receives != true && facts.upstream.empty() &&
+                         !facts.quorum;
     if (facts.role != Role::primary && !demoted) return {};
     return facts.read_only == true ? "it is read-only" : facts.cannot_commit;
 }

@@ -15,6 +15,7 @@ namespace fairway::policies {
 struct Replication {
     std::optional<Instant> read;        ///< begin of the latest probe that found a standby with a position
     std::optional<Instant> moved;       ///< when it last received something, or had all that the primary has
+    std::optional<Instant> cut;         ///< since when it reports that it is not connected to its upstream
     std::optional<Testimony> testimony; ///< of a standby
     std::string server;                 ///< as in Facts
     bool in_transactions = false;       ///< the unit of its position

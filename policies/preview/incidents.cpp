@@ -25,7 +25,8 @@ constexpr auto planned_for = 24h;
 
 /// What is wrong with a database itself, and would still be wrong if its datacenter were well.
 constexpr std::array of_database{"two_primaries"sv,       "stale_claim"sv, "another_history"sv,
-                                 "database_unreadable"sv, "diverging"sv,   "rejoin"sv,      "cannot_commit"sv};
+                                 "database_unreadable"sv, "diverging"sv,   "rejoin"sv,
+                                 "cannot_commit"sv};
 /// Warnings that stand by themselves, whatever else is wrong with the service.
 constexpr std::array of_runbook{"preflight"sv, "replication_relaxed"sv};
 
@@ -337,7 +338,8 @@ class Grouping {
             return *s.database;
         }
         if (std::ranges::find(of_runbook, a.id) == of_runbook.end()) {
-            if (Incident* cause = cause_in(s, a.id == "approval" && r.running ? r.running->from : a.datacenter))
+            if (Incident* cause =
+                    cause_in(s, a.id == "approval" && r.running ? r.running->from : a.datacenter))
                 return *cause;
             if (s.database) return *s.database;
         }

@@ -64,18 +64,19 @@ struct Blocker {
     Hold hold = Hold::asks;
     std::string text; ///< a sentence
     Flag flag = Flag::none;
-    std::string subject{}; ///< the datacenter that it is about, where an approval covers only that one
-    std::string first{};   ///< the next right act: "stop the database in east"
-    bool accepted = false; ///< by an operator, so it stops nothing
-    std::vector<MemberId> look{};  ///< probes that may clear it
-    std::optional<Instant> due{};  ///< when time alone may clear it
+    std::string subject{};        ///< the datacenter that it is about, where an approval covers only that one
+    std::string first{};          ///< the next right act: "stop the database in east"
+    bool accepted = false;        ///< by an operator, so it stops nothing
+    std::vector<MemberId> look{}; ///< probes that may clear it
+    std::optional<Instant> due{}; ///< when time alone may clear it
 
     std::string key() const; ///< as it is stored in Switch::accepted: "unknown_site eu"
 };
 
 using Blockers = std::vector<Blocker>;
 
-/// The one that decides what a step does: the first that asks, else the first that stops it. Null: the step may go.
+/// The one that decides what a step does: the first that asks, else the first that stops it. Null: the step
+/// may go.
 const Blocker* foremost(const Blockers& all);
 
 } // namespace fairway::policies

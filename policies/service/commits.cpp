@@ -47,7 +47,8 @@ void watch_commits(Turn& t) {
     if (!text.empty() && !was)
         t.say(Change::cannot_commit, Severity::critical, text).datacenter = t.datacenter(*place);
     if (text.empty() && was)
-        t.say(Change::cannot_commit_over, Severity::info, "no primary database reports any more that it cannot commit");
+        t.say(Change::cannot_commit_over, Severity::info,
+              "no primary database reports any more that it cannot commit");
 }
 
 } // namespace fairway::policies

@@ -15,7 +15,8 @@ std::vector<std::string> texts_of(const Blockers& all, std::initializer_list<Blo
         for (const Blocker& b : all) {
             const bool passing = b.hold != Blocker::Hold::asks && b.flag == Blocker::Flag::none;
             const bool repeated = !texts.empty() && texts.back().starts_with(b.text);
-            if (b.id == id && (!passing || id <= Blocker::Id::old_primary) && !repeated) texts.push_back(b.text);
+            if (b.id == id && (!passing || id <= Blocker::Id::old_primary) && !repeated)
+                texts.push_back(b.text);
         }
     return texts;
 }
@@ -51,21 +52,25 @@ std::string Danger::act() const {
     return found == blockers.end() ? "" : found->first;
 }
 
-bool Danger::needs(Blocker::Flag flag) const { return std::ranges::count(blockers, flag, &Blocker::flag) > 0; }
+bool Danger::needs(Blocker::Flag flag) const {
+    return std::ranges::count(blockers, flag, &Blocker::flag) > 0;
+}
 
 std::string Danger::flags() const {
     using enum Blocker::Flag;
     return std::string(needs(accept_two_primaries) ? " --accept-two-primaries" : "") +
-           (needs(accept_unknown) ? " --accept-unknown" : "") + (needs(without_cluster) ? " --without-cluster" : "");
+           (needs(accept_unknown) ? " --accept-unknown" : "") +
+           (needs(without_cluster) ? " --without-cluster" : "");
 }
 
 std::string to_go_on(const Switch& s, const Danger& danger) {
-    const char* what = !s.given_up.empty()     ? "To run the unfence hook: "
-                       : !danger.act().empty() ? "To go on all the same: "
-                       : danger.fence_again
-                           ? "If you know that the old primary is off, --accept-two-primaries skips the fence. To "
-                             "run the fence again: "
-                           : "To go on: ";
+    const char* what =
+        !s.given_up.empty()     ? "To run the unfence hook: "
+        : !danger.act().empty() ? "To go on all the same: "
+        : danger.fence_again
+            ? "If you know that the old primary is off, --accept-two-primaries skips the fence. To "
+              "run the fence again: "
+            : "To go on: ";
     return what + ("fairwayctl approve " + s.id) + danger.flags();
 }
 

@@ -1,5 +1,5 @@
-// What an operator is told before a switch goes on (L18a): the gate's blockers in words, the worst first, then the
-// next right act and the command.
+// What an operator is told before a switch goes on (L18a): the gate's blockers in words, the worst first,
+// then the next right act and the command.
 #pragma once
 
 #include "policies/service/blocker.hpp"
@@ -9,7 +9,7 @@ namespace fairway::policies {
 
 struct Danger {
     Blockers blockers;
-    std::string loss{};      ///< what would be lost although no blocker says so; empty: nothing worth a word
+    std::string loss{};       ///< what would be lost although no blocker says so; empty: nothing worth a word
     bool fence_again = false; ///< a required fence has failed, and an approval runs it again
 
     std::vector<std::string> two_primaries() const; ///< why promoting would make two

@@ -54,13 +54,14 @@ std::string loss_text(const MemberState& m, bool lives, Now now) {
     const std::string bytes = // a product that reckons its lag itself tells none
         m.lag->bytes > 0 ? " (" + std::to_string(m.lag->bytes) + unit : "";
     return "the database in " + m.spec.datacenter + (lives ? " is " : " was ") +
-           (m.lag->at_least ? "at least " : "") + brief(m.lag->time) + bytes +
-           " behind" + (lives ? "" : " at " + when(now.wall_at(m.lag->sampled), now.wall)) +
+           (m.lag->at_least ? "at least " : "") + brief(m.lag->time) + bytes + " behind" +
+           (lives ? "" : " at " + when(now.wall_at(m.lag->sampled), now.wall)) +
            ". So much of the last writes would be lost";
 }
 
 /// Why one standby's data may be too old to promote; empty: they are not.
-std::string at_risk(const MemberState& m, std::optional<Instant> fault, const ServiceState& s, Now at) {
+std::string at_risk(const MemberState& m, std::optional<Instant> fault, bool silent, const ServiceState& s,
+                    Now at) {
     const Check& check = *m.spec.check;
     const Instant now = at.mono;
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
@@ -75,6 +76,14 @@ std::string at_risk(const MemberState& m, std::optional<Instant> fault, const Se
     if (unseen > 2 * check.timing.interval)
         return "since " + when(at.wall_at(m.lag->sampled), at.wall) +
                " nothing tells how far the database in " + m.spec.datacenter + " is behind";
+    // A silent primary may be cut off and write on. That is assumed if its replication broke while it
+    // answered.
+    const auto& cut = m.replication.cut;
+    if (fault && silent && cut && *cut < m.lag->sampled &&
+        now - m.lag->reached() > *check.requirements.max_lag && m.lag->time <= *check.requirements.max_lag)
+        return "the database in " + m.spec.datacenter + " has received nothing since " +
+               when(at.wall_at(*cut), at.wall) + ", and the primary may have written since (max_lag is " +
+               brief(*check.requirements.max_lag) + ")";
     if (m.lag->time <= *check.requirements.max_lag) return m.lag->at_least ? unknown : "";
     return loss_text(m, !fault, at) + " (max_lag is " + brief(*check.requirements.max_lag) + ")";
 }
@@ -90,15 +99,19 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m) {
 std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (s.endpoints[to].superseded)
         return "the database in " + c.datacenter(to) +
-               " is a primary that was replaced and has not rejoined. All that was written since would be lost";
+               " is a primary that was replaced and has not rejoined. All that was written since would be "
+               "lost";
     if (s.endpoints[to].group_risk) return s.endpoints[to].group_risk;
     if (!reports_lag(c)) return std::nullopt;
     std::optional<std::string> blocked = "no standby database answers in " + c.datacenter(to);
     bool safe = false; // one member with data that are current enough can be promoted
     const auto from = seat(s, c);
     const auto fault = from ? primary_lost(c, *from) : std::nullopt;
+    const bool silent = fault && c.any_member(*from, [](const MemberState& m) {
+        return m.health.claim.was_primary && is_silence(m.health.last.reason);
+    });
     c.each_stateful(to, [&](const MemberState& m) {
-        std::string risk = at_risk(m, fault, s, c.now);
+        std::string risk = at_risk(m, fault, silent, s, c.now);
         safe |= risk.empty();
         if (!risk.empty()) blocked = std::move(risk);
     });

@@ -22,12 +22,12 @@ struct SiteClaim {
     bool answers = false;     ///< a member's latest answer names a role and is young enough
     bool judged = false;      ///< each of its members has answered lately, or failed `fall` times
     bool dark = false; ///< a member cannot be looked at now, has not been yet, or is silent and not believed
-    bool serves = false;    ///< the claim is of a member that passes
-    bool read_only = false; ///< it claims to be primary and refuses writes
-    bool fallen = false;    ///< its position has fallen back by more than a minute of writes
-    bool agreed = false;    ///< a majority has confirmed the claim: no epoch makes it stale
+    bool serves = false;     ///< the claim is of a member that passes
+    bool read_only = false;  ///< it claims to be primary and refuses writes
+    bool fallen = false;     ///< its position has fallen back by more than a minute of writes
+    bool agreed = false;     ///< a majority has confirmed the claim: no epoch makes it stale
     bool superseded = false; ///< Fairway has replaced it: no epoch makes its claim a continuation
-    bool mute = false;      ///< a member answers now, but tells nothing of its role
+    bool mute = false;       ///< a member answers now, but tells nothing of its role
     bool was_primary =
         false; ///< it named this role last, however long ago: epoch and system are of that time
     std::optional<std::uint64_t> epoch;

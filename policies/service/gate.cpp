@@ -84,8 +84,7 @@ class Gate {
             add(Blocker::Id::hold_window, asks, window->text()).due = c_.now.at(window->until);
         if (e_.assumed) return check_readiness();
         check_witnesses();
-        if (from_ && has(Hook::Step::promote) && w_.cause != SwitchCause::application_down)
-            add_if(cannot_commit, asks, commits_fail(c_, *from_));
+        if (from_ && has(Hook::Step::promote)) add_if(cannot_commit, asks, commits_fail(c_, *from_));
         check_data();
         check_ranking();
         add_if(outage_unproved, asks, e_.unproved);
@@ -95,7 +94,8 @@ class Gate {
     void check_standstill() {
         if (!s_.followed) add(not_ready, waits, "no primary has been seen yet");
         if (s_.frozen) add(not_ready, waits, "changes are frozen");
-        if (c_.doubt) add(not_ready, waits, "nearly everything is silent, so this name server may be cut off itself");
+        if (c_.doubt)
+            add(not_ready, waits, "nearly everything is silent, so this name server may be cut off itself");
     }
 
     /// What would stop the failover of a site that is only assumed to be lost.
@@ -149,18 +149,20 @@ class Gate {
 
     void check_hooks() {
         if (const ServiceState* other = rejoining_database(s_, c_))
-            add(hook_runs, waits, "the rejoin hook runs for " + other->rejoin->datacenter).due = c_.now.mono + 1s;
+            add(hook_runs, waits, "the rejoin hook runs for " + other->rejoin->datacenter).due =
+                c_.now.mono + 1s;
     }
 
-    /// Until the fence begins, and before it is tried again, probes that began after the previous step confirm
-    /// the reason.
+    /// Until the fence begins, and before it is tried again, probes that began after the previous step
+    /// confirm the reason.
     void check_reason() {
         const bool again = repeats_fence(w_, s_, c_);
         if ((w_.fence_begun && !again) || cause_holds(w_, s_, c_, e_.claims).has_value()) return;
         // The first try may have stopped the primary, so an operator is asked in the end.
         if (again)
             add(reason_unconfirmed, patient,
-                "the fence of " + w_.from + " was interrupted, and it is not known whether it is still needed")
+                "the fence of " + w_.from +
+                    " was interrupted, and it is not known whether it is still needed")
                 .accepted = w_.approved;
         else add(reason_unconfirmed, waits, "the failure in " + w_.from + " is probed once more");
     }
@@ -203,15 +205,17 @@ class Gate {
             if (fence) b = &add(old_primary, waits, is + ". The fence hook has to stop it first");
             else {
                 b = &add(old_primary, claims ? asks : patient,
-                         is + ". Promoting " + w_.to + (site.fresh ? " would" : " could") + " make two primaries",
+                         is + ". Promoting " + w_.to + (site.fresh ? " would" : " could") +
+                             " make two primaries",
                          Flag::accept_two_primaries);
                 b->first = "stop the database in " + w_.from;
                 b->due = witness.lapses;
             }
         } else if (!claims && !fence) {
-            b = site.known ? &add(old_primary_unseen, patient,
-                                  "it is not known whether the database in " + w_.from + " still accepts writes")
-                           : &add(old_primary_unseen, patient, old_primary_text(site), Flag::accept_unknown);
+            b = site.known
+                    ? &add(old_primary_unseen, patient,
+                           "it is not known whether the database in " + w_.from + " still accepts writes")
+                    : &add(old_primary_unseen, patient, old_primary_text(site), Flag::accept_unknown);
         }
         if (b) b->accepted = w_.insisted;
     }
@@ -229,13 +233,17 @@ class Gate {
 
     void check_data() {
         // A planned switch proves by positions that nothing is lost. A failover may be approved with a loss.
-        const bool proves = w_.by_positions && (w_.cause != SwitchCause::requested_failover || w_.fence_begun);
+        // Without a fence hook the primary goes on writing until an operator stops it.
+        const bool by_hand = w_.next_step() == SwitchStep::promote && !w_.fence_begun;
+        const bool proves =
+            w_.by_positions && !by_hand && (w_.cause != SwitchCause::requested_failover || w_.fence_begun);
         // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
         if (!to_ || proves || (w_.data_judged && !lag_exceeds(c_, *to_))) return;
         auto risk = rpo_guard(s_, c_, *to_);
         if (!risk) return;
         const auto lag = lag_of(c_, *to_);
-        add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
+        add(data_at_risk, asks, std::move(*risk)).accepted &=
+            !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
     }
 
     /// With synchronous replication another standby may be the only one that has the last commits.
@@ -270,10 +278,14 @@ class Gate {
                 add(unknown_site, patient,
                     "Fairway cannot read the database in " + site + ". It may not be able to take over",
                     Flag::accept_unknown, site);
+            else if (!target && s_.endpoints[k.endpoint].promoted && !k.answers)
+                add(unknown_site, asks,
+                    "the promotion of " + site + " has begun before, and may have made it a primary",
+                    Flag::accept_unknown, site);
             else if (k.dark || (k.unconfirmed && !target && !e_.assumed))
                 add(unknown_site, patient, "Fairway cannot reach " + site + ", which may have a primary, too",
                     Flag::accept_unknown, site);
-            else if (target && !k.answers && !e_.assumed)
+            if (target && !k.answers && !k.mute && !e_.assumed)
                 add(target_unseen, waits, "the database in " + site + " has not answered lately");
         }
     }
@@ -283,12 +295,14 @@ class Gate {
         if (!follows()) return;
         for (const SiteClaim& k : e_.claims)
             if (k.fresh && continues(k, s_.followed) && k.endpoint != seat(s_, c_))
-                add(another_claim, waits, "the database in " + c_.datacenter(k.endpoint) + " reports that it is primary");
+                add(another_claim, waits,
+                    "the database in " + c_.datacenter(k.endpoint) + " reports that it is primary");
     }
 
     void check_catch_up() {
         if (!from_ || !to_ || has_caught_up(s_, c_, *to_, c_.now.at(w_.step_since))) return;
-        Blocker& b = add(not_caught_up, waits, "the database in " + w_.to + " has not caught up with " + w_.from);
+        Blocker& b =
+            add(not_caught_up, waits, "the database in " + w_.to + " has not caught up with " + w_.from);
         b.due = c_.now.mono + catch_up_probed_every;
         const Instant begun = c_.now.at(w_.step_since), lately = c_.now.mono - catch_up_probed_every;
         for (const EndpointIndex e : {*from_, *to_})
@@ -331,8 +345,9 @@ class Gate {
     void check_routine() {
         check_hooks();
         if (s_.running || switching_database(s_, c_)) add(hook_runs, waits, "a switch is under way");
-        const bool runs_none = c_.votes && (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness
-                                                                    : !c_.model.node.runbook);
+        const bool runs_none =
+            c_.votes && (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness
+                                                : !c_.model.node.runbook);
         if (runs_none) add(no_runner, waits, "this name server runs no hooks");
         const bool well = follows() ? s_.claimed && can_take_over(s_, c_, *to_)
                                     : usable_here(s_.endpoints[*from_]) && usable_here(s_.endpoints[*to_]);
@@ -351,7 +366,8 @@ class Gate {
 
 Blockers blockers(GateStep step, const Switch& w, const Evidence& e) { return Gate(w, e).of(step); }
 
-Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w, std::span<const SiteClaim> claims) {
+Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w,
+                 std::span<const SiteClaim> claims) {
     const Evidence e{s, c, claims};
     Danger danger{Gate(w, e).ahead()};
     if (!w.given_up.empty()) return danger;
@@ -366,12 +382,14 @@ std::string needs_operator(const Blockers& at_start) {
     return first == at_start.end() ? "" : first->text;
 }
 
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
+std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
+                             std::span<const SiteClaim> claims) {
     if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
     Switch draft{.cause = SwitchCause::primary_gone};
     if (s.followed) draft.from = c.datacenter(s.followed->endpoint);
     if (const auto to = best_standby(s, c)) draft.to = c.datacenter(*to);
-    const Blockers all = blockers(GateStep::start, draft, {.s = s, .c = c, .claims = claims, .assumed = true});
+    const Blockers all =
+        blockers(GateStep::start, draft, {.s = s, .c = c, .claims = claims, .assumed = true});
     return all.empty() ? "" : all.front().text;
 }
 

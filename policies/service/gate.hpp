@@ -1,7 +1,7 @@
 // The safety gate (L15 to L18a): a step and the present evidence go in, and what blocks the step comes out.
 //
-// No hook is requested unless the gate returns no blocker for it, or only accepted ones. Status, dry runs, the
-// page and the readiness metric ask the same function.
+// No hook is requested unless the gate returns no blocker for it, or only accepted ones. Status, dry runs,
+// the page and the readiness metric ask the same function.
 #pragma once
 
 #include "policies/service/danger.hpp"
@@ -23,12 +23,14 @@ struct Evidence {
 Blockers blockers(GateStep step, const Switch& w, const Evidence& e);
 
 /// What an operator has to know of all steps that the switch has still to take.
-Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w, std::span<const SiteClaim> claims);
+Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w,
+                 std::span<const SiteClaim> claims);
 
 /// Why an operator has to approve the switch before it begins; empty: nobody has to.
 std::string needs_operator(const Blockers& at_start);
 
 /// Would the runbook start if the followed site died now? Empty: it would. Else why not, in a sentence.
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims);
+std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
+                             std::span<const SiteClaim> claims);
 
 } // namespace fairway::policies

@@ -248,14 +248,15 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("running", s.running);
     a("diverging_since", s.diverging_since);
     a("rejoin", s.rejoin);
-    a.each("replaced", s.endpoints, where(s.endpoints, [](auto& e) { return e.superseded || e.promoted; }),
+    a.each("replaced", s.endpoints,
+           where(s.endpoints, [](auto& e) { return e.superseded || e.promoted || e.owes_rejoin; }),
            [](auto& one, auto& e) {
                one("superseded", e.superseded);
                one("promoted", e.promoted);
                one("owes_rejoin", e.owes_rejoin);
            });
-    a.each("preflights", s.endpoints, where(s.endpoints, [](auto& e) { return e.preflight_ended.has_value(); }),
-           [](auto& one, auto& e) {
+    a.each("preflights", s.endpoints,
+           where(s.endpoints, [](auto& e) { return e.preflight_ended.has_value(); }), [](auto& one, auto& e) {
                one("ended", e.preflight_ended);
                one("failure", e.preflight_failure);
            });

@@ -37,8 +37,8 @@ struct LastingEndpoint {
 
     /// Since when: Fairway has replaced its primary, which has not rejoined. Its claims are stale (L13).
     std::optional<Instant> superseded;
-    bool promoted = false;    ///< Fairway has begun to make its database the primary, and does not follow it yet
-    bool owes_rejoin = false; ///< it is superseded, and the rejoin hook is yet to be planned for it
+    bool promoted = false; ///< Fairway has begun to make its database the primary, and does not follow it yet
+    bool owes_rejoin = false; ///< the rejoin hook is yet to be planned for it, if it is superseded
     std::optional<Instant> preflight_ended; ///< with this datacenter as the target
     std::string preflight_failure;
 };
@@ -61,8 +61,8 @@ struct Lasting {
     std::optional<AnswerPlan>
         kept; ///< answered while the checks have decided nothing yet: a restart keeps it (L20)
     std::optional<Switch> running;
-    std::optional<Rejoin> rejoin;            ///< is waited for, or failed
-    std::string relaxed;                     ///< the promote hook's warning, until the old primary has rejoined
+    std::optional<Rejoin> rejoin; ///< is waited for, or failed
+    std::string relaxed;          ///< the promote hook's warning, until the old primary has rejoined
     Instant relaxed_since{};
     std::optional<WallTime> diverging_since; ///< both sides of an eventual store are written, and cut off
     std::optional<FaultRecord> fault;        ///< the last one, and the data it put at risk

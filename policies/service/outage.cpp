@@ -415,7 +415,8 @@ std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
     }
     if (refuses(c, e) || witnessed(c, e, Instant{})) return {};
     return "only " + site +
-           " and this name server's own site answer. A third site or a reference has to tell a dead site from a "
+           " and this name server's own site answer. A third site or a reference has to tell a dead site "
+           "from a "
            "cut link";
 }
 

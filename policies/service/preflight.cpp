@@ -60,13 +60,13 @@ void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult&
     state.preflight_failure = result.ok ? "" : result.detail.empty() ? "no output" : result.detail;
     out.services.push_back(stored(s, c.model, c.now));
     if (failed_before != result.ok && !asked) return;
-    out.transitions.push_back(
-        {.change = result.ok ? Change::preflight_passed : Change::preflight_failed,
-         .severity = result.ok ? Severity::info : Severity::warning,
-         .service = c.service.title(),
-         .datacenter = c.datacenter(*to),
-         .reason = result.ok ? "the preflight hook has passed for " + c.datacenter(*to) : preflight_text(s, c, *to),
-         .decided = c.now.mono});
+    out.transitions.push_back({.change = result.ok ? Change::preflight_passed : Change::preflight_failed,
+                               .severity = result.ok ? Severity::info : Severity::warning,
+                               .service = c.service.title(),
+                               .datacenter = c.datacenter(*to),
+                               .reason = result.ok ? "the preflight hook has passed for " + c.datacenter(*to)
+                                                   : preflight_text(s, c, *to),
+                               .decided = c.now.mono});
 }
 
 std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {

@@ -47,24 +47,37 @@ void end(Turn& t, std::string reason) {
 
 /// One site is waited for at a time. One that an earlier switch left takes the place if it is back first.
 void take_owed_rejoin(Turn& t) {
+    if (!t.s.followed || !t.c.service.hooks.contains(Hook::Step::rejoin)) return;
+    // A promotion may complete after its switch has ended.
+    if (t.s.running && t.s.running->promotion_begun &&
+        t.datacenter(t.s.followed->endpoint) == t.s.running->from)
+        t.noted |= !std::exchange(t.s.endpoints[t.s.followed->endpoint].owes_rejoin, true);
+    if (t.s.running || std::ranges::any_of(t.s.endpoints, &EndpointState::promoted)) return;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
         t.noted |= !state.superseded && std::exchange(state.owes_rejoin, false);
-        if (!state.owes_rejoin || t.s.rejoin_running || !t.s.followed) continue;
+        if (!state.owes_rejoin || t.s.rejoin_running) continue;
         t.due(t.c.now.mono + looks_again_after);
         const auto awaited = t.s.rejoin ? t.c.endpoint_in(t.s.rejoin->datacenter) : std::nullopt;
-        const bool taken = awaited && (!t.s.rejoin->failure.empty() || answers(t, *awaited, *state.superseded));
+        const bool taken =
+            awaited && (!t.s.rejoin->failure.empty() || answers(t, *awaited, *state.superseded));
         if (taken || !answers(t, e, *state.superseded)) continue;
         if (awaited) t.s.endpoints[*awaited].owes_rejoin = true;
         const std::string& to = t.datacenter(t.s.followed->endpoint);
-        t.s.rejoin = Rejoin{t.s.rejoin ? t.s.rejoin->switch_id : t.c.service.title() + ":rejoin:" + t.datacenter(e),
-                            t.datacenter(e), to, t.c.now.wall_at(*state.superseded), "", true};
+        t.s.rejoin =
+            Rejoin{t.s.rejoin ? t.s.rejoin->switch_id : t.c.service.title() + ":rejoin:" + t.datacenter(e),
+                   t.datacenter(e),
+                   to,
+                   t.c.now.wall_at(*state.superseded),
+                   "",
+                   true};
         state.owes_rejoin = false;
         t.noted = true;
     }
 }
 
-/// The warning of the promote hook ends when the primary awaits a standby again, or nothing is left to rejoin.
+/// The warning of the promote hook ends when the primary awaits a standby again, or nothing is left to
+/// rejoin.
 void review_relaxed(Turn& t) {
     if (t.s.relaxed.empty() || t.s.running) return;
     const auto place = seat(t.s, t.c);
@@ -93,8 +106,9 @@ void request_rejoin(Turn& t, EndpointIndex site) {
                            .from = rejoin.datacenter,
                            .to = rejoin.to,
                            .reason = rejoin.datacenter + " answers again",
-                           .superseded = t.c.service.follows_primary() ? t.s.endpoints[site].superseded.has_value()
-                                                                       : rejoin.superseded});
+                           .superseded = t.c.service.follows_primary()
+                                             ? t.s.endpoints[site].superseded.has_value()
+                                             : rejoin.superseded});
 }
 
 } // namespace

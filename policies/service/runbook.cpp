@@ -99,6 +99,7 @@ class Walk {
             return end(Change::switch_obsolete, "the primary in " + s_.from +
                                                     " has failed, so the switch cannot be done without a loss. A "
                                                     "failover is decided by its own rules");
+        if (s_.by_positions && lost_its_primary()) return skip_catch_up();
         if (rolls_back && (s_.unfenced || s_.waits()) && view_.source_serves) return end_rolled_back();
         return take_step();
     }
@@ -126,11 +127,27 @@ class Walk {
         }
     }
 
-    /// Leaving a failed primary is no planned switch, and must not keep a failover from starting.
-    bool is_unplanned() const {
+    /// The primary of a planned switch has failed before any hook touched it. Without a fence hook an operator
+    /// stops it on purpose before the promotion.
+    bool lost_its_primary() const {
         const bool touched = s_.fence_begun || s_.promotion_begun || s_.unfenced;
+        return s_.no_loss && view_.source_failed && !touched && s_.step < SwitchStep::await_role &&
+               s_.next_step() != SwitchStep::promote;
+    }
+
+    /// No hook can prove any more that nothing is lost, and the switch must not keep a failover from starting.
+    bool is_unplanned() const {
         if (s_.waits() && view_.source_lost && (s_.no_loss || !s_.given_up.empty())) return true;
-        return s_.no_loss && !touched && view_.source_failed && s_.step < SwitchStep::await_role;
+        return lost_its_primary() && (view_.source_lost || s_.step == SwitchStep::preflight);
+    }
+
+    /// Nothing catches up with a primary that is down. max_lag applies, and the hooks compare the final positions.
+    bool skip_catch_up() {
+        s_.by_positions = s_.data_judged = false;
+        const SwitchStep cut = step_after(s_, SwitchStep::catch_up, view_.service);
+        if (s_.resume == SwitchStep::catch_up) s_.resume = cut;
+        if (s_.step == SwitchStep::catch_up) enter(cut, "the primary in " + s_.from + " has failed");
+        return out_.changed = true;
     }
 
     bool end_rolled_back() {

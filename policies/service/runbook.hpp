@@ -14,12 +14,12 @@ struct RunbookView {
     const Service& service;
     std::function<Blockers(GateStep)> gate{}; ///< for the switch as it is when it asks
     std::function<Danger()> danger{};         ///< the same
-    bool cause_holds = true;     ///< the reason, judged now
-    bool target_failed = false;  ///< nobody can be moved to the target any more
-    bool role_arrived = false;   ///< the target holds the role (or there is none to wait for)
-    bool source_well = true;     ///< the site that is left serves: there is time to announce it
-    bool source_failed = false;  ///< its primary is down
-    bool source_lost = false;    ///< no hook can reach it any more
+    bool cause_holds = true;                  ///< the reason, judged now
+    bool target_failed = false;               ///< nobody can be moved to the target any more
+    bool role_arrived = false;                ///< the target holds the role (or there is none to wait for)
+    bool source_well = true;                  ///< the site that is left serves: there is time to announce it
+    bool source_failed = false;               ///< its primary is down
+    bool source_lost = false;                 ///< no hook can reach it any more
     bool source_serves = false;  ///< its primary and its application were well after the last step
     bool still_there = false;    ///< the site that is left still holds the primary
     bool role_elsewhere = false; ///< it turned up at another site: nothing is left to do

@@ -34,8 +34,20 @@ bool are_clones(const ServiceContext& c, const ServiceContext& its, const std::s
 } // namespace
 
 ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
-    return {c.model, c.model.services[other], c.binding->services[other], c.members, c.overrides, c.doubt,
-            c.now, c.drill, c.all, c.binding, c.forgetful, c.votes, c.users, c.tracks};
+    return {c.model,
+            c.model.services[other],
+            c.binding->services[other],
+            c.members,
+            c.overrides,
+            c.doubt,
+            c.now,
+            c.drill,
+            c.all,
+            c.binding,
+            c.forgetful,
+            c.votes,
+            c.users,
+            c.tracks};
 }
 
 bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {

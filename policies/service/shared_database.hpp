@@ -14,8 +14,8 @@ bool share_database(const ServiceState& s, const ServiceContext& c, const Servic
 /// Brings a service's part of DatabaseUsers::served up to date with its members.
 void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
 
-/// The other services of its database: they probe the same target, have the same `database`, or follow the same
-/// system without being known for its clones.
+/// The other services of its database: they probe the same target, have the same `database`, or follow the
+/// same system without being known for its clones.
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
 
 /// Of those: the one whose switch is at work now. Null: none is.

@@ -23,7 +23,8 @@ bool is_comparable(const ServiceState& s, const MemberState& m) {
 std::uint64_t highest_position(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     std::uint64_t highest = 0;
     c.each_stateful(e, [&](const MemberState& m) {
-        if (is_comparable(s, m) && m.health.verdict() == Readiness::ready) highest = std::max(highest, *m.position);
+        if (is_comparable(s, m) && m.health.verdict() == Readiness::ready)
+            highest = std::max(highest, *m.position);
     });
     return highest;
 }
@@ -95,7 +96,8 @@ Contradiction witness_of(const ServiceContext& c, EndpointIndex from) {
     const auto former_primary = [&](bool (*is)(const MemberState&)) {
         return c.any_member(from, [&](const MemberState& m) { return m.health.claim.was_primary && is(m); });
     };
-    const bool serves_standby = former_primary([](auto& m) { return m.health.last.facts.role == Role::standby; });
+    const bool serves_standby =
+        former_primary([](auto& m) { return m.health.last.facts.role == Role::standby; });
     const bool was_lost = former_primary([](auto& m) { return m.health.claim.known == Role::primary; });
     if (!failed || (serves_standby && !was_lost)) return {};
     Contradiction witness;
@@ -117,7 +119,8 @@ std::optional<Instant> witnesses_awaited(const ServiceContext& c, EndpointIndex 
     const auto failed = primary_lost(c, from);
     Instant heard{};
     each_standby(c, [&](EndpointIndex, const MemberState& m) {
-        if (failed && m.replication.read) heard = std::max(heard, *failed + 2 * m.spec.check->timing.interval);
+        if (failed && m.replication.read)
+            heard = std::max(heard, *failed + 2 * m.spec.check->timing.interval);
     });
     return heard > c.now.mono ? std::optional(heard) : std::nullopt;
 }
@@ -141,14 +144,17 @@ Ranking rank_standbys(const ServiceState& s, const ServiceContext& c, EndpointIn
     return rivals ? r : Ranking{};
 }
 
-std::optional<EndpointIndex> more_advanced_standby(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+std::optional<EndpointIndex> more_advanced_standby(const Switch& w, const ServiceState& s,
+                                                   const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from), to = c.endpoint_in(w.to);
-    const auto since = from && to && c.service.follows_primary() ? positions_final(w, c, *from) : std::nullopt;
+    const auto since =
+        from && to && c.service.follows_primary() ? positions_final(w, c, *from) : std::nullopt;
     if (!since) return std::nullopt;
     const Ranking r = rank_standbys(s, c, *from, *to, *since);
     const auto& order = std::get<ActivePassive>(c.service.policy).order;
-    const bool eligible = r.complete && r.ahead && r.ahead != from && std::ranges::count(order, *r.ahead) > 0 &&
-                          can_take_over(s, c, *r.ahead) && !rpo_guard(s, c, *r.ahead);
+    const bool eligible = r.complete && r.ahead && r.ahead != from &&
+                          std::ranges::count(order, *r.ahead) > 0 && can_take_over(s, c, *r.ahead) &&
+                          !rpo_guard(s, c, *r.ahead);
     return eligible ? r.ahead : std::nullopt;
 }
 

@@ -1,12 +1,13 @@
-// What the standbys show: which one is promoted, whether it has caught up, and whether the primary lives (L15, L16).
+// What the standbys show: which one is promoted, whether it has caught up, and whether the primary lives
+// (L15, L16).
 #pragma once
 
 #include "policies/service/service.hpp"
 
 namespace fairway::policies {
 
-/// The standby that an automatic switch promotes: with synchronous replication the most advanced one, else the
-/// one with the least lag; then by order.
+/// The standby that an automatic switch promotes: with synchronous replication the most advanced one, else
+/// the one with the least lag; then by order.
 std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceContext& c);
 
 /// Both the primary in `from` and a standby in `to` report positions.
@@ -37,7 +38,8 @@ Ranking rank_standbys(const ServiceState& s, const ServiceContext& c, EndpointIn
                       Instant since);
 
 /// The standby that has more than the switch's target, if it could be promoted without an operator.
-std::optional<EndpointIndex> more_advanced_standby(const Switch& w, const ServiceState& s, const ServiceContext& c);
+std::optional<EndpointIndex> more_advanced_standby(const Switch& w, const ServiceState& s,
+                                                   const ServiceContext& c);
 
 /// Whether the primary in `e` acknowledged a commit only when a standby had it, as it reported last.
 bool awaited_standby(const ServiceContext& c, EndpointIndex e);

@@ -66,7 +66,8 @@ bool requires_fence(const Service& service) {
 bool fence_ahead(const Switch& s, const Service& service) {
     if (is_direct(s, service)) return true;
     if (s.fenced || !service.hooks.contains(Hook::Step::fence)) return false;
-    const bool owed = s.waits() && s.resume == SwitchStep::promote && requires_fence(service) && !s.fence_skipped;
+    const bool owed =
+        s.waits() && s.resume == SwitchStep::promote && requires_fence(service) && !s.fence_skipped;
     return owed || s.next_step() <= SwitchStep::fence;
 }
 
@@ -77,13 +78,14 @@ bool can_roll_back(const Switch& s, const Service& service) {
 
 std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
     std::vector<std::string> lines;
-    for (SwitchStep step = s.next_step(); step < SwitchStep::await_role; step = step_after(s, step, service)) {
+    for (SwitchStep step = s.next_step(); step < SwitchStep::await_role;
+         step = step_after(s, step, service)) {
         if (step == SwitchStep::announce && s.announced > Duration{})
             lines.push_back("DNS answers get a TTL of " + brief(service.ttl.min) + ", and for " +
                             brief(s.announced) + " the older ones are waited out.");
         if (step == SwitchStep::catch_up)
-            lines.push_back("Fairway waits at most " + brief(catch_up_lasts) + " until the database in " + s.to +
-                            " has caught up. Otherwise the switch ends.");
+            lines.push_back("Fairway waits at most " + brief(catch_up_lasts) + " until the database in " +
+                            s.to + " has caught up. Otherwise the switch ends.");
         const auto hook = hook_step(step) ? service.hooks.find(*hook_step(step)) : service.hooks.end();
         if (hook != service.hooks.end())
             lines.push_back("The " + std::string(to_string(step)) + " hook runs, for " +
@@ -96,9 +98,11 @@ std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
     if (service.follows_primary())
         lines.push_back("Fairway waits until the database in " + s.to + " is primary.");
     lines.push_back("Users go to " + s.to + (s.from.empty() ? "" : " instead of " + s.from) + ".");
-    if (service.hooks.contains(Hook::Step::after_failover)) lines.emplace_back("The after failover hook runs.");
+    if (service.hooks.contains(Hook::Step::after_failover))
+        lines.emplace_back("The after failover hook runs.");
     if (!s.from.empty())
-        lines.push_back("After " + brief(service.ttl.min) + " no client has an old answer that names " + s.from + ".");
+        lines.push_back("After " + brief(service.ttl.min) + " no client has an old answer that names " +
+                        s.from + ".");
     return lines;
 }
 

@@ -8,8 +8,8 @@ namespace fairway::policies {
 /// Fairway begins to promote the database in `e`, or the hook has refused to. Returns whether that is news.
 bool expect_promotion(ServiceState& s, EndpointIndex e, bool begun);
 
-/// The service is about to follow `to`. If it is marked as `promoted`, the primary that was followed is superseded,
-/// and so is each other site with that mark: its promotion was abandoned.
+/// The service is about to follow `to`. If it is marked as `promoted`, the primary that was followed is
+/// superseded, and so is each other site with that mark: its promotion was abandoned.
 void leave_primary(ServiceState& s, EndpointIndex to, Instant now);
 
 /// Ends the mark of each database that replicates from the followed primary.

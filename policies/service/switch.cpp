@@ -91,8 +91,8 @@ class Stage {
         }
     }
 
-    /// With synchronous replication the positions after the failure, or after the fence, choose the target. One
-    /// that an operator has named or approved never changes (L16).
+    /// With synchronous replication the positions after the failure, or after the fence, choose the target.
+    /// One that an operator has named or approved never changes (L16).
     void prefer_most_advanced() {
         Switch& running = *d_.running;
         if (!by_itself(running) || d_.hook_running || running.promotion_begun || !running.given_up.empty() ||
@@ -106,7 +106,8 @@ class Stage {
         d_.durable = true;
         d_.notes
             .say(c_, Change::switch_step, Severity::warning,
-                 "the database in " + running.to + " has more than the one in " + from + ", and is promoted instead")
+                 "the database in " + running.to + " has more than the one in " + from +
+                     ", and is promoted instead")
             .subject = running.id;
     }
 
@@ -225,7 +226,8 @@ class Stage {
         const auto to = c_.endpoint_in(d_.running->to);
         if (!c_.service.follows_primary() || !to) return false;
         if (const auto ahead = more_advanced_standby(*d_.running, s_, c_)) {
-            end_waiting("the database in " + c_.datacenter(*ahead) + " has more than the one in " + d_.running->to);
+            end_waiting("the database in " + c_.datacenter(*ahead) + " has more than the one in " +
+                        d_.running->to);
             return true;
         }
         if (!target_failed(s_, c_, *to) && !stays_unreadable(c_, *to)) return false;
@@ -263,7 +265,9 @@ class Stage {
         const std::string wait = needs_operator(all);
         const Instant when = wait.empty() ? o.starts : o.asks;
         if (c_.now.mono < when) return due(when);
-        const auto is_read = [](const Blocker& b) { return !b.look.empty(); }; // its position may change the target
+        const auto is_read = [](const Blocker& b) {
+            return !b.look.empty();
+        }; // its position may change the target
         if (std::ranges::none_of(all, is_read) && !left_to_another(s_, c_, !wait.empty()))
             begin(cause, *to, o.what, wait);
     }
@@ -325,7 +329,8 @@ class Stage {
     /// Before the next step, the site that is left is probed once more.
     void probe_source() {
         const Switch& running = *d_.running;
-        if (const auto from = seat(s_, c_); from && !running.given_up.empty() && running.stepped && !d_.hook_running)
+        if (const auto from = seat(s_, c_);
+            from && !running.given_up.empty() && running.stepped && !d_.hook_running)
             return c_.each_member(*from, [&](const MemberState& m) {
                 if (m.health.last.begun < c_.now.at(*running.stepped)) d_.notes.look.push_back(m.id);
             });
@@ -347,8 +352,8 @@ class Stage {
         d_.hooks = std::move(step.hooks);
         await(step.blockers);
         if (step.ended)
-            d_.ended = {d_.running->id, d_.running->to, d_.running->cause, d_.running->step == SwitchStep::done,
-                        step.transitions.back().reason};
+            d_.ended = {d_.running->id, d_.running->to, d_.running->cause,
+                        d_.running->step == SwitchStep::done, step.transitions.back().reason};
         std::ranges::move(step.transitions, std::back_inserter(d_.notes.transitions));
         const SwitchStep is = d_.running->step;
         const bool moved = was < SwitchStep::after_failover && is >= SwitchStep::after_failover &&

@@ -87,7 +87,7 @@ KafkaVersions spoken(KafkaApi api) {
     switch (api) {
     case KafkaApi::metadata: return {4, 7}; // below 4 a topic is created by asking for it
     case KafkaApi::describe_configs: return {0, 2};
-    case KafkaApi::sasl_handshake: return {1, 1}; // with 0 the login goes without Kafka's messages
+    case KafkaApi::sasl_handshake: return {1, 1};  // with 0 the login goes without Kafka's messages
     case KafkaApi::describe_quorum: return {0, 1}; // 1, since Kafka 3.3, has the times of the voters
     case KafkaApi::sasl_authenticate:
     case KafkaApi::api_versions: return {0, 0};
