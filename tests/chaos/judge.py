@@ -82,12 +82,23 @@ def _g2(history: History, promotions: list[Promotion], vanished: list[Write]) ->
         if p.cause != "automatic" or not p.measured:
             continue
         failover = f"the automatic failover from {p.old} to {p.new} lost"
-        if seconds_of(p.lost) > limit:
+        if seconds_of([w for w in p.lost if not _written_unseen(history, p, w)]) > limit:
             yield Violation("G2", p.run.start, f"{failover} {seconds_of(p.lost):.1f} s of writes ({len(p.lost)}); the limit is {limit:g} s")
         elif confirmed := [w for w in p.lost if _on_reachable_standby(history, promotions, p, w)]:
             yield Violation("G2", p.run.start, f"{failover} {len(confirmed)} writes that a reachable synchronous standby had confirmed")
     if vanished:
         yield Violation("G2", vanished[0].acknowledged, f"{len(vanished)} acknowledged writes are missing at the end, and no promotion lost them")
+
+
+def _written_unseen(history: History, promotion: Promotion, write: Write) -> bool:
+    """G2's exception: neither the name server nor a standby reached the primary, which looks like a power loss until the fence.
+
+    It does not hold if the replication had visibly broken two probes before the partition.
+    """
+    partitions = history.faults_during(write.sent, write.acknowledged, ("partition",), promotion.old)
+    warned = 2 * history.timing.interval + history.timing.timeout
+    return any(not any(f.kind == "cut" and f.site == promotion.new and f.start < partition.start - warned and f.end > partition.start for f in history.faults)
+               for partition in partitions)
 
 
 def _on_reachable_standby(history: History, promotions: list[Promotion], promotion: Promotion, write: Write) -> bool:
@@ -221,5 +232,8 @@ def _notes(history: History, promotions: list[Promotion], stray: list[Write]) ->
             yield f"{site} is still writable"
         elif site != primary and newest is not None and newest not in history.final.get(site, ()):
             yield f"{site} does not replicate"
+    for p in promotions:
+        if p.cause == "automatic" and (unseen := [w for w in p.lost if _written_unseen(history, p, w)]):
+            yield f"{p.old} wrote for {seconds_of(unseen):.1f} s while it was isolated"
     if any(c.offered and c.status == 2 for c in history.commands):
         yield "status offered an invalid command"

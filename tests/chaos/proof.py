@@ -20,7 +20,7 @@ from chaos.schedule import Event, Schedule, Setup, draw  # noqa: E402
 from lab import Lab, check, needs_namespaces, needs_root, story, tell  # noqa: E402
 
 RELEASE = "f05b147"
-SEEDS = {"G1": ("postgresql", (34, 2683)), "G2": ("postgresql", (5679, 17075)), "G3": ("postgresql", (12, 24, 36)), "G4": ("patroni", (21, 40))}
+SEEDS = {"G1": ("postgresql", (34, 2683)), "G3": ("postgresql", (12, 24, 36)), "G4": ("patroni", (21, 40))}
 # Its probes have to fail 100 times, so it promises a failover and does not notice the loss of a site.
 NEVER_FAILS_OVER = """#!/bin/sh
 sed -i 's/"rise": 2/"fall": 100, &/' "$2" && exec {fairwayd} "$@"
@@ -63,6 +63,13 @@ def add_story(guarantee: str, store: str, seeds: tuple[int, ...]) -> None:
 
 for name, (store_name, its_seeds) in SEEDS.items():
     add_story(name, store_name, its_seeds)
+
+
+@story(f"{RELEASE} violates G2")
+def _(release: Release) -> None:
+    setup = Setup(sites=("east", "west", "north"), synchronous=True)
+    schedules = [Schedule(f"passed-over-{lead}", setup, (Event("stall", "standby", 0, 12), Event("power", "primary", lead, 25))) for lead in (0.2, 0.3, 0.4)]
+    finds("G2", "postgresql", schedules, release.programs, release.hooks)
 
 
 @story("a Fairway that never fails over violates G6")
