@@ -41,8 +41,10 @@ processes() {
 }
 
 # Status 0: the server answers. 1: it does not run. 2: it runs and does not answer. A refused login ends the script.
+# Sets $hangs if it accepts connections and does not serve them.
 answers() {
     local output status=0
+    hangs=''
     output=$(run_client 'SELECT @@datadir' --skip-column-names 2>&1) || status=$?
     if ((status == 0)); then
         [[ ${output##*$'\n'} -ef $data ]] || fail "client[$site] reaches the server of ${output##*$'\n'}, not that of $data"
@@ -51,6 +53,7 @@ answers() {
     # 1040: too many connections; 1053: shutting down; 2002, 2003: nothing listens; 2006, 2013: connection lost.
     [[ $status == 137 || $output =~ ERROR\ (1040|1053|2002|2003|2006|2013) ]] || fail "client[$site] cannot log in: ${output//$'\n'/ }"
     [ -n "$(processes)" ] || return 1
+    if [[ $status == 137 || $output == *'ERROR 1040'* ]]; then hangs=1; fi
     return 2
 }
 
@@ -271,6 +274,11 @@ fence() { # PLANNED
 start_server() {
     local status=0
     answers || status=$?
+    # A fenced server serves no client, so one that hangs is restarted. One that recovers refuses connections, and is left alone.
+    if [[ $status == 2 && -n $hangs && ${state[role]} == fenced ]] && ! answers && [ -n "$hangs" ]; then
+        kill_server
+        status=1
+    fi
     if ((status == 1)); then
         [ "${state[role]}" = fenced ] || fail "the server does not run: start it"
         setsid -w bash -c "$start" >"$data/fairway.start.log" 2>&1 || fail "start[$site] failed: $(tail -n 1 "$data/fairway.start.log")"
