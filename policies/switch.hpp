@@ -83,7 +83,7 @@ struct Switch {
     bool requested() const { return cause >= SwitchCause::requested_failover; }
 };
 
-/// That its fence has failed or was skipped, in a sentence; empty: neither.
+/// That its fence has failed or was skipped, or keeps a healthy primary down, in a sentence; empty: none of these.
 std::string fence_text(const Switch& s);
 
 /// How a service's latest switch ended.

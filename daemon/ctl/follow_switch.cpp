@@ -34,7 +34,7 @@ int ended(Context& c, const daemon::JsonValue& service, std::string to, const st
     if (!there)
         c.terminal.error(
             "The switch to " + to + " has ended, and the service has not moved. " +
-            as_sentence(known && !last.flag("done") ? last.text("reason") : service.text("reason")));
+            (known && !last.flag("done") ? as_sentence(last.text("reason")) : service.text("reason")));
     return there ? ok : refused;
 }
 

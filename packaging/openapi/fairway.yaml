@@ -529,7 +529,7 @@ components:
         announced: {type: integer, description: "of a planned one, ms: how long answers live that were given before it was asked for"}
         failure: {type: string}
         no_loss: {type: boolean, description: it was requested while the primary was healthy and may lose no write}
-        fence_warning: {type: string, description: "that its fence has failed or was skipped; empty: neither"}
+        fence_warning: {type: string, description: "that its fence has failed or was skipped, or keeps a healthy primary down"}
     Followed:
       type: object
       nullable: true

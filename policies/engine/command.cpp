@@ -108,7 +108,7 @@ Engine::Commanded Engine::command(const Command& command, Now now) {
     auto about = state_->touched(command);
     const bool shows = approval && approval->dry_run;
     const auto stake = !approval ? std::vector<std::string>{}
-                       : shows   ? if_approved(approval->switch_id, report(now), now)
+                       : shows   ? if_approved(approval->switch_id, report(now), now, approval->accept_two_primaries)
                                  : at_stake(approval->switch_id, now);
     done.result =
         std::visit([&](auto& what) { return state_->run(what, command.operator_name, done.effects, now); },

@@ -65,7 +65,7 @@ class Engine {
     std::vector<std::string> at_stake(const std::string& switch_id, Now now) const;
     /// All that approving it would do: what could be lost, each step, and the command that goes on at the end.
     /// Empty: no such switch waits. `report` is a recent one.
-    std::vector<std::string> if_approved(const std::string& switch_id, const Report& report, Now now) const;
+    std::vector<std::string> if_approved(const std::string& switch_id, const Report& report, Now now, bool skips_fence = false) const;
 
     /// When time alone will next change something. Never in the past of the last call.
     Instant next_due() const;

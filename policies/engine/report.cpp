@@ -258,6 +258,11 @@ class Alarms {
             add("preflight", Severity::warning, failure, *state.preflight_ended, dc(e));
             out_.back().next = "fairwayctl preflight " + c_.service.title();
         }
+        if (state.superseded && state.unfenced)
+            add("unfenced", Severity::warning,
+                "the old primary in " + dc(e) +
+                    " was not fenced, and may accept writes. Keep it off until it has rejoined",
+                *state.superseded, dc(e));
         if (state.assessment.lost_v6)
             add("lost_ipv6", Severity::warning,
                 "too few IPv6 addresses in " + dc(e) + " work, so DNS answers no IPv6 address of it",

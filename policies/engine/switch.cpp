@@ -92,7 +92,7 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
         return dc + " cannot take over: " + s.endpoints[to].group_reason;
     // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has
     // failed.
-    if (s.endpoints[to].superseded && (planned || (seat && source_is_healthy(s, c, *seat))))
+    if (s.endpoints[to].superseded && (planned || (seat && is_planned(s, c, *seat, cause))))
         return "the database in " + dc +
                " was replaced as the primary and has not rejoined. Make it a standby of " +
                (seat ? c.datacenter(*seat) : "the primary") + " first";
@@ -129,7 +129,7 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
     draft.operator_name = who;
     // The primary may be down only because another planned switch has fenced it.
     const bool replaces_planned = s.running && s.running->no_loss;
-    if (seat && source_is_healthy(s, c, *seat)) plan_switch(draft, c.service, have_positions(c, *seat, to));
+    if (seat && is_planned(s, c, *seat, cause)) plan_switch(draft, c.service, have_positions(c, *seat, to));
     else if (replaces_planned && cause != SwitchCause::requested_failover) draft.no_loss = true;
     // Where the TTL is one and the same, answers are as short-lived as they ever get. The second is for the
     // store, which is written before the short TTL is published.
@@ -352,6 +352,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
                                      as_sentence(b.text));
         else if (b.id == Blocker::Id::hook_runs) result.details.push_back("It waits while " + b.text + ".");
     }
+    if (const std::string failure = preflight_text(s, c, *to); !failure.empty())
+        result.details.push_back(as_sentence(failure));
     if (const auto risk = draft.by_positions ? rpo_guard(s, c, *to) : std::nullopt)
         result.details.push_back("The standby may not catch up in time: " + as_sentence(*risk));
     return result;

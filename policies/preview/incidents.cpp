@@ -28,7 +28,7 @@ constexpr std::array of_database{"two_primaries"sv,       "stale_claim"sv, "anot
                                  "database_unreadable"sv, "diverging"sv,   "rejoin"sv,
                                  "cannot_commit"sv};
 /// Warnings that stand by themselves, whatever else is wrong with the service.
-constexpr std::array of_runbook{"preflight"sv, "replication_relaxed"sv};
+constexpr std::array of_runbook{"preflight"sv, "replication_relaxed"sv, "unfenced"sv};
 
 /// Without the sentence that ends with a command: that one is for whoever has read the whole alarm.
 std::string without_command(const std::string& text) {

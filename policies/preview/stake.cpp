@@ -63,12 +63,17 @@ std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now)
     return lines;
 }
 
-std::vector<std::string> Engine::if_approved(const std::string& switch_id, const Report& report,
-                                             Now now) const {
+std::vector<std::string> Engine::if_approved(const std::string& switch_id, const Report& report, Now now,
+                                             bool skips_fence) const {
     const ServiceState* s = whose(state_->services, switch_id);
     if (!s || s->running->step != SwitchStep::awaiting_approval) return {};
     const ServiceContext c = state_->context(s->index, now);
-    const Danger danger = danger_of(*s, c, *s->running, claims_of(*s, c));
+    Switch w = *s->running;
+    if (skips_fence && w.resume == SwitchStep::fence && !w.fence_failure.empty()) {
+        w.fence_skipped = true;
+        w.resume = SwitchStep::promote;
+    }
+    const Danger danger = danger_of(*s, c, w, claims_of(*s, c));
     std::vector<std::string> lines;
     for (const std::string& line : danger.two_primaries()) add_line(lines, line);
     const auto to = s->running->given_up.empty() ? c.endpoint_in(s->running->to) : std::nullopt;
@@ -76,9 +81,10 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     if (to && danger.data().empty()) add_line(lines, data_text(*s, c, *to));
     for (const std::string& line : danger.unknown()) add_line(lines, line);
     if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));
-    std::ranges::move(steps_ahead(*s->running, c.service), std::back_inserter(lines));
+    if (w.stepped && std::ranges::count(lines, as_sentence(w.failure)) == 0) add_line(lines, w.failure);
+    std::ranges::move(steps_ahead(w, c.service), std::back_inserter(lines));
     if (!danger.act().empty()) add_line(lines, "first " + danger.act());
-    add_line(lines, to_go_on(*s->running, danger));
+    add_line(lines, to_go_on(w, danger));
     return lines;
 }
 

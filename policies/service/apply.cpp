@@ -112,7 +112,10 @@ void apply(Turn& t, SwitchDecision&& d) {
         t.why = std::move(d.why);
         move_place(t, *d.to);
     }
-    if (d.done) await_rejoin(t, *d.done);
+    if (!d.done) return;
+    if (const auto left = t.c.endpoint_in(d.done->from))
+        t.s.endpoints[*left].unfenced = !fence_text(*d.done).empty();
+    await_rejoin(t, *d.done);
 }
 
 void apply(Turn& t, const LatchDecision::Move& move) {

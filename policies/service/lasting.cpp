@@ -253,6 +253,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
            [](auto& one, auto& e) {
                one("superseded", e.superseded);
                one("promoted", e.promoted);
+               one("unfenced", e.unfenced);
                one("owes_rejoin", e.owes_rejoin);
            });
     a.each("preflights", s.endpoints,

@@ -38,6 +38,7 @@ struct LastingEndpoint {
     /// Since when: Fairway has replaced its primary, which has not rejoined. Its claims are stale (L13).
     std::optional<Instant> superseded;
     bool promoted = false; ///< Fairway has begun to make its database the primary, and does not follow it yet
+    bool unfenced = false; ///< it was superseded although its fence had failed
     bool owes_rejoin = false; ///< the rejoin hook is yet to be planned for it, if it is superseded
     std::optional<Instant> preflight_ended; ///< with this datacenter as the target
     std::string preflight_failure;

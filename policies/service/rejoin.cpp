@@ -1,6 +1,7 @@
 // The old primary's way back (L18): once a switch is done and the site that was left answers again, the
 // `rejoin` hook makes its database a standby. It promotes nothing and moves nothing; what it fails at a
 // person mends.
+#include "config/sentence.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/standbys.hpp"
@@ -180,7 +181,8 @@ Transition rejoin_ended(ServiceState& s, const Service& service, const HookResul
                     .subject = s.rejoin->switch_id,
                     .reason = result.ok ? "the rejoin hook has ended. The database in " +
                                               s.rejoin->datacenter + " becomes a standby"
-                                        : "the rejoin hook failed: " + result.detail + ". It is not repeated",
+                                        : as_sentence("the rejoin hook failed: " + result.detail) +
+                                              " It is not repeated",
                     .decided = now.mono};
     if (result.ok) s.rejoin.reset();
     else s.rejoin->failure = result.detail.empty() ? "it failed" : result.detail;

@@ -88,7 +88,12 @@ class Walk {
             return give_up("the reason for the switch is gone: " + s_.reason);
         if (view_.target_failed && s_.step < SwitchStep::await_role && !rolls_back) {
             std::string why = s_.to + " can no longer take over";
-            return s_.no_loss ? give_up(std::move(why)) : end(Change::switch_obsolete, std::move(why));
+            if (!s_.no_loss) return end(Change::switch_obsolete, std::move(why));
+            // The old primary has every write, and is down only by this switch. If that ended, a failover
+            // could lose them.
+            const bool touched = s_.fence_begun || s_.promotion_begun;
+            if (!touched || view_.source_serves || can_roll_back(s_, view_.service)) return give_up(std::move(why));
+            if (!s_.waits()) return wait(s_.step, std::move(why)), true;
         }
         if (arrived && s_.step < SwitchStep::await_role) {
             s_.given_up.clear();

@@ -110,8 +110,11 @@ std::optional<std::string> past_return(const Switch& s, bool hook_running, bool 
     if (hook_running) return "its " + std::string(to_string(s.step)) + " hook runs. Wait for its end";
     if (forced && s.step <= SwitchStep::await_role) return std::nullopt;
     if ((s.fence_begun || s.promotion_begun) && s.step <= SwitchStep::await_role)
-        return std::string(s.fence_begun ? "its fence" : "its promotion") +
-               " has begun. Let it go on, or undo by hand what its hooks did and use --abort --force";
+        return std::string(s.promotion_begun ? "its promotion has begun, and may yet complete"
+                                             : "its fence has begun") +
+               ". Let it go on, or undo by hand what its hooks did (unfence.sh, if the target is still a "
+               "standby) "
+               "and use --abort --force";
     if (s.next_step() <= SwitchStep::fence) return std::nullopt;
     return "it has gone too far (" + std::string(to_string(s.step)) + ")";
 }

@@ -35,6 +35,7 @@ void leave_primary(ServiceState& s, EndpointIndex to, Instant now) {
             if (std::exchange(s.endpoints[e].promoted, false) || (moves && s.followed->endpoint == e))
                 s.endpoints[e].superseded = now;
     s.endpoints[to].superseded.reset();
+    s.endpoints[to].unfenced = false;
 }
 
 void end_supersessions(Turn& t) {
@@ -50,6 +51,7 @@ void end_supersessions(Turn& t) {
         });
         if (rejoined && !claims) {
             state.superseded.reset();
+            state.unfenced = false;
             t.noted = true;
         } else if (stands_by) t.due(t.c.now.mono + rejoined_checked_every);
     }

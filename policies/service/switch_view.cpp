@@ -56,8 +56,9 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
 
 } // namespace
 
-bool source_is_healthy(const ServiceState& s, const ServiceContext& c, EndpointIndex from) {
-    if (application_fails(c, from) || group_fails(s.endpoints[from])) return false;
+bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex from, SwitchCause cause) {
+    const bool fails = application_fails(c, from) || group_fails(s.endpoints[from]);
+    if (fails && (cause == SwitchCause::requested_failover || !c.service.follows_primary())) return false;
     if (!c.service.follows_primary()) return s.endpoints[from].readiness != Readiness::unready;
     return !primary_failed(c, from) && !s.another_history;
 }

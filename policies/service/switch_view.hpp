@@ -28,9 +28,9 @@ inline bool by_itself(const Switch& running) { return running.operator_name.empt
 /// From when on the standbys get nothing more from the primary in `from`; unset: they may still.
 std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from);
 
-/// The datacenter that is left serves: its application does not fail, and its database accepts connections as
-/// the primary, if it has one. A switch that is requested now is a planned one.
-bool source_is_healthy(const ServiceState& s, const ServiceContext& c, EndpointIndex from);
+/// A switch that is requested now is a planned one: the primary in `from` has not failed. `failover` is the
+/// way to leave a datacenter whose application fails at once, so for it the application counts, too.
+bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex from, SwitchCause cause);
 
 /// A fence may be tried again much later: after it failed, or in a cluster on another node, after a restart,
 /// or when the etcd answers again. The primary may be back by then (L17, L28).

@@ -157,7 +157,7 @@ for row in ROWS:
     def _(world: World, row: Row = row) -> None:
         if row.answer == "west":
             wait_until("it fails over", lambda: world.site(row.name) == "west", 20)
-            equal(world.last_probe(row)["outcome"], "fail", "the outcome")
+            wait_until("status shows the failure", lambda: world.last_probe(row)["outcome"] == "fail", 20)  # it may be older than the answer
             return
         probes = set()  # more than `fall`; the first may have begun before the change
         wait_until("east is probed again", lambda: probes.add(world.last_probe(row)["ended"]) or len(probes) > 4, 20, every=0.3)

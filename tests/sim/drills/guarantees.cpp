@@ -47,6 +47,11 @@ TEST_CASE("G1: a planned switch over a broken line ends unfenced") {
     Verified s(2, runbook_with(""));
     s.world().cut("east", "west");
     SUBCASE("switch") { REQUIRE(s.move("shop", "west").accepted); }
+    SUBCASE("switch from a failing application") {
+        s.application("east", saying::status(503));
+        s.runs(5s);
+        REQUIRE(s.move("shop", "west").accepted);
+    }
     SUBCASE("failover") { REQUIRE(s.failover("shop", "west").accepted); }
     s.runs(8s);
     CHECK(s.report("shop").reason.find("has not caught up") != std::string::npos);
@@ -357,4 +362,37 @@ TEST_CASE(
     s.runs(1min);
     CHECK(s.answers("shop") == to);
     CHECK(s.runbook().text().ends_with("rejoin east"));
+}
+
+TEST_CASE("G1: a target that dies during the promotion does not turn a planned switch into a failover") {
+    Verified s(2, runbook_with(and_unfence));
+    REQUIRE(s.move("shop", "west").accepted);
+    s.runs_until_hook(Hook::Step::fence);
+    s.world().cut("east", "west");
+    s.runs_until_hook(Hook::Step::promote);
+    s.database("west").crash();
+    s.runs(2min);
+    s.database("west").recover();
+    s.runs(5min);
+    CHECK(s.runbook().text() == "fence east, promote west");
+    CHECK_FALSE(s.gives_up("shop").accepted);
+    REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
+    s.runs(1min);
+    CHECK(s.runbook().text() == "fence east, promote west, promote west, unfence east");
+    CHECK(s.runbook().promotions().empty());
+    CHECK(s.database("east").takes_writes());
+}
+
+TEST_CASE("L17: an operator who gives up a fenced switch gets the rollback") {
+    Verified s(3, runbook_with(and_unfence));
+    s.program(Hook::Step::fence).takes = 5s;
+    REQUIRE(s.move("shop", "west").accepted);
+    s.runs_until_hook(Hook::Step::fence);
+    s.target(db_eu, saying::about_us()); // it may be a primary, so the promotion waits
+    s.runs(1min);
+    REQUIRE(s.gives_up("shop").accepted);
+    s.runs(10s);
+    CHECK(s.runbook().text() == "fence east, unfence east");
+    CHECK(s.database("east").takes_writes());
+    CHECK_FALSE(s.report("shop").running);
 }

@@ -35,6 +35,7 @@ TEST_CASE("L17: a required fence that fails stops the switch; only a flag goes o
     CHECK(s.approve_accepting(id, true, false).accepted);
     s.runs(1min);
     CHECK(s.runbook().text() == "fence east, fence east, promote west");
+    CHECK(s.alarm("unfenced"));
     CHECK(s.answers("shop") == "west");
 }
 
