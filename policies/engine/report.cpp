@@ -72,7 +72,7 @@ std::optional<Duration> shown_lag(const ServiceContext& c, EndpointIndex e) {
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     if (!s.primaries.empty()) return two_primaries_text(s, c, s.primaries);
     if (s.no_primary) return no_primary_text(s, c);
-    if (const std::string waits = switch_waits_for(s, c); !waits.empty()) return waits;
+    if (std::string waits = switch_waits_for(s, c); !waits.empty()) return waits;
     return state_word(s, c) == "awaiting failback" ? return_text(s, c) : s.reason; // why it left may be over
 }
 

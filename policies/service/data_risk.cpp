@@ -67,7 +67,7 @@ std::string at_risk(const MemberState& m, std::optional<Instant> fault, bool sil
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
     if (!check.requirements.max_lag)
         return "it is not known what would be lost, because no max_lag is configured";
-    const std::string unknown = "nothing tells how far " + m.spec.target_text() + " is behind";
+    std::string unknown = "nothing tells how far " + m.spec.target_text() + " is behind";
     if (!m.lag || m.lag->basis == Lag::Basis::hearsay) return unknown;
     if (!follows_present_primary(s, m))
         return m.spec.target_text() + " has not been seen to follow the present primary";
