@@ -67,8 +67,9 @@ for name, (store_name, its_seeds) in SEEDS.items():
 
 @story(f"{RELEASE} violates G2")
 def _(release: Release) -> None:
-    setup = Setup(sites=("east", "west", "north"), synchronous=True)
-    schedules = [Schedule(f"passed-over-{lead}", setup, (Event("stall", "standby", 0, 12), Event("power", "primary", lead, 25))) for lead in (0.2, 0.3, 0.4)]
+    """After a restart it measured the lag from its first sample, so a standby that was far behind looked current."""
+    schedules = [Schedule(f"forgotten-lag-{at}", Setup(), (Event("stall", "standby", 0, 25), Event("kill", at=9, lasts=0.3), Event("power", "primary", at, 25)))
+                 for at in (11, 11.5, 12)]
     finds("G2", "postgresql", schedules, release.programs, release.hooks)
 
 
