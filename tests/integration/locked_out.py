@@ -100,6 +100,7 @@ class World:
     def stays(self, service, name, reason, text, meanwhile=lambda: None):
         """Fairway sees this, and for longer than no_primary_hold nothing comes of it but an alarm."""
         def seen():
+            meanwhile()  # a probe may have held the last slot
             last = self.last(name)
             return (last.get("outcome"), last.get("reason")) == ("unknown", reason) and text in last["detail"]
         with self.fairway.watch(service) as watch:
