@@ -92,7 +92,8 @@ def _(world):
         world.east.start()
         world.sees(world.east, "pass", "ok", "role=primary")
         world.east.ask("EVAL", "for i = 1, 500 do redis.call('SET', i, i) end", 0)
-        world.east.ask("SAVE")
+        # Redis refuses SAVE while it writes a snapshot for the replica that has just reconnected.
+        wait_until("the keys are saved", lambda: "OK" in world.east.try_ask("SAVE").stdout, 20)
         world.east.kill()
         world.east.start(key_load_delay=6000, loading_process_events_interval_bytes=1024)  # 6 ms a key: three seconds
         world.sees(world.east, "fail", "starting", "role=primary", within=5)
