@@ -26,6 +26,7 @@ struct EtcdAccess {
     std::vector<std::string> endpoints; ///< of its members: https://HOST:PORT
     std::string user, password_file;
     std::string ca_file, cert_file, key_file; ///< PEM
+    std::string lost_with{};                  ///< the datacenter that has most members, if that is known
     explicit operator bool() const { return !endpoints.empty(); }
     bool operator==(const EtcdAccess&) const = default;
 };

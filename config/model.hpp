@@ -317,6 +317,8 @@ struct Model {
     std::vector<Service> services; ///< sorted by name
     std::vector<Group> groups;
     std::vector<Zone> zones;
+    /// In a cluster: a hash of each top-level section that should be equal on all nodes.
+    std::map<std::string, std::uint64_t> sections;
 
     std::optional<ServiceIndex> find_service(const Name& name) const;   ///< of two halves that for A
     std::optional<ServiceIndex> find_service(const Title& title) const; ///< a bare name finds no half

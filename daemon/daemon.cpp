@@ -225,11 +225,9 @@ struct Daemon::State {
     RunbookRight::Callbacks right_callbacks() {
         return {.store = [this] { return neighbours.store(); },
                 .node = [this] { return controller.engine().model().node.name; },
-                .database =
-                    [this](const std::string& service) {
-                        return controller.engine().database_of(service, loop.now());
-                    },
-                .heard = [this](const std::string& node) { return neighbours.hears(node); },
+                .locks = [this](const std::string& s) { return controller.engine().locks_of(s, loop.now()); },
+                .refresh = [this](auto done) { neighbours.refresh(std::move(done)); },
+                .wanted = [this](const HookRequest& r) { return controller.engine().wants(r, loop.now()); },
                 .raised = [this](std::uint64_t token) { controller.keep_token(token); },
                 .not_written = [this](const std::string& why) { neighbours.not_written(why); }};
     }

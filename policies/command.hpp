@@ -46,6 +46,7 @@ struct Override {
     /// This node was away for long, or has a wrong clock, so the others know better whether it still holds.
     bool unsure = false;
     bool rests = false; ///< set at the same time as another one elsewhere: together they would leave nothing
+    std::string ended_by{}; ///< the operator who ended it; empty: it has expired, or was ended automatically
 };
 
 std::string_view to_string(Override::Kind kind);

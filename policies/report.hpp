@@ -36,10 +36,25 @@ struct ClusterReport {
         bool heard = false; ///< it hears us as well; this node is heard by itself
         Instant since{};
         std::string why{}; ///< it is not heard
+        bool stopped = false; ///< it has said goodbye
+        std::string version{};
+        std::optional<Duration> clock{};                    ///< how far it is ahead of this node's
+        std::optional<bool> etcd{};                         ///< it can write there; unset: not known, or none
+        std::optional<std::vector<std::string>> differs{}; ///< sections of its configuration; unset: not known
+    };
+    /// Who would run the hooks of some services if a datacenter were lost with its nodes.
+    struct Runner {
+        std::string datacenter;
+        std::string node; ///< empty: nobody would, automatically
+        std::string why;  ///< nobody would
+        std::size_t services = 0;
+        std::string example; ///< the first of them
     };
     std::string name, self;
     std::vector<Node> nodes;
     std::optional<Instant> cut_off{}; ///< this node reaches too few of the others
+    bool has_etcd = false;
+    std::vector<Runner> runners{};
 };
 
 /// What a person has to know before a switch that waits goes on (policies/service/danger.hpp).

@@ -77,6 +77,10 @@ struct Switch {
     std::string given_up{};       ///< why it is rolled back; empty: it is not
     bool unfenced = false;        ///< the rollback is done, and the old primary is awaited
     std::vector<std::string> accepted{}; ///< the blockers that an operator has accepted, by Blocker::key()
+    std::string instance{};              ///< in a cluster: tells it from every other switch with this id
+    std::optional<std::uint64_t> term{}; ///< of the followed primary when it began; its epoch is in the id
+    bool overtaken = false;              ///< another node has moved the latch while a hook was requested
+    std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
 
     bool waits() const { return step == SwitchStep::awaiting_approval; }
     SwitchStep next_step() const { return waits() ? resume : step; }
@@ -86,12 +90,19 @@ struct Switch {
 /// That its fence has failed or was skipped, or keeps a healthy primary down, in a sentence; empty: none of these.
 std::string fence_text(const Switch& s);
 
-/// How a service's latest switch ended.
+/// How a switch ended. In a cluster it is a shared record (L28).
 struct SwitchEnd {
     std::string id, to;
     SwitchCause cause{};
     bool done = false;
     std::string reason;
+    bool aborted = false; ///< by an operator
+    std::string instance{}, from{}, began_for{};
+    bool fence_begun = false, promotion_begun = false;
+    WallTime started{}, at{};
+    std::vector<std::string> trail{};
+    std::string node{};       ///< that ended it
+    std::uint64_t serial = 0; ///< orders the ends of one service, together with `node`
 };
 
 /// Ask to run one hook. The answer comes back as HookResult with the same switch id and step.
@@ -119,7 +130,6 @@ struct HookResult {
     std::string detail; ///< "exit status 1: could not connect", "timed out after 10s"
     bool lost = false;  ///< what ran it is gone: nobody knows how far the hook came
     bool barred = false; ///< it did not begin: another name server runs it, or may do so (L28)
-    std::string by{};    ///< that name server, if it is known
     /// It was barred because the right to run it came late, so its reason is judged anew.
     bool late = false;
     bool first_fence = false;

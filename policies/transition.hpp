@@ -96,9 +96,10 @@ enum class Change : std::uint8_t {
     preflight_passed,
     replication_relaxed,
     replication_restored, // by the promote hook (L18)
+    switch_recorded,      // another name server has ended a switch (L28)
 };
 /// How many there are: the last one counts.
-inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::replication_restored) + 1;
+inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::switch_recorded) + 1;
 std::string_view to_string(Change c); ///< "member-down": the message id
 
 struct Transition {

@@ -7,6 +7,7 @@
 #include "policies/observation.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -47,12 +48,45 @@ struct PeerState {
     bool heard = false;   ///< and it hears us
     std::string why{};    ///< it is not
     bool runbook = false; ///< it runs the hooks, as far as it says
+    bool left = false;    ///< it has said goodbye: its votes count for a while, and it acts no more
+    std::string version{};
+    std::optional<Duration> clock{}; ///< how far its clock is ahead
+};
+
+/// How far a node can run the hooks of a service now (L28). The node with the highest one runs them.
+enum class Ability : std::uint8_t {
+    witness,
+    none,   ///< its configuration has no such hooks, or `runbook: false`
+    paused, ///< it starts, doubts itself, or has a freeze of its own
+    asks,   ///< it cannot write to etcd or to its disk, so it needs an operator
+    able
+};
+
+/// What a node reports of itself. Each one replaces the previous one.
+struct Announcement {
+    struct Hooks {
+        Ability ability = Ability::none;
+        bool automatic = false; ///< `failover: automatic`
+        bool operator==(const Hooks&) const = default;
+    };
+    std::map<std::string, Hooks> hooks;            ///< by service
+    std::optional<bool> etcd;                      ///< it can write there; unset: it has none
+    std::map<std::string, std::uint64_t> sections; ///< as in Model
 };
 
 /// Where an active/passive service without `follow` is (L27). The higher number counts.
 struct SharedLatch {
     std::string service, datacenter;
     std::uint64_t moves = 0;
+    /// The sender has moved the service from there without a majority.
+    struct Provisional {
+        std::string datacenter;
+        std::uint64_t moves = 0;
+        bool operator==(const Provisional&) const = default;
+    };
+    std::optional<Provisional> provisional{};
+    bool refutes = false; ///< a reply to that: a majority was running, and finds `datacenter` healthy
+    std::string author{}; ///< in etcd: the node that wrote it; empty: an older version did
     bool operator==(const SharedLatch&) const = default;
 };
 
@@ -67,6 +101,21 @@ struct SharedClaim {
     std::string service, datacenter, system, counted_by;
     std::optional<std::uint64_t> epoch{};
     std::uint64_t term = 0;
+    /// The datacenters whose primary Fairway has replaced (L13), and those of them that have rejoined since.
+    std::vector<std::string> superseded{}, rejoined{};
+    std::string author{}; ///< as in SharedLatch
+};
+
+/// A record that travels and is kept in etcd in its stored form: the ends of a service's switches, a frozen
+/// answer, or the names of the datacenters.
+struct SharedDocument {
+    std::string key; ///< "ends/shop.example.com"
+    std::string tag;
+    std::uint64_t order = 0;
+    Stored body;
+
+    /// Whether it is written over the one in etcd, which the writer has read before.
+    bool replaces(const SharedDocument& other) const { return tag != other.tag || order > other.order; }
 };
 
 /// A switch, as the node that has it tells the others (L28). Its record names none once it has ended.
@@ -87,10 +136,15 @@ struct VoteMessage {
     std::vector<SharedClaim> claims;
     std::vector<SharedHold> holds;
     std::vector<SharedSwitch> switches; ///< those of this node; with `whole` it has no others
+    std::vector<SharedDocument> documents;
+    std::optional<Announcement> announcement;
 
+    bool has_records() const { ///< of those that etcd keeps
+        return !overrides.empty() || !latches.empty() || !claims.empty() || !documents.empty();
+    }
     bool empty() const {
-        return !whole && ballots.empty() && objections.empty() && seen.empty() && overrides.empty() &&
-               latches.empty() && claims.empty() && holds.empty() && switches.empty();
+        return !whole && ballots.empty() && objections.empty() && seen.empty() && !has_records() &&
+               holds.empty() && switches.empty() && !announcement;
     }
     void append(VoteMessage other);
 };

@@ -128,7 +128,8 @@ std::string_view to_string(Change c) {
                                                                    "preflight-failed",
                                                                    "preflight-passed",
                                                                    "replication-relaxed",
-                                                                   "replication-restored"});
+                                                                   "replication-restored",
+                                                                   "switch-recorded"});
     static_assert(words.size() == number_of_changes);
     return word(words, c);
 }

@@ -127,11 +127,13 @@ void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
         const auto node = std::ranges::find(c.nodes, host, &ClusterNode::host);
         ++members[node == c.nodes.end() ? std::string(host) : node->datacenter];
     }
-    for (const auto& [place, there] : members)
-        if (2 * there > c.etcd.endpoints.size())
-            b.problems.warning(m.place(), "the etcd is lost if " + place +
-                                              " is lost, and no hook begins by itself "
-                                              "then. Name members in three datacenters");
+    for (const auto& [place, there] : members) {
+        if (2 * there <= c.etcd.endpoints.size()) continue;
+        b.model.cluster.etcd.lost_with = place;
+        b.problems.warning(m.place(), "the etcd is lost if " + place +
+                                          " is lost, and no hook begins by itself "
+                                          "then. Name members in three datacenters");
+    }
 }
 
 /// Every member answers alone, so an even number stands no more losses than one less.

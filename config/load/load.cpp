@@ -4,6 +4,7 @@
 #include "config/load/document.hpp"
 #include "config/load/files.hpp"
 #include "config/load/joined.hpp"
+#include "config/load/section_hashes.hpp"
 #include "config/load/web.hpp"
 #include "config/load/writing.hpp"
 
@@ -94,10 +95,13 @@ std::shared_ptr<Model> load(const std::filesystem::path& file, Diagnostics& prob
             model_of(document, file, tried);
             return first_error(tried);
         };
+        std::map<std::string, std::uint64_t> sections;
+        if (root->find("cluster")) sections = section_hashes(*root);
         if (root->find("kubernetes"))
             root = with_joined(*root, rules.clusters().empty() ? std::vector<Join>() : joins_of(*root),
                                attempt, found);
         model = model_of(*root, file, found);
+        if (model) model->sections = std::move(sections);
         const WebSettings read = read_web(*root, found);
         if (web) *web = read;
     }

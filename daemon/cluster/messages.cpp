@@ -1,6 +1,7 @@
 #include "daemon/cluster/messages.hpp"
 
 #include "daemon/json/serialize.hpp"
+#include "daemon/json/shared_records.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -16,6 +17,7 @@ namespace {
 constexpr std::size_t longest_text = 1000;
 /// A switch with all its reasons, or what came of a command.
 constexpr std::size_t longest_record = 100000;
+constexpr std::size_t longest_document = 1000000;
 
 class Writer {
   public:
@@ -92,6 +94,7 @@ class Reader {
         return broken_ ? E{} : static_cast<E>(n);
     }
     bool good() const { return !broken_; }
+    bool at_end() const { return left() == 0; }
 
   private:
     std::size_t left() const { return bytes_.size() - at_; }
@@ -319,6 +322,96 @@ WallTime read_clock(Reader& r) {
     return WallTime(std::chrono::milliseconds(static_cast<std::int64_t>(r.fixed(8))));
 }
 
+// ---- what follows the votes since format 2. Older nodes pass over it, and do not send it.
+
+void write_texts(Writer& w, const std::vector<std::string>& texts) {
+    w.number(texts.size());
+    for (const std::string& t : texts) w.text(t);
+}
+
+std::vector<std::string> read_texts(Reader& r) {
+    std::vector<std::string> texts;
+    for (std::size_t n = r.many(1); n > 0 && r.good(); --n) texts.push_back(r.text());
+    return texts;
+}
+
+void write(Writer& w, const Announcement& a) {
+    w.number(a.etcd ? 1 + static_cast<unsigned>(*a.etcd) : 0);
+    w.number(a.sections.size());
+    for (const auto& [name, hash] : a.sections) w.text(name), w.fixed(hash, 8);
+    w.number(a.hooks.size());
+    for (const auto& [service, hooks] : a.hooks)
+        w.text(service), w.number(static_cast<std::uint64_t>(hooks.ability)), w.number(hooks.automatic);
+}
+
+Announcement read_announcement(Reader& r) {
+    Announcement a;
+    if (const auto etcd = r.number()) a.etcd = etcd == 2;
+    for (std::size_t n = r.many(9); n > 0 && r.good(); --n) {
+        const std::string name = r.text();
+        a.sections[name] = r.fixed(8);
+    }
+    for (std::size_t n = r.many(3); n > 0 && r.good(); --n) {
+        const std::string service = r.text();
+        a.hooks[service] = {.ability = r.word(Ability::able), .automatic = r.number() != 0};
+    }
+    return a;
+}
+
+enum MoreFactBits : unsigned {
+    has_receives = 1,
+    is_receiving = 2,
+    awaits_standby = 4,
+    is_paused = 8,
+    in_transactions = 16
+};
+
+void write_additions(Writer& w, const VoteMessage& m) {
+    w.number(m.announcement.has_value());
+    if (m.announcement) write(w, *m.announcement);
+    w.number(m.documents.size());
+    for (const SharedDocument& d : m.documents) w.text(shared_json(d), longest_document);
+    for (const Override& o : m.overrides) w.text(o.ended_by);
+    for (const SharedLatch& l : m.latches) {
+        w.number(l.refutes);
+        w.text(l.provisional ? l.provisional->datacenter : "");
+        w.number(l.provisional ? l.provisional->moves : 0);
+    }
+    for (const SharedClaim& c : m.claims) write_texts(w, c.superseded), write_texts(w, c.rejoined);
+    for (const Observation& o : m.seen) {
+        const Facts& f = o.facts;
+        for (const std::string* t : {&f.log, &f.server, &f.upstream, &f.cannot_commit}) w.text(*t);
+        unsigned bits = 0;
+        const auto flag = [&](bool is, unsigned bit) { bits |= is ? bit : 0; };
+        flag(f.receives.has_value(), has_receives), flag(f.receives == true, is_receiving);
+        flag(f.awaits_standby, awaits_standby), flag(f.paused, is_paused),
+            flag(f.counts_transactions, in_transactions);
+        w.number(bits);
+    }
+}
+
+void read_additions(Reader& r, VoteMessage& m) {
+    if (r.number() != 0) m.announcement = read_announcement(r);
+    for (std::size_t n = r.many(1); n > 0 && r.good(); --n)
+        if (auto d = shared_document(r.text(longest_document))) m.documents.push_back(std::move(*d));
+    for (Override& o : m.overrides) o.ended_by = r.text();
+    for (SharedLatch& l : m.latches) {
+        l.refutes = r.number() != 0;
+        SharedLatch::Provisional p{.datacenter = r.text(), .moves = r.number()};
+        if (!p.datacenter.empty()) l.provisional = std::move(p);
+    }
+    for (SharedClaim& c : m.claims) c.superseded = read_texts(r), c.rejoined = read_texts(r);
+    for (Observation& o : m.seen) {
+        Facts& f = o.facts;
+        for (std::string* t : {&f.log, &f.server, &f.upstream, &f.cannot_commit}) *t = r.text();
+        const auto bits = r.number();
+        if (bits & has_receives) f.receives = (bits & is_receiving) != 0;
+        f.awaits_standby = bits & awaits_standby;
+        f.paused = bits & is_paused;
+        f.counts_transactions = bits & in_transactions;
+    }
+}
+
 void write(Writer& w, const Votes& v, Now now) {
     const VoteMessage& m = v.said;
     w.number(m.whole);
@@ -344,6 +437,7 @@ void write(Writer& w, const Votes& v, Now now) {
     w.number(m.switches.size());
     for (const SharedSwitch& s : m.switches)
         w.text(to_json(s.record), longest_record), write_clock(w, s.clock);
+    write_additions(w, m);
 }
 
 Votes read_votes(Reader& r, Now now) {
@@ -384,6 +478,7 @@ Votes read_votes(Reader& r, Now now) {
         const WallTime clock = read_clock(r);
         if (record) v.said.switches.push_back({std::move(*record), clock});
     }
+    if (!r.at_end()) read_additions(r, v.said);
     return v;
 }
 

@@ -43,8 +43,7 @@ void Neighbours::start_parts() {
 
 void Neighbours::tell(policies::VoteMessage votes) {
     if (!parts_) return;
-    const bool kept = !votes.overrides.empty() || !votes.latches.empty() || !votes.claims.empty();
-    if (kept && parts_->records) parts_->records->changed();
+    if (votes.has_records() && parts_->records) parts_->records->changed();
     parts_->peers.tell(std::move(votes));
 }
 

@@ -30,7 +30,9 @@ class Neighbours {
         if (parts_) parts_->peers.tell_zones();
     }
     void order(NodeIndex n, policies::Command command, Peers::Done done);
-    bool hears(std::string_view node) const { return parts_ && parts_->peers.hears(node); }
+    void refresh(std::function<void(const std::string& problem)> done) {
+        if (parts_ && parts_->records) parts_->records->refresh(std::move(done));
+    }
     void not_written(const std::string& why) {
         if (parts_ && parts_->records) parts_->records->not_written(why);
     }

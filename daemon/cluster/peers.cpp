@@ -65,6 +65,7 @@ Peers::Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks
 Peers::~Peers() = default;
 
 void Peers::start() {
+    callbacks_.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
     // After a reload of `cluster` the engine still hears those that the former connections brought.
     for (NodeIndex n = 0; n < peers_.size(); ++n)
         if (n != cluster_.self)
@@ -100,7 +101,7 @@ void Peers::members(std::span<const Member> all) {
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         understand(peers_[n]);
         if (!peers_[n].greeted) continue;
-        if (same && peers_[n].told_runbook == callbacks_.engine().model().node.runbook) continue;
+        if (same && peers_[n].told_runbook == runs_hooks()) continue;
         greet(n);
         if (peers_[n].hello.checks != digest(*names_)) send(n, CheckNames{*names_});
         tell_all(n);
@@ -120,13 +121,19 @@ void Peers::understand(Peer& peer) {
 
 // ---- connections
 
+/// An older node knows only this, and would wait for a node that cannot reach etcd.
+bool Peers::runs_hooks() const {
+    const Engine& engine = callbacks_.engine();
+    return engine.model().node.runbook && (!cluster_.etcd || engine.records_answer());
+}
+
 void Peers::greet(NodeIndex n) {
     Hello hello{.cluster = cluster_.name,
                 .node = cluster_.nodes[cluster_.self].name,
                 .version = callbacks_.version,
                 .checks = digest(*names_),
                 .number_of_checks = static_cast<std::uint32_t>(names_->size()),
-                .runbook = callbacks_.engine().model().node.runbook};
+                .runbook = runs_hooks()};
     for (const ClusterNode& node : cluster_.nodes) hello.nodes.push_back(node.name);
     peers_[n].told_runbook = hello.runbook;
     send(n, hello);
@@ -134,6 +141,7 @@ void Peers::greet(NodeIndex n) {
 
 void Peers::opened(NodeIndex n) {
     Peer fresh{.open = true, .heard = peers_[n].heard}; // its last votes count until it is late
+    fresh.hello.version = peers_[n].hello.version;
     fresh.differs = peers_[n].differs;
     fresh.latest = loop_.now().mono;
     peers_[n] = std::move(fresh);
@@ -193,6 +201,7 @@ void Peers::take(NodeIndex n, CheckNames list) {
 void Peers::take(NodeIndex n, const Goodbye&) {
     Peer& peer = peers_[n];
     peer.left = true;
+    if (peer.heard) set_heard(n, true, "");
     peer.farewell = loop_.after(after_goodbye, [this, n] {
         const auto spent = std::move(peers_[n].farewell); // alive until we are done: it is what called us
         peers_[n].left = false;
@@ -297,7 +306,8 @@ void Peers::set_heard(NodeIndex n, bool heard, const std::string& why) {
     peers_[n].heard = heard;
     peers_[n].why = why;
     if (!heard) compare_answers(n);
-    callbacks_.peer(n, {heard, why, peers_[n].hello.runbook});
+    const Peer& peer = peers_[n];
+    callbacks_.peer(n, {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock});
 }
 
 std::uint32_t Peers::hears() const {
@@ -331,6 +341,7 @@ void Peers::beat() {
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         Peer& peer = peers_[n];
         if (!peer.open) continue;
+        if (peer.greeted && peer.told_runbook != runs_hooks()) greet(n);
         if (peer.greeted) send(n, mine);
         if (now.mono - peer.latest >= believed_for) {
             set_heard(n, false, "it has said nothing for " + to_string(believed_for));
@@ -357,7 +368,7 @@ void Peers::take(NodeIndex n, const Heartbeat& beat) {
     for (std::size_t i = 0; i < peer.nodes.size() && i < Cluster::most_nodes; ++i)
         if (peer.nodes[i] == cluster_.self) self = std::uint32_t{1} << i;
     const bool both_ways = (beat.hears & self) != 0;
-    if (both_ways != peer.heard) set_heard(n, both_ways, both_ways ? "" : "it does not hear this node");
+    if (both_ways || peer.heard) set_heard(n, both_ways, both_ways ? "" : "it does not hear this node");
 }
 
 // ---- equal answers

@@ -88,6 +88,7 @@ class Peers {
     void take(NodeIndex, const OrderEnd& end);
     void take(NodeIndex, const ZoneNumbers& zones);
     void take(NodeIndex, const NotKnown&) {}
+    bool runs_hooks() const;
     void greet(NodeIndex n);
     void tell_all(NodeIndex n);
     void understand(Peer& peer);

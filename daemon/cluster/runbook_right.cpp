@@ -44,7 +44,7 @@ void RunbookRight::run(const Hook& hook, const Service& service, const HookReque
     wish->service = service;
     wish->request = request;
     wish->done = std::move(done);
-    wish->key = records + callbacks_.database(request.service);
+    for (const std::string& name : callbacks_.locks(request.service)) wish->keys.push_back(records + name);
     wish->begun = loop_.now().mono;
     waiting_.insert(wish);
     if (!request.alone) return ask(wish);
@@ -64,9 +64,19 @@ unsigned RunbookRight::next_turn(const WishPtr& wish) {
     return ++wish->turn;
 }
 
+/// The records come first: they may show that the switch has ended, or was overtaken.
 void RunbookRight::ask(const WishPtr& wish) {
+    if (!callbacks_.store()) return refuse(wish, "a reload has taken the shared records away");
+    const unsigned turn = next_turn(wish);
+    callbacks_.refresh([this, wish, turn, alive = std::weak_ptr(alive_)](const std::string& problem) {
+        if (alive.lock() && turn == wish->turn)
+            problem.empty() ? read_locks(wish) : not_answered(wish, problem);
+    });
+}
+
+void RunbookRight::read_locks(const WishPtr& wish) {
     SharedStore* store = callbacks_.store();
-    if (!store) return refuse(wish, "a reload has taken the shared records away", "");
+    if (!store) return refuse(wish, "a reload has taken the shared records away");
     store->read(records, 0,
                 [this, wish, turn = next_turn(wish),
                  alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
@@ -76,62 +86,62 @@ void RunbookRight::ask(const WishPtr& wish) {
 
 void RunbookRight::judge(const WishPtr& wish, const SharedStore::Answer& answer) {
     if (!answer.problem.empty()) return not_answered(wish, answer.problem);
-    std::uint64_t record_stood = 0, token_stood = 0;
-    std::optional<RunbookRecord> record;
-    for (const SharedStore::Entry& e : answer.entries) {
-        if (e.key == token_key) {
-            token_stood = e.changed;
-            hear_of(number_in(e.value));
-        }
-        if (e.key != wish->key) continue;
-        record_stood = e.changed;
-        record = runbook_record(e.value);
-        if (record) hear_of(record->token);
-    }
+    const auto entry = [&](const std::string& key) {
+        const auto found = std::ranges::find(answer.entries, key, &SharedStore::Entry::key);
+        return found == answer.entries.end() ? SharedStore::Entry{} : *found;
+    };
     const Instant now = loop_.now().mono;
-    Seen& seen = seen_[wish->key];
-    if (seen.changed != record_stood) seen = {record_stood, now};
-    const Duration wait = may_run_for(record, process_, now - seen.since);
+    hear_of(number_in(entry(token_key).value));
+    std::vector<SharedStore::Write> writes;
+    Duration wait{};
+    for (const std::string& key : wish->keys) {
+        const SharedStore::Entry there = entry(key);
+        const auto record = runbook_record(there.value);
+        if (record) hear_of(record->token);
+        Seen& seen = seen_[key];
+        if (seen.changed != there.changed) seen = {there.changed, now};
+        wait = std::max(wait, may_run_for(record, process_, now - seen.since));
+        const std::uint64_t foreign = record && record->process != process_ ? there.changed : 0;
+        wish->contended |= wish->found.try_emplace(key, foreign).first->second != foreign && foreign != 0;
+        writes.push_back({key, "", there.changed});
+    }
+    wish->contended |= wait > Duration{};
+    if (!callbacks_.wanted(wish->request)) return hand_back(wish);
+    if (wait > Duration{}) return again(wish, std::min<Duration>(wait, 1s));
     // A store that refuses writes is tried until it takes one, or the engine would ask again for ever.
-    if (wait == Duration{} && is_late(*wish) && !wish->not_written) return hand_back(wish);
-    if (wait == Duration{}) return take(wish, record_stood, token_stood);
-    if (record->node != callbacks_.node() && callbacks_.heard(record->node))
-        return refuse(wish,
-                      record->node + " runs the " + record->step + " hook of switch " + record->switch_id,
-                      record->node);
-    again(wish, std::min<Duration>(wait, 1s));
+    if (wish->contended || (is_late(*wish) && !wish->not_written)) return hand_back(wish);
+    writes.push_back({token_key, "", entry(token_key).changed});
+    take(wish, std::move(writes));
 }
 
-void RunbookRight::take(const WishPtr& wish, std::uint64_t record_stood, std::uint64_t token_stood) {
-    SharedStore* store = callbacks_.store();
-    if (!store) return refuse(wish, "a reload has taken the shared records away", "");
+/// `writes` has the locks, and last the token, each with its revision.
+void RunbookRight::take(const WishPtr& wish, std::vector<SharedStore::Write> writes) {
     const std::uint64_t token = token_ + 1;
-    const RunbookRecord mine{.node = callbacks_.node(),
-                             .process = process_,
-                             .switch_id = wish->request.switch_id,
-                             .step = std::string(step_name(wish->request.step)),
-                             .token = token,
-                             .limit = wish->hook.timeout,
-                             .runs = true};
+    const std::string mine = shared_json(RunbookRecord{.node = callbacks_.node(),
+                                                       .process = process_,
+                                                       .switch_id = wish->request.switch_id,
+                                                       .step = std::string(step_name(wish->request.step)),
+                                                       .token = token,
+                                                       .limit = wish->hook.timeout,
+                                                       .runs = true});
+    for (SharedStore::Write& w : writes) w.value = w.key == token_key ? std::to_string(token) : mine;
     wish->asked = loop_.now();
-    store->write(
-        {{wish->key, shared_json(mine), record_stood}, {token_key, std::to_string(token), token_stood}},
-        [this, wish, mine, turn = next_turn(wish),
-         alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
-            if (!alive.lock() || turn != wish->turn) return;
-            if (!answer.problem.empty()) {
-                wish->not_written = true;
-                if (callbacks_.not_written) callbacks_.not_written(answer.problem);
-                return not_answered(wish, answer.problem);
-            }
-            if (!answer.written) return again(wish, 50ms); // another one was faster
-            hear_of(mine.token);
-            wish->token = mine.token;
-            ours_[wish->key] = mine;
-            if (elapsed(wish->asked, loop_.now()) > valid_for) return again(wish, 50ms);
-            if (wish->not_written && is_late(*wish)) return give_back(wish->key), hand_back(wish);
-            begin(wish);
-        });
+    callbacks_.store()->write(std::move(writes),
+                              [this, wish, token, turn = next_turn(wish),
+                               alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
+                                  if (!alive.lock() || turn != wish->turn) return;
+                                  if (!answer.problem.empty()) {
+                                      wish->not_written = true;
+                                      if (callbacks_.not_written) callbacks_.not_written(answer.problem);
+                                      return not_answered(wish, answer.problem);
+                                  }
+                                  if (!answer.written) return again(wish, 50ms); // another one was faster
+                                  hear_of(token);
+                                  wish->token = token;
+                                  if (elapsed(wish->asked, loop_.now()) > valid_for) return again(wish, 50ms);
+                                  if (wish->not_written && is_late(*wish)) return hand_back(wish);
+                                  begin(wish);
+                              });
 }
 
 void RunbookRight::begin(const WishPtr& wish) {
@@ -141,29 +151,27 @@ void RunbookRight::begin(const WishPtr& wish) {
     request.token = wish->token;
     runner_.run(wish->hook, wish->service, request,
                 [this, wish, alive = std::weak_ptr(alive_)](HookResult result) {
-                    if (alive.lock()) give_back(wish->key);
+                    if (alive.lock()) give_back(*wish);
                     wish->done(std::move(result));
                 });
 }
 
 /// Others need not wait then until the hook's limit is over. If this is lost, they do.
-void RunbookRight::give_back(const std::string& key) {
-    const auto mine = ours_.find(key);
+void RunbookRight::give_back(const Wish& wish) {
     SharedStore* store = callbacks_.store();
-    if (mine == ours_.end() || !store) return;
-    store->read(
-        key, 0,
-        [this, key, ended = mine->second,
-         alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) mutable {
-            SharedStore* there = alive.lock() ? callbacks_.store() : nullptr;
-            if (!there || !answer.problem.empty()) return;
-            for (const SharedStore::Entry& e : answer.entries) {
-                const auto stands = e.key == key ? runbook_record(e.value) : std::nullopt;
-                if (!stands || stands->process != process_ || stands->token != ended.token) continue;
-                ended.runs = false;
-                there->write({{key, shared_json(ended), e.changed}}, [](const SharedStore::Answer&) {});
-            }
-        });
+    if (wish.token == 0 || wish.request.alone || !store) return;
+    store->read(records, 0,
+                [this, token = wish.token, alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
+                    SharedStore* there = alive.lock() ? callbacks_.store() : nullptr;
+                    std::vector<SharedStore::Write> writes;
+                    for (const SharedStore::Entry& e : answer.entries) {
+                        auto stands = there ? runbook_record(e.value) : std::nullopt;
+                        if (!stands || stands->process != process_ || stands->token != token) continue;
+                        stands->runs = false;
+                        writes.push_back({e.key, shared_json(*stands), e.changed});
+                    }
+                    if (!writes.empty()) there->write(std::move(writes), [](const SharedStore::Answer&) {});
+                });
 }
 
 void RunbookRight::again(const WishPtr& wish, Duration after) {
@@ -176,7 +184,7 @@ void RunbookRight::again(const WishPtr& wish, Duration after) {
 
 void RunbookRight::not_answered(const WishPtr& wish, const std::string& why) {
     if (loop_.now().mono - wish->begun < tries_for) return again(wish, tries_again_after);
-    refuse(wish, "the shared records do not answer (" + why + "): another name server may be at work", "");
+    refuse(wish, "the shared records do not answer (" + why + "): another name server may be at work");
 }
 
 bool RunbookRight::is_late(const Wish& wish) const {
@@ -185,15 +193,16 @@ bool RunbookRight::is_late(const Wish& wish) const {
 
 /// The pause lets a node that has stood still notice that it has lost the others.
 void RunbookRight::hand_back(const WishPtr& wish) {
+    give_back(*wish);
     wish->late = true;
     wish->timer = loop_.after(250ms, [this, weak = std::weak_ptr(wish)] {
         const WishPtr mine = weak.lock();
         const auto spent = std::move(mine->timer); // alive until we are done: it is what called us
-        refuse(mine, "the right to run it came late", "");
+        refuse(mine, "the right to run it came late");
     });
 }
 
-void RunbookRight::refuse(const WishPtr& wish, std::string detail, std::string by) {
+void RunbookRight::refuse(const WishPtr& wish, std::string detail) {
     wish->timer.reset();
     waiting_.erase(wish);
     const HookRequest& r = wish->request;
@@ -202,7 +211,6 @@ void RunbookRight::refuse(const WishPtr& wish, std::string detail, std::string b
                 .step = r.step,
                 .detail = std::move(detail),
                 .barred = true,
-                .by = std::move(by),
                 .late = wish->late,
                 .first_fence = r.first_fence});
 }

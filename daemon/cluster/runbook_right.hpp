@@ -32,9 +32,11 @@ class RunbookRight : public HookRunner {
     struct Callbacks {
         std::function<SharedStore*()> store; ///< null: this node is alone, or its cluster has none
         std::function<std::string()> node;   ///< its name
-        /// Which database the service's hooks work on: services that share one say the same.
-        std::function<std::string(const std::string& service)> database;
-        std::function<bool(const std::string& node)> heard;
+        /// All locks that the service's hooks need. They are taken in one transaction.
+        std::function<std::vector<std::string>(const std::string& service)> locks;
+        /// Gives the engine the shared records as they are now, and reports why that failed, if it did.
+        std::function<void(std::function<void(const std::string& problem)>)> refresh;
+        std::function<bool(const policies::HookRequest&)> wanted;  ///< by the engine, still
         std::function<void(std::uint64_t token)> raised;           ///< to be kept on disk
         std::function<void(const std::string& why)> not_written{}; ///< the store refuses what is written
     };
@@ -59,7 +61,10 @@ class RunbookRight : public HookRunner {
         Service service;
         policies::HookRequest request;
         Done done;
-        std::string key;
+        std::vector<std::string> keys;
+        /// The revision of each key that was found first; 0: there was none, or it was this process's.
+        std::map<std::string, std::uint64_t> found;
+        bool contended = false;  ///< another process has had one of the locks meanwhile
         std::uint64_t token = 0; ///< of the right that was given, whatever others get meanwhile
         Instant begun{};
         Now asked{};
@@ -74,25 +79,25 @@ class RunbookRight : public HookRunner {
     };
 
     void ask(const WishPtr& wish);
+    void read_locks(const WishPtr& wish);
     void judge(const WishPtr& wish, const SharedStore::Answer& answer);
-    void take(const WishPtr& wish, std::uint64_t record_stood, std::uint64_t token_stood);
+    void take(const WishPtr& wish, std::vector<SharedStore::Write> writes);
     void begin(const WishPtr& wish);
-    void give_back(const std::string& key);
+    void give_back(const Wish& wish);
     unsigned next_turn(const WishPtr& wish);
     void again(const WishPtr& wish, Duration after);
     void not_answered(const WishPtr& wish, const std::string& why);
     bool is_late(const Wish& wish) const;
     void hand_back(const WishPtr& wish);
-    void refuse(const WishPtr& wish, std::string detail, std::string by);
+    void refuse(const WishPtr& wish, std::string detail);
 
     Loop& loop_;
     HookRunner& runner_;
     const std::string process_;
     std::uint64_t token_;
     const Callbacks callbacks_;
-    std::set<WishPtr> waiting_;                           ///< for the right to begin
-    std::map<std::string, Seen> seen_;                    ///< by key
-    std::map<std::string, policies::RunbookRecord> ours_; ///< by key: as this process wrote them last
+    std::set<WishPtr> waiting_;        ///< for the right to begin
+    std::map<std::string, Seen> seen_; ///< by key
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

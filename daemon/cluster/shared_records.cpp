@@ -14,9 +14,12 @@ using namespace policies;
 namespace {
 
 const std::string prefix = "record/", override_key = prefix + "override/", latch_key = prefix + "latch/",
-                  claim_key = prefix + "primary/", trial_key = prefix + "trial";
+                  claim_key = prefix + "primary/", document_key = prefix + "document/",
+                  trial_key = prefix + "trial";
 /// An etcd takes 128 operations at a time.
 constexpr std::size_t most_writes = 100;
+/// It takes 1.5 MiB in a request, in which the gateway counts base64.
+constexpr std::size_t most_bytes = 500000;
 /// Ends of overrides that are kept in the store. The nodes know those of the last 30 days themselves.
 constexpr std::size_t most_ends = 1000;
 
@@ -28,7 +31,31 @@ bool is_over(const std::string& text) {
     return !there || there->ended;
 }
 
+auto replaced_by(const SharedDocument& ours) {
+    return [&ours](const std::string& text) {
+        const auto there = shared_document(text);
+        return !there || ours.replaces(*there);
+    };
+}
+
+/// A node that was removed from the cluster may still run, and write to etcd.
+bool is_of_a_member(const std::string& author, const Engine& engine) {
+    return author.empty() || engine.model().cluster.find(author);
+}
+
 } // namespace
+
+void SharedRecords::refresh(std::function<void(const std::string& problem)> done) {
+    const bool whole = history_.empty();
+    store_.read(prefix, whole ? 0 : revision_,
+                [this, whole, done = std::move(done),
+                 alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
+                    if (!alive.lock()) return;
+                    const bool taken = take(answer, whole);
+                    done(taken || !answer.problem.empty() ? answer.problem
+                                                          : "it is being read anew after a restore");
+                });
+}
 
 void SharedRecords::start() {
     store_.watch(prefix, [this, alive = std::weak_ptr(alive_)] {
@@ -68,16 +95,18 @@ const SharedStore::Entry* SharedRecords::known(const std::string& key) const {
     return found == known_.end() ? nullptr : &found->second;
 }
 
-void SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
+bool SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
     if (!answer.problem.empty()) {
         fails_ = true;
-        return callbacks_.answers(answer.problem);
+        callbacks_.answers(answer.problem);
+        return false;
     }
     const bool first = history_.empty();
     const bool same_past = answer.history == history_ && answer.revision >= revision_;
     if (!same_past && !whole) { // restored from a backup, or built anew: what was read of it is void
         rounds_ = 0;
-        return come_again(0s);
+        come_again(0s);
+        return false;
     }
     history_ = answer.history;
     revision_ = answer.revision;
@@ -94,9 +123,15 @@ void SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
             if (o && (o->ended || (plausible && std::ranges::none_of(ours.overrides, same))))
                 news.overrides.push_back(*o);
         } else if (e.key.starts_with(latch_key)) {
-            if (auto latch = shared_latch(e.value)) news.latches.push_back(std::move(*latch));
+            if (auto latch = shared_latch(e.value);
+                latch && is_of_a_member(latch->author, callbacks_.engine()))
+                news.latches.push_back(std::move(*latch));
         } else if (e.key.starts_with(claim_key)) {
-            if (auto claim = shared_claim(e.value)) news.claims.push_back(std::move(*claim));
+            if (auto claim = shared_claim(e.value);
+                claim && is_of_a_member(claim->author, callbacks_.engine()))
+                news.claims.push_back(std::move(*claim));
+        } else if (e.key.starts_with(document_key)) {
+            if (auto document = shared_document(e.value)) news.documents.push_back(std::move(*document));
         }
     }
     if (!news.empty()) callbacks_.told(news);
@@ -104,6 +139,7 @@ void SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
     if (!refuses_.empty()) try_to_write();
     else if (std::exchange(fails_, false) || first) callbacks_.answers("");
     if (whole || owes_ || !answer.entries.empty()) write_news();
+    return true;
 }
 
 void SharedRecords::not_written(const std::string& why) {
@@ -125,12 +161,21 @@ void SharedRecords::try_to_write() {
 /// What the store lacks, or has of an earlier day: its higher numbers count everywhere (L27).
 void SharedRecords::write_news() {
     std::vector<SharedStore::Write> writes;
+    std::size_t bytes = 0;
+    const auto full = [&] { return writes.size() >= most_writes || bytes >= most_bytes; };
     const auto put = [&](const std::string& key, auto&& newer, const auto& record) {
         const SharedStore::Entry* there = known(key);
-        if (writes.size() >= most_writes || (there && !newer(there->value))) return;
+        if (full() || (there && !newer(there->value))) return;
         writes.push_back({key, shared_json(record, there ? there->value : ""), there ? there->changed : 0});
+        bytes += writes.back().value.size();
     };
-    const VoteMessage ours = callbacks_.engine().records();
+    const Engine& engine = callbacks_.engine();
+    VoteMessage ours = engine.records();
+    // The names of the datacenters come first, because the other records use them.
+    for (const SharedDocument& d : ours.documents)
+        if (d.key.starts_with("names/")) put(document_key + d.key, replaced_by(d), d);
+    for (SharedLatch& l : ours.latches) l.author = engine.model().node.name;
+    for (SharedClaim& c : ours.claims) c.author = engine.model().node.name;
     for (const Override& o : ours.overrides) {
         const std::string key = override_key + o.instance;
         if (o.unsure) continue;
@@ -143,7 +188,8 @@ void SharedRecords::write_news() {
             latch_key + l.service,
             [&](const std::string& text) {
                 const auto there = shared_latch(text);
-                return !there || there->moves < l.moves;
+                return !there || there->moves < l.moves ||
+                       (there->moves == l.moves && !is_of_a_member(there->author, engine));
             },
             l);
     for (const SharedClaim& c : ours.claims)
@@ -151,13 +197,16 @@ void SharedRecords::write_news() {
             claim_key + c.service,
             [&](const std::string& text) {
                 const auto there = shared_claim(text);
-                return !there || supersedes(c, *there);
+                return !there || supersedes(c, *there) || has_later_marks(c, *there) ||
+                       (!supersedes(*there, c) && !is_of_a_member(there->author, engine));
             },
             c);
+    for (const SharedDocument& d : ours.documents)
+        if (!d.key.starts_with("names/")) put(document_key + d.key, replaced_by(d), d);
     if (writes.empty()) forget_old_ends(writes);
     owes_ = !writes.empty();
     if (writes.empty()) return;
-    const bool more = writes.size() >= most_writes;
+    const bool more = full();
     store_.write(std::move(writes),
                  [this, more, alive = std::weak_ptr(alive_)](const SharedStore::Answer& a) {
                      if (!alive.lock()) return;

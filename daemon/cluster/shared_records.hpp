@@ -32,6 +32,8 @@ class SharedRecords {
 
     void start();
     void changed(); ///< a record has changed here or in the store: both are compared soon
+    /// Gives the engine what has changed in the store by now. `done` is not called after this object's end.
+    void refresh(std::function<void(const std::string& problem)> done);
     /// The store answers, and refuses what is written, as a full one does: it is of no use until it takes a
     /// write.
     void not_written(const std::string& why);
@@ -39,7 +41,7 @@ class SharedRecords {
   private:
     void round();
     void come_again(Duration after);
-    void take(const SharedStore::Answer& answer, bool whole);
+    bool take(const SharedStore::Answer& answer, bool whole); ///< false: the engine has not got it
     void write_news();
     void try_to_write();
     void forget_old_ends(std::vector<SharedStore::Write>& writes) const;

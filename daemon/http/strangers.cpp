@@ -98,7 +98,7 @@ policies::Report for_strangers(const policies::Report& report) {
     for (auto& m : told.members)
         if (m.last && !m.last->detail.empty()) m.last->detail = to_string(m.last->reason);
     if (told.cluster)
-        for (auto& n : told.cluster->nodes) n.why.clear();
+        for (auto& n : told.cluster->nodes) n.why.clear(), n.version.clear();
     for (auto& s : told.services) {
         if (s.stake) s.stake->known = quotes.without(s.stake->known);
         if (s.stake) s.stake->loss = quotes.without(s.stake->loss);

@@ -142,7 +142,8 @@ Override override_of(const Json& j) {
             .forced = j.value("forced", false),
             .this_node = j.value("this_node", false),
             .ended = j.value("ended", false),
-            .unsure = j.value("unsure", false)};
+            .unsure = j.value("unsure", false),
+            .ended_by = j.value("ended_by", "")};
 }
 
 AliasRecord alias_of(const Json& j) {
@@ -260,6 +261,7 @@ std::string to_json(const Override& o) {
     j["since"] = ms(o.since);
     j["expires"] = ms(o.expires);
     if (!o.instance.empty()) j["instance"] = o.instance;
+    if (!o.ended_by.empty()) j["ended_by"] = o.ended_by;
     if (!o.beside.empty()) j["beside"] = o.beside;
     for (const auto& [key, is] : {std::pair("forced", o.forced), std::pair("this_node", o.this_node),
                                   std::pair("ended", o.ended), std::pair("unsure", o.unsure)})
@@ -292,6 +294,9 @@ std::optional<StoredService> service_record(std::string_view json) {
     return read(json, [](const Json& j) {
         return StoredService{j.at("service").get<std::string>(), stored(j)};
     });
+}
+std::optional<Stored> stored_value(std::string_view json) {
+    return read(json, [](const Json& j) { return stored(j); });
 }
 std::optional<MemberRecord> member_record(std::string_view json) { return read(json, member_of); }
 std::optional<Override> override_record(std::string_view json) { return read(json, override_of); }

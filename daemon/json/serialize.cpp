@@ -203,11 +203,29 @@ Json json(const std::optional<ClusterReport>& c, Now now) {
                          {"role", n.witness ? "witness" : "full"},
                          {"heard", n.heard},
                          {"since", to_string(now.wall_at(n.since))},
-                         {"why", n.why}});
+                         {"why", n.why},
+                         {"stopped", n.stopped},
+                         {"version", n.version},
+                         {"configuration", !n.differs           ? "unknown"
+                                           : n.differs->empty() ? "same"
+                                                                : "differs"},
+                         {"differing_sections", n.differs.value_or(std::vector<std::string>())},
+                         {"etcd", n.etcd                      ? (*n.etcd ? "ok" : "no_access")
+                                  : n.differs || !c->has_etcd ? "none"
+                                                              : "unknown"},
+                         {"clock_offset_ms", n.clock ? Json(whole_ms(*n.clock)) : Json(nullptr)}});
+    Json hooks = Json::array();
+    for (const auto& r : c->runners)
+        hooks.push_back({{"datacenter", r.datacenter},
+                         {"node", r.node.empty() ? Json(nullptr) : Json(r.node)},
+                         {"why", r.why},
+                         {"services", r.services},
+                         {"example", r.example}});
     return {{"name", c->name},
             {"node", c->self},
             {"cut_off_since", c->cut_off ? Json(to_string(now.wall_at(*c->cut_off))) : Json(nullptr)},
-            {"nodes", std::move(nodes)}};
+            {"nodes", std::move(nodes)},
+            {"hooks", std::move(hooks)}};
 }
 
 struct CommandWords {

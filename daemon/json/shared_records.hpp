@@ -15,10 +15,12 @@ namespace fairway::daemon {
 std::string shared_json(const policies::Override& o, std::string_view before);
 std::string shared_json(const policies::SharedLatch& l, std::string_view before);
 std::string shared_json(const policies::SharedClaim& c, std::string_view before);
+std::string shared_json(const policies::SharedDocument& d, std::string_view before = {});
 std::string shared_json(const policies::RunbookRecord& r);
 
 std::optional<policies::SharedLatch> shared_latch(std::string_view json);
 std::optional<policies::SharedClaim> shared_claim(std::string_view json);
+std::optional<policies::SharedDocument> shared_document(std::string_view json);
 std::optional<policies::RunbookRecord> runbook_record(std::string_view json);
 
 } // namespace fairway::daemon

@@ -463,6 +463,24 @@ components:
               heard: {type: boolean, description: it hears this node as well}
               since: {type: string}
               why: {type: string, description: it is not heard}
+              stopped: {type: boolean, description: it has stopped in order and its last votes still count}
+              version: {type: string, description: as last reported; empty if it was never heard}
+              configuration: {enum: [same, differs, unknown], description: compared with this node's}
+              differing_sections: {type: array, items: {type: string}}
+              etcd: {enum: [ok, no_access, none, unknown]}
+              clock_offset_ms: {type: integer, nullable: true, description: how far its clock is ahead of this node's}
+        hooks:
+          type: array
+          description: which node would run the hooks if a datacenter were lost with its nodes
+          items:
+            type: object
+            required: [datacenter, node, why, services, example]
+            properties:
+              datacenter: {type: string}
+              node: {type: string, nullable: true, description: null if no hook would start automatically}
+              why: {type: string, description: no hook would}
+              services: {type: integer, description: how many services this entry is about}
+              example: {type: string, description: the first of them}
     Incident:
       type: object
       required: [id, severity, planned, text, outcome, since, datacenter, services, next]

@@ -5,6 +5,7 @@
 // would contradict the record: they would raise an alarm, or move the service back.
 #include "policies/engine/state.hpp"
 #include "policies/service/shared_claim.hpp"
+#include "policies/service/superseded.hpp"
 
 #include <algorithm>
 
@@ -53,16 +54,27 @@ void Engine::State::tell_claims(VoteMessage& all) const {
         if (s.followed) all.claims.push_back(shared_claim_of(s, *model));
 }
 
-void Engine::State::take_claim(const SharedClaim& claim, Effects& out, Now now) {
+void Engine::State::take_claim(SharedClaim claim, Effects& out, Now now) {
+    rename(claim.datacenter, other_names);
+    for (auto* marks : {&claim.superseded, &claim.rejoined})
+        for (std::string& datacenter : *marks) rename(datacenter, other_names);
     const auto index = model->find_titled(claim.service);
     if (!index || !model->services[*index].follows_primary()) return;
-    if (const ServiceState& s = services[*index]; s.followed) {
+    if (ServiceState& s = services[*index]; s.followed) {
         const SharedClaim own = shared_claim_of(s, *model);
+        const bool same = own.datacenter == claim.datacenter && is_same_reign(own, claim);
+        if (same && take_supersessions(s, context(*index, now), claim)) {
+            out.services.push_back(stored(s, *model, now));
+            mark(*index);
+        }
         if (supersedes(own, claim)) out.votes.claims.push_back(own); // The other node was away.
         if (!supersedes(claim, own)) return;
     }
     const auto waiting = votes.claims.find(claim.service);
-    if (waiting != votes.claims.end() && !supersedes(claim, waiting->second.is)) return;
+    if (waiting != votes.claims.end() && !supersedes(claim, waiting->second.is)) {
+        if (has_later_marks(claim, waiting->second.is)) waiting->second.is = claim;
+        return;
+    }
     votes.claims.insert_or_assign(claim.service, Assembly::ToldClaim{claim, now.mono});
     each_probed_database(context(*index, now), [&](const MemberState& m) { out.look.push_back(m.id); });
 }
@@ -85,10 +97,11 @@ void Engine::State::follow_told(ServiceState& s, const SharedClaim& claim, Effec
     const std::string from = s.followed ? shared_claim_of(s, *model).datacenter : "";
     s.term = std::max(s.term, claim.term);
     follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by}, now);
+    take_supersessions(s, context(s.index, now), claim);
     const bool moves = from != claim.datacenter;
     out.services.push_back(stored(s, *model, now));
     if (!moves) return;
-    thaw_once(s.index);
+    thaw_once(s.index, *to);
     out.transitions.push_back(
         {.change = Change::primary_followed,
          .service = claim.service,

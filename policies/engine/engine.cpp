@@ -2,6 +2,7 @@
 
 #include "policies/service/shared_database.hpp"
 #include "policies/service/superseded.hpp"
+#include "policies/service/switch_end.hpp"
 
 #include <algorithm>
 
@@ -156,6 +157,7 @@ void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     else users.switching.erase(s);
     if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
     share_switch(s, out, now);
+    share_frozen(services[s], out);
 }
 
 /// Every service of the database has to know that it is Fairway that moves the primary there (L13).
@@ -253,6 +255,7 @@ Effects Engine::State::turns(Now now) {
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group
+    if (votes && std::exchange(votes.owes_announcement, false)) out.votes.announcement = announcement(now);
     return out;
 }
 
@@ -325,6 +328,7 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
 Effects Engine::start(Now now) {
     Effects out;
     state_->follow_clock(out, now);
+    state_->join_cluster(out, now);
     state_->review_freezes(out, now);
     state_->mark_all();
     out.append(state_->settle(now));
@@ -389,7 +393,7 @@ Effects Engine::hook_ended(const HookResult& result, Now now) {
     if (result.ok && result.step == Hook::Step::promote && s.running->blind)
         st.believe_promotion(*index, s.running->to, out, now);
     if (step.ended) {
-        s.last_switch = {s.running->id, s.running->to, s.running->cause, false, out.transitions.back().reason};
+        note_end(s, end_of(*s.running, out.transitions.back().reason, now.wall));
         s.running.reset();
     }
     if (step.changed) out.services.push_back(stored(s, *st.model, now));

@@ -50,10 +50,13 @@ class Engine {
     VoteMessage votes(Now now) const; ///< all that this node says, for who has just come
     VoteMessage records() const;      ///< of it what the shared store keeps (L27)
     Effects records_answer(bool answers, Now now); ///< the shared store, to this node
+    bool records_answer() const;
     /// Which other node has the switch that the command is about, or would run its hooks (L28).
     std::optional<NodeIndex> in_charge(const Command& command, Now now) const;
-    /// What the service's hooks work on: services on one database say the same.
-    std::string database_of(const std::string& service, Now now) const;
+    /// The names under which etcd locks the database that the service's hooks work on (L28).
+    std::vector<std::string> locks_of(const std::string& service, Now now) const;
+    /// The hook that waits for its lock is still wanted.
+    bool wants(const HookRequest& request, Now now) const;
 
     struct Commanded {
         CommandResult result;

@@ -152,6 +152,7 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
     bind_members(std::move(old_members));
     forget_tracks();
     convene(now);
+    review_names();
     services.clear();
     services.reserve(model->services.size());
     std::optional<Handover> models;
@@ -198,6 +199,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
     auto age = restored.alive ? std::optional(now.wall - *restored.alive) : std::nullopt;
     warm = age && *age > -health_is_true_for && *age < health_is_true_for;
     if (age) await_clock(*age, now);
+    recall_names(restored);
     std::unordered_map<std::string, const StoredService*> written;
     for (const StoredService& r : restored.services) written.emplace(r.service, &r);
     for (ServiceState& s : services) {
@@ -205,7 +207,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         const Service& service = model->services[s.index];
         auto r = written.find(service.title());
         if (r == written.end()) r = written.find(service.name.to_string()); // its families were together
-        if (r != written.end()) policies::restore(s, r->second->fields, *model, now);
+        if (r != written.end()) policies::restore(s, r->second->fields, *model, now, other_names);
     }
     if (!warm)
         for (const MemberRecord& r : restored.members)

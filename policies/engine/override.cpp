@@ -255,7 +255,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
                                .reason = who + " has ended the " + std::string(to_string(it->kind)) + " of " +
                                          scope.to_string() + ".",
                                .decided = now.mono});
-    share_end(*it, out, now, true);
+    share_end(*it, out, now, who);
     overrides.erase(it);
     out.overrides = true;
     review_rests(out, now);
@@ -296,13 +296,18 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
 }
 
 void Engine::State::review_freezes(Effects& out, Now now) {
+    constexpr auto freeze_arrives_within = 2s;
     for (ServiceState& s : services) {
         const Service& service = model->services[s.index];
         const std::string name = service.title();
-        bool freeze = freezing(overrides, place_of(*model, service, name), now.wall);
+        const Override* order = freezing(overrides, place_of(*model, service, name), now.wall);
+        const bool freeze = order != nullptr;
         if (freeze == s.frozen.has_value() || !s.served) continue;
-        if (freeze) s.frozen = s.plan;
-        else {
+        if (freeze) {
+            const bool in_time = !votes || now.wall - order->since < freeze_arrives_within;
+            s.frozen = s.plan;
+            s.frozen_order = in_time ? 1 : 0;
+        } else {
             s.frozen.reset();
             // Thawed by the start itself, before anything was seen: the plan stays until it is decided anew
             // (L20).

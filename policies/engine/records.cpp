@@ -1,8 +1,9 @@
-// Records that all nodes of a cluster have (L27): overrides, and where latched services are. Each node keeps
-// them itself and tells the others; none is ordered by a clock.
+// Records that all nodes of a cluster have (L27), above all overrides. Each node keeps them itself and tells
+// the others; none is ordered by a clock.
 //
 // An override is known by its instance. What has ended is kept for a while, or a node that was away would
 // bring it back.
+#include "config/fingerprint.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/overrides.hpp"
 
@@ -17,19 +18,9 @@ constexpr auto expires_alike = 1s;
 
 /// Nobody else makes the same one: another node has another name, and this one another moment.
 std::string instance_of(const Override& o, const std::string& node, Now now) {
-    std::uint64_t h = 14695981039346656037ULL;
-    const auto add = [&](std::string_view text) {
-        for (const unsigned char c : text) h = (h ^ c) * 1099511628211ULL;
-        h = (h ^ 0xFF) * 1099511628211ULL;
-    };
-    for (const std::string& text :
-         {node, o.id, o.operator_name, std::to_string(now.wall.time_since_epoch().count()),
-          std::to_string(now.mono.time_since_epoch().count())})
-        add(text);
-    static constexpr std::string_view digits = "0123456789abcdef";
-    std::string text;
-    for (int shift = 60; shift >= 0; shift -= 4) text += digits[(h >> shift) & 15];
-    return text;
+    TextHash hash;
+    hash.add(node).add(o.id).add(o.operator_name).add(std::to_string(now.wall.time_since_epoch().count()));
+    return hash.add(std::to_string(now.mono.time_since_epoch().count())).hex();
 }
 
 bool is_shared(const Override& o) { return !o.this_node; }
@@ -43,32 +34,56 @@ bool at_once(const Override& a, const Override& b) {
     return !knew(a, b) && !knew(b, a);
 }
 
-/// The service has never moved, and is not where a node that starts now would put it.
-bool began_elsewhere(const ServiceState& s, const Model& model) {
-    const auto* p = std::get_if<ActivePassive>(&model.services[s.index].policy);
-    return p && !p->follow_primary && !s.opening.unsure && !p->order.empty() && s.active != p->order.front();
-}
-
 } // namespace
 
 void Engine::State::share(Override& o, const SetOverride& set, Effects& out, Now now) {
-    if (!votes) return;
-    o.instance = instance_of(o, votes.cluster.nodes[votes.self()].name, now);
     o.forced = set.force;
-    o.this_node = set.this_node;
+    o.this_node = set.this_node; // it counts if this node joins a cluster later
+    if (!votes) return;
+    o.instance = instance_of(o, model->node.name, now);
     for (const Override& other : overrides) o.beside.push_back(other.instance);
     if (is_shared(o)) out.votes.overrides.push_back(o);
 }
 
-void Engine::State::share_end(const Override& o, Effects& out, Now now, bool ordered) {
+/// Overrides from the time when this node was alone hold for its cluster, too.
+void Engine::State::join_cluster(Effects& out, Now now) {
+    rename_overrides(other_names, out, now);
+    if (!votes) return;
+    votes.owes_announcement = true;
+    out.votes.documents.push_back(layout_document());
+    for (Override& o : overrides) {
+        if (!o.instance.empty() || o.kind == Override::Kind::drill) continue;
+        for (const Override& other : overrides)
+            if (!other.instance.empty()) o.beside.push_back(other.instance);
+        o.instance =
+            instance_of(o, model->node.name, {.mono = {}, .wall = o.since}); // the same after a crash
+        out.overrides = true;
+        if (is_shared(o)) out.votes.overrides.push_back(o);
+    }
+}
+
+/// Those of one kind, which is the first part of the key.
+void Engine::State::take_documents(std::span<const SharedDocument> all, std::string_view kind, Effects& out,
+                                   Now now) {
+    for (const SharedDocument& document : all) {
+        if (!document.key.starts_with(kind)) continue;
+        if (kind == "names/") take_layout(document, out, now);
+        else if (const auto s = model->find_titled(document.key.substr(kind.size())))
+            kind == "ends/" ? take_ends(*s, document, out, now) : take_frozen(*s, document, out, now);
+    }
+}
+
+void Engine::State::share_end(const Override& o, Effects& out, Now now,
+                              const std::optional<std::string>& who) {
     if (!votes || o.instance.empty()) return;
     Override end = o;
     end.ended = true;
+    end.ended_by = who.value_or("");
     end.unsure = false;
     end.since = now.wall;
     end.beside.clear();
     for (const Override& other : overrides)
-        if (ordered && other.kind == Override::Kind::freeze) end.beside.push_back(other.instance);
+        if (who && other.kind == Override::Kind::freeze) end.beside.push_back(other.instance);
     end.expires =
         std::min(end.expires, now.wall); // a version that does not know of endings lets it go as well
     std::erase_if(ended, [&](auto& e) { return e.since + endings_kept < now.wall; });
@@ -82,11 +97,15 @@ void Engine::State::tell_records(VoteMessage& all) const {
         if (is_shared(o) && !o.instance.empty()) all.overrides.push_back(o);
     for (const Override& o : ended)
         if (is_shared(o)) all.overrides.push_back(o);
-    for (const ServiceState& s : services)
-        if (s.active && (s.moves > 0 || began_elsewhere(s, *model)))
-            all.latches.push_back({model->services[s.index].title(),
-                                   model->datacenter_of(model->services[s.index], *s.active).name, s.moves});
+    tell_latches(all);
     tell_claims(all);
+    if (!votes) return;
+    all.documents.push_back(layout_document());
+    for (const ServiceState& s : services) {
+        if (!s.ends.empty()) all.documents.push_back(ends_document(s));
+        if (std::string tag = freeze_tag(s); !tag.empty())
+            all.documents.push_back(frozen_document(s, std::move(tag)));
+    }
 }
 
 /// True: what is in force is another.
@@ -114,7 +133,9 @@ bool Engine::State::take_override(const Override& o, Effects& out, Now now) {
             return true;
         }
         overrides.erase(mine);
-        told(Change::override_ended, Severity::info, what + " has ended on another name server");
+        told(Change::override_ended, Severity::info,
+             what + (o.ended_by.empty() ? " has ended on another name server"
+                                        : " was ended on another name server by " + o.ended_by));
         return true;
     }
     if (past != ended.end()) { // it was away when this one ended
@@ -124,6 +145,11 @@ bool Engine::State::take_override(const Override& o, Effects& out, Now now) {
     if (o.unsure) return false;
     if (mine != overrides.end() && std::erase_if(said_before, same) > 0) {
         *mine = o; // Our own clock is not proved yet.
+        return true;
+    }
+    if (mine != overrides.end() && mine->scope != o.scope && model->find_datacenter(o.scope.datacenter) &&
+        !model->find_datacenter(mine->scope.datacenter)) { // ours has a name that only an older node knew
+        rename_overrides({{mine->scope.datacenter, o.scope.datacenter}}, out, now);
         return true;
     }
     if (mine != overrides.end()) {
@@ -192,8 +218,9 @@ bool Engine::State::frozen_here(ServiceIndex s, Now now) const {
 }
 
 /// A move on another node counts under a freeze as well, for the service and for its group.
-void Engine::State::thaw_once(ServiceIndex moved) {
-    if (!services[moved].frozen) return;
+void Engine::State::thaw_once(ServiceIndex moved, EndpointIndex to) {
+    const auto& frozen = services[moved].frozen;
+    if (!frozen || std::ranges::count(frozen->choices, to, &Choice::endpoint) > 0) return;
     for (const ServiceIndex s : touched({Move{.service = model->services[moved].title()}}))
         services[s].thawed = services[s].frozen.has_value();
 }
@@ -201,8 +228,9 @@ void Engine::State::thaw_once(ServiceIndex moved) {
 void Engine::State::take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now) {
     bool news = whole && drop_unsure(theirs, out, now);
     if (news) mark_all();
-    for (const Override& o : theirs) {
+    for (Override o : theirs) {
         if (o.instance.empty() || !is_shared(o)) continue;
+        rename(o, other_names);
         const auto holds = [&] { return std::ranges::count(overrides, o.instance, &Override::instance) > 0; };
         const bool held = holds();
         if (take_override(o, out, now)) news = true, mark(o.scope);
@@ -256,68 +284,6 @@ void Engine::State::review_rests(Effects& out, Now now) {
                                              "together would leave a service no site",
                                    .decided = now.mono});
     }
-}
-
-/// The higher number counts; of two sites with the same number the one that comes first in the service's
-/// order.
-void Engine::State::take_latch(NodeIndex from, const SharedLatch& latch, Effects& out, Now now) {
-    const auto index = model->find_titled(latch.service);
-    if (!index) return;
-    ServiceState& s = services[*index];
-    const Service& service = model->services[*index];
-    const auto* p = std::get_if<ActivePassive>(&service.policy);
-    const auto to =
-        service.endpoint_in(model->find_datacenter(latch.datacenter).value_or(~DatacenterIndex{0}));
-    const bool at_work = s.running && s.hook_running;
-    if (!p || p->follow_primary || !to || at_work || frozen_here(*index, now) || leader_of(*index) != *index)
-        return;
-    const auto rank = [&](std::optional<EndpointIndex> e) {
-        return e ? std::ranges::find(p->order, *e) - p->order.begin()
-                 : static_cast<std::ptrdiff_t>(p->order.size());
-    };
-    const bool tie = latch.moves == s.moves;
-    if (tie && (s.running || s.active == to)) return;
-    // Before the first move, a node that has chosen without hearing anybody yields to the others.
-    const bool wins_tie = s.moves == 0 ? s.active && votes.informed : rank(to) >= rank(s.active);
-    if (latch.moves < s.moves || (tie && wins_tie)) {
-        if (!s.active || (tie && s.moves > 0)) return;
-        // A place without a move is not told by itself. Once it has won a tie, it counts as the first move.
-        s.moves = std::max<decltype(s.moves)>(s.moves, 1);
-        out.votes.latches.push_back({latch.service, model->datacenter_of(service, *s.active).name, s.moves});
-        return;
-    }
-    if (s.running) { // this node was away, and the others have gone on
-        out.transitions.push_back({.change = Change::switch_obsolete,
-                                   .service = latch.service,
-                                   .datacenter = s.running->to,
-                                   .subject = s.running->id,
-                                   .from = s.running->from,
-                                   .to = s.running->to,
-                                   .reason = "another name server has moved the service meanwhile",
-                                   .decided = now.mono});
-        s.running.reset();
-        out.services.push_back(stored(s, *model, now));
-        mark(*index);
-    }
-    s.moves = latch.moves;
-    if (s.active == to) return;
-    const std::string before = s.active ? model->datacenter_of(service, *s.active).name : "";
-    s.active = to;
-    s.active_since = now.mono;
-    s.awaiting_failback = s.opening.unsure = false;
-    thaw_once(*index);
-    out.transitions.push_back(
-        {.change = Change::failover,
-         .severity = Severity::info,
-         .service = latch.service,
-         .datacenter = latch.datacenter,
-         .from = before,
-         .to = latch.datacenter,
-         .reason = (from == votes.self() ? "another name server" : votes.cluster.nodes[from].name) +
-                   " has moved it to " + latch.datacenter,
-         .decided = now.mono});
-    out.services.push_back(stored(s, *model, now));
-    mark(*index);
 }
 
 std::vector<Override> Engine::stored_overrides() const {

@@ -128,8 +128,8 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
         next.frozen = next.plan;
     } else next.plan = moved_plan(from, next, models);
 
-    if (next.running) rename(next.running->from, models.names), rename(next.running->to, models.names);
-    if (next.rejoin) rename(next.rejoin->datacenter, models.names), rename(next.rejoin->to, models.names);
+    if (next.running) rename(*next.running, models.names);
+    if (next.rejoin) rename(*next.rejoin, models.names);
     if (next.fault) rename(next.fault->datacenter, models.names);
 
     // What is under way goes on where it still can.
@@ -158,29 +158,11 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
 
     // These begin anew.
     next.claimed = next.thawed = next.unquiet = false;
+    next.backers = 0;
     next.drill_held.clear();
     next.objectives_turned.reset();
     next.due.reset();
     to = std::move(next);
-}
-
-/// What an operator has said of a datacenter holds for it under its new name.
-static void rename_overrides(std::vector<Override>& overrides, const Renamed& names, Effects& out, Now now) {
-    for (Override& o : overrides) {
-        const Scope before = o.scope;
-        rename(o, names);
-        if (o.scope == before) continue;
-        out.overrides = true;
-        out.transitions.push_back({.change = Change::override_set,
-                                   .severity = Severity::info,
-                                   .service = o.scope.service,
-                                   .datacenter = o.scope.datacenter,
-                                   .subject = o.id,
-                                   .reason = "the " + std::string(to_string(o.kind)) + " of " +
-                                             before.to_string() + " goes on: the configuration calls it " +
-                                             o.scope.datacenter + " now",
-                                   .decided = now.mono});
-    }
 }
 
 Effects Engine::reload(ModelPtr model, Now now) {
@@ -191,8 +173,12 @@ Effects Engine::reload(ModelPtr model, Now now) {
     ModelPtr old = st.model;
     auto old_members = std::move(st.members);
     auto old_services = st.services;
-    rename_overrides(st.overrides, renamed(*old, *model), out, now);
+    const Renamed names = renamed(*old, *model);
+    st.rename_overrides(names, out, now);
+    for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
+    for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
     st.adopt(std::move(model), {}, now, std::move(old_members), old_services, old.get());
+    st.join_cluster(out, now);
     out.aliases = !st.aliases.empty();
     for (const MemberState& m : st.members) // what is looked at in another way from now on has its old role
         if (m.health.claim.known && m.health.last.begun == Instant{})

@@ -1,48 +1,25 @@
-#include "policies/engine/renamed.hpp"
+#include "config/fingerprint.hpp"
+#include "policies/engine/state.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace fairway::policies {
 
 namespace {
 
-/// The same is answered there. An object of a Kubernetes cluster has the same name in each of them, so it
-/// tells no two apart.
-bool answers_the_same(const Endpoint& a, const Endpoint& b) {
-    if (a.object || b.object || a.cname != b.cname || a.alias != b.alias) return false;
-    if (a.alias) return true;
-    return (a.cname || !a.addresses.empty()) && std::ranges::is_permutation(a.addresses, b.addresses);
+constexpr std::size_t most_layouts = 64;
+
+bool has_all_names(const Model& model, const Layout& layout) {
+    return std::ranges::all_of(layout,
+                               [&](const auto& d) { return model.find_datacenter(d.name).has_value(); });
 }
 
 } // namespace
 
 Renamed renamed(const Model& before, const Model& after) {
-    std::map<std::string, std::set<std::string>> now, once; // what each may have become, and may have been
-    for (const Service& old : before.services) {
-        const auto same = after.find_service(Title{old.name, old.family});
-        if (!same) continue;
-        const Service& service = after.services[*same];
-        for (const Endpoint& was : old.endpoints) {
-            const std::string& from = before.datacenters[was.datacenter].name;
-            if (after.find_datacenter(from)) continue;
-            for (const Endpoint& is : service.endpoints) {
-                const std::string& to = after.datacenters[is.datacenter].name;
-                if (before.find_datacenter(to) || !answers_the_same(was, is)) continue;
-                now[from].insert(to);
-                once[to].insert(from);
-            }
-        }
-    }
-    Renamed names;
-    for (const auto& [from, all] : now)
-        if (all.size() == 1 && once[*all.begin()].size() == 1) names.emplace(from, *all.begin());
-    return names;
-}
-
-const std::string& name_now(const Renamed& names, const std::string& before) {
-    const auto found = names.find(before);
-    return found == names.end() ? before : found->second;
+    const auto stays = [&](const Datacenter& d) { return after.find_datacenter(d.name).has_value(); };
+    if (std::ranges::all_of(before.datacenters, stays)) return {};
+    return renamed(layout_of(before), layout_of(after));
 }
 
 void rename(Override& o, const Renamed& names) {
@@ -50,6 +27,75 @@ void rename(Override& o, const Renamed& names) {
     if (now == o.scope.datacenter) return;
     o.scope.datacenter = now;
     o.id = std::string(to_string(o.kind)) + ":" + o.scope.to_string();
+}
+
+void rename(Switch& s, const Renamed& names) { rename(s.from, names), rename(s.to, names); }
+void rename(Rejoin& r, const Renamed& names) { rename(r.datacenter, names), rename(r.to, names); }
+
+/// What an operator has ordered for a datacenter holds for it under its new name.
+void Engine::State::rename_overrides(const Renamed& names, Effects& out, Now now) {
+    for (Override& o : said_before) rename(o, names);
+    for (Override& o : overrides) {
+        const Scope before = o.scope;
+        rename(o, names);
+        if (o.scope == before) continue;
+        out.overrides = true;
+        out.transitions.push_back({.change = Change::override_set,
+                                   .severity = Severity::info,
+                                   .service = o.scope.service,
+                                   .datacenter = o.scope.datacenter,
+                                   .subject = o.id,
+                                   .reason = "the " + std::string(to_string(o.kind)) + " of " +
+                                             before.to_string() + " goes on: the configuration calls it " +
+                                             o.scope.datacenter + " now",
+                                   .decided = now.mono});
+    }
+}
+
+/// The configuration may have been changed while the daemon was stopped.
+void Engine::State::recall_names(const Restored& restored) {
+    Layout own;
+    for (const StoredService& r : restored.services) {
+        const Stored* field = r.fields.find("layout");
+        const Layout before = field ? layout_in(*field) : Layout{};
+        if (has_all_names(*model, before)) continue;
+        if (own.empty()) own = layout_of(*configured);
+        other_names.merge(renamed(before, own));
+    }
+}
+
+/// After a start or a reload. The other nodes may still have the previous names, or have the next ones.
+void Engine::State::review_names() {
+    other_names.clear();
+    if (!own_layout.empty()) other_layouts.insert_or_assign(hash_of_names(own_layout), own_layout);
+    if (!votes) return own_layout.clear(), other_layouts.clear();
+    const Layout whole = layout_of(*configured);
+    own_layout = abridged(whole);
+    for (const auto& [key, layout] : other_layouts) other_names.merge(renamed(layout, whole));
+}
+
+void Engine::State::take_layout(const SharedDocument& document, Effects& out, Now now) {
+    Layout theirs = layout_in(document.body);
+    if (has_all_names(*model, theirs)) return;
+    Renamed names = renamed(theirs, layout_of(*configured));
+    if (other_layouts.size() >= most_layouts) other_layouts.erase(other_layouts.begin());
+    const std::string key = hash_of_names(theirs);
+    other_layouts.insert_or_assign(key, std::move(theirs));
+    const std::size_t known = other_names.size();
+    other_names.merge(names);
+    if (other_names.size() == known) return;
+    rename_overrides(other_names, out, now);
+    mark_all();
+}
+
+/// Each set of names has a key of its own, so that etcd keeps the names that its older records use.
+SharedDocument Engine::State::layout_document() const {
+    TextHash marks;
+    for (const DatacenterMarks& d : own_layout)
+        for (const std::uint64_t mark : d.marks) marks.add(mark);
+    return {.key = "names/" + model->node.name + "/" + hash_of_names(own_layout),
+            .tag = marks.hex(),
+            .body = stored_layout(own_layout)};
 }
 
 } // namespace fairway::policies

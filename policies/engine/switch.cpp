@@ -7,6 +7,7 @@
 #include "policies/service/shared_database.hpp"
 #include "policies/service/standbys.hpp"
 #include "policies/service/superseded.hpp"
+#include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
@@ -34,6 +35,12 @@ std::string without_positions(const Switch& w, const ServiceContext& c) {
     if (!w.no_loss || w.by_positions || !c.service.follows_primary()) return {};
     return "The checks report no positions, so Fairway cannot prove that " + w.to +
            " has caught up. Only max_lag and the hooks protect the last writes.";
+}
+
+void note_abort(ServiceState& s, std::string why, Now now) {
+    SwitchEnd end = end_of(*s.running, std::move(why), now.wall);
+    end.aborted = true;
+    note_end(s, std::move(end));
 }
 
 /// Where failback leads: a planned switch to it is no departure.
@@ -78,6 +85,7 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
         return "switch " + s.running->id + " is under way (" + std::string(to_string(s.running->step)) +
                "). Approve it, or wait for its end";
     if (const std::string other = moved_by_another(s, c); !other.empty()) return other;
+    if (const std::string witness = never_runs_hooks(c); !witness.empty()) return witness;
     if (!s.orphan.empty())
         return "a hook of switch " + s.orphan +
                " still runs, although its target is not configured any more. Wait for its end";
@@ -127,6 +135,7 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
         c.service, cause, switch_epoch(s, c), seat ? model->datacenter_of(c.service, *seat).name : "",
         model->datacenter_of(c.service, to).name, std::string(to_string(cause)) + " by " + who, "", now);
     draft.operator_name = who;
+    note_origin(draft, s, c);
     // The primary may be down only because another planned switch has fenced it.
     const bool replaces_planned = s.running && s.running->no_loss;
     if (seat && is_planned(s, c, *seat, cause)) plan_switch(draft, c.service, have_positions(c, *seat, to));
@@ -160,6 +169,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
                                    .subject = s.running->id,
                                    .reason = who + " has started another switch.",
                                    .decided = now.mono});
+    if (s.running) note_abort(s, out.transitions.back().reason, now);
     s.hook_running = false;
     s.running = std::move(draft);
     out.services.push_back(stored(s, *model, now));
@@ -297,6 +307,7 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
         if (a.dry_run) return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
         if (const std::string other = moved_by_another(s, c); !other.empty()) return refused(other);
+        if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
         if (s.running->cause == SwitchCause::primary_gone && s.claimed && s.running->given_up.empty())
             return refused("the primary answers again, so nothing is left to approve. To move all the same: "
                            "fairwayctl failover " +
@@ -311,7 +322,6 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
                                    a.accept_two_primaries, a.accept_unknown);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
         out.hooks.insert(out.hooks.end(), step.hooks.begin(), step.hooks.end());
-        if (step.ended) s.running.reset();
         out.services.push_back(stored(s, *model, now));
         mark(s.index);
         return {.accepted = true,
@@ -409,6 +419,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
                                .subject = id,
                                .reason = who + " has given the switch up.",
                                .decided = now.mono});
+    note_abort(s, out.transitions.back().reason, now);
     s.running.reset();
     out.services.push_back(stored(s, *model, now));
     mark(*index);

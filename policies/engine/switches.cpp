@@ -1,9 +1,12 @@
 // Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
 // node an operator's command is for.
+#include "config/fingerprint.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/shared_database.hpp"
+#include "policies/service/switch_end.hpp"
+#include "policies/service/switch_view.hpp"
 
 #include <algorithm>
 
@@ -17,7 +20,8 @@ std::string gist(const ServiceState& service) {
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
     return s->id + ' ' + std::string(to_string(s->step)) + ' ' + std::string(to_string(s->resume)) +
            (s->approved ? " approved " : " ") + (s->fence_begun ? "fenced " : "") +
-           (s->promotion_begun ? "promoted " : "") + s->to + s->failure;
+           (s->promotion_begun ? "promoted " : "") + s->to + s->failure + s->instance +
+           (s->trail.empty() ? "" : s->trail.back());
 }
 
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {
@@ -31,9 +35,20 @@ SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, N
 } // namespace
 
 void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
-    if (!votes) return;
     ServiceState& s = services[index];
-    if (s.running) votes.switches.erase(model->services[index].title()); // it is here now
+    if (!votes) return s.ends_untold.clear();
+    if (!s.ends_untold.empty()) share_ends(s, out, now);
+    if (s.running || s.rejoin) { // they are here now
+        const auto is_gone = [&](const auto& entry) {
+            return entry.first == model->services[index].title() && !votes.is_present(entry.second.node);
+        };
+        std::erase_if(votes.rejoins, is_gone);
+        if (s.running) std::erase_if(votes.switches, is_gone);
+    }
+    if (!model->services[index].hooks.empty()) {
+        const Announcement::Hooks hooks = own_hooks(s, context(index, now));
+        votes.owes_announcement |= std::exchange(s.hooks_told, hooks) != hooks;
+    }
     std::string is = gist(s);
     for (EndpointState& e : s.endpoints)
         if (std::exchange(e.hold_told, e.damping.suppressed) != e.damping.suppressed && e.damping.suppressed)
@@ -42,6 +57,67 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     if (is == s.switch_told) return;
     s.switch_told = std::move(is);
     out.votes.switches.push_back({stored_switch(s, *model), now.wall});
+}
+
+void Engine::State::share_ends(ServiceState& s, Effects& out, Now now) {
+    const auto elsewhere = votes.switches.find(model->services[s.index].title());
+    if (elsewhere != votes.switches.end() && !votes.is_present(elsewhere->second.node))
+        votes.switches.erase(elsewhere); // it was taken over and has ended in one turn
+    for (SwitchEnd& end : std::exchange(s.ends_untold, {})) {
+        end.node = model->node.name;
+        end.serial = s.ends.empty() ? 1 : s.ends.back().serial + 1;
+        keep_end(s.ends, std::move(end));
+    }
+    out.services.push_back(stored(s, *model, now));
+    out.votes.documents.push_back(ends_document(s));
+}
+
+SharedDocument Engine::State::ends_document(const ServiceState& s) const {
+    TextHash which;
+    for (const SwitchEnd& end : s.ends) which.add(end.serial).add(end.node);
+    return {
+        .key = "ends/" + model->services[s.index].title(), .tag = which.hex(), .body = stored_ends(s.ends)};
+}
+
+void Engine::State::take_ends(ServiceIndex index, const SharedDocument& document, Effects& out, Now now) {
+    ServiceState& s = services[index];
+    const std::string title = model->services[index].title();
+    const std::size_t told = out.transitions.size();
+    for (SwitchEnd& end : ends_in(document.body)) {
+        rename(end.from, other_names), rename(end.to, other_names);
+        if (!keep_end(s.ends, end)) continue;
+        if (end.serial == s.ends.back().serial) s.last_switch = end;
+        out.transitions.push_back({.change = Change::switch_recorded,
+                                   .service = title,
+                                   .datacenter = end.to,
+                                   .subject = end.id,
+                                   .from = end.from,
+                                   .to = end.to,
+                                   .reason = account_of(end),
+                                   .decided = now.mono});
+    }
+    if (out.transitions.size() == told) return;
+    const auto elsewhere = votes.switches.find(title);
+    if (elsewhere != votes.switches.end() && ended_by(elsewhere->second.is, s))
+        votes.switches.erase(elsewhere);
+    out.services.push_back(stored(s, *model, now));
+    mark(index);
+}
+
+Announcement Engine::State::announcement(Now now) const {
+    Announcement own{.sections = model->sections};
+    if (votes.cluster.etcd) own.etcd = votes.records_answer;
+    for (const ServiceState& s : services)
+        if (const Service& service = model->services[s.index]; !service.hooks.empty())
+            own.hooks.emplace(service.title(), own_hooks(s, context(s.index, now)));
+    return own;
+}
+
+void Engine::State::take_announcement(NodeIndex from, const VoteMessage& message) {
+    if (!message.announcement && !message.whole) return;
+    votes.peers[from].announced = message.announcement;
+    for (const ServiceState& s : services)
+        if (!model->services[s.index].hooks.empty()) mark(s.index);
 }
 
 void Engine::State::tell_holds(VoteMessage& all, Now now) const {
@@ -53,7 +129,8 @@ void Engine::State::tell_holds(VoteMessage& all, Now now) const {
 /// The longest time counts for all: a node that was cut off has not seen the endpoint fail (L23).
 void Engine::State::take_hold(const SharedHold& hold, Now now) {
     const auto index = model->find_titled(hold.service);
-    const auto e = index ? model->endpoint_in(model->services[*index], hold.datacenter) : std::nullopt;
+    const auto e = index ? model->endpoint_in(model->services[*index], name_now(other_names, hold.datacenter))
+                         : std::nullopt;
     if (!e || hold.left <= Duration{}) return;
     std::optional<Instant>& until = services[*index].endpoints[*e].held_until;
     until = std::max(until.value_or(Instant{}), now.mono + std::min(hold.left, calm_after));
@@ -83,9 +160,13 @@ void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Ef
         const auto known = votes.switches.find(service);
         const auto ahead = now.wall - told.clock;
         take_rejoin(from, service, rejoin_in(told.record.fields), ahead);
+        const auto index = model->find_titled(service);
+        if (is) rename(*is, other_names);
+        if (is && index && ended_by(*is, services[*index])) is.reset(); // that node will learn of the end
         if (is) {
             shift(*is, ahead);
-            if (const auto index = model->find_titled(service); index && is->step <= SwitchStep::await_role)
+            if (index && is->step <= SwitchStep::await_role &&
+                void_reason(*is, services[*index], context(*index, now)).empty())
                 note_promotion(*index, is->to, is->promotion_begun, out, now);
             votes.switches.insert_or_assign(service, Assembly::Elsewhere{from, std::move(*is)});
         } else if (known != votes.switches.end() && known->second.node == from) votes.switches.erase(known);
@@ -98,6 +179,7 @@ void Engine::State::take_rejoin(NodeIndex from, const std::string& service, std:
     const auto known = votes.rejoins.find(service);
     if (is) {
         is->since += ahead;
+        rename(*is, other_names);
         votes.rejoins.insert_or_assign(service, Assembly::Returning{from, std::move(*is)});
     } else if (known != votes.rejoins.end() && known->second.node == from) votes.rejoins.erase(known);
 }
@@ -127,10 +209,12 @@ void Engine::State::report_switches(Report& r, Now now) const {
 Effects Engine::records_answer(bool answers, Now now) {
     State& st = *state_;
     if (!st.votes || std::exchange(st.votes.records_answer, answers) == answers) return {};
-    st.votes.informed = true;
+    st.votes.informed = st.votes.owes_announcement = true;
     st.mark_all(); // a switch that waited for this alone may go on
     return tick(now);
 }
+
+bool Engine::records_answer() const { return state_->votes.records_answer; }
 
 VoteMessage Engine::records() const {
     VoteMessage all;
@@ -138,14 +222,22 @@ VoteMessage Engine::records() const {
     return all;
 }
 
-std::string Engine::database_of(const std::string& service, Now now) const {
-    const State& st = *state_;
-    const auto index = st.model->find_titled(service);
-    if (!index) return service;
-    std::string first = service;
-    for (const ServiceIndex other : sharing_database(st.services[*index], st.context(*index, now)))
-        first = std::min(first, st.model->services[other].title());
-    return first;
+std::vector<std::string> Engine::locks_of(const std::string& service, Now now) const {
+    const auto index = state_->model->find_titled(service);
+    return index ? lock_names(state_->services[*index], state_->context(*index, now)) : std::vector{service};
+}
+
+bool Engine::wants(const HookRequest& request, Now now) const {
+    const auto index = state_->model->find_titled(request.service);
+    if (!index) return false;
+    const ServiceState& s = state_->services[*index];
+    const ServiceContext c = state_->context(*index, now);
+    const auto passes = [&](const Switch& w) {
+        return w.id == request.switch_id && !foremost(blockers(GateStep::lock, w, {s, c, {}}));
+    };
+    if (request.step != Hook::Step::rejoin) return s.running && passes(*s.running);
+    return s.rejoin && seat(s, c) != c.endpoint_in(s.rejoin->datacenter) &&
+           passes({.id = s.rejoin->switch_id});
 }
 
 std::optional<NodeIndex> Engine::in_charge(const Command& command, Now now) const {
@@ -156,7 +248,7 @@ std::optional<NodeIndex> Engine::in_charge(const Command& command, Now now) cons
         if (std::ranges::any_of(st.services, [&](const ServiceState& s) { return has(s.running); }))
             return std::nullopt;
         for (const auto& [service, elsewhere] : st.votes.switches)
-            if (has(elsewhere.is) && st.votes.hears(elsewhere.node)) return elsewhere.node;
+            if (has(elsewhere.is) && st.votes.is_present(elsewhere.node)) return elsewhere.node;
         return std::nullopt;
     }
     std::string service, to;
@@ -170,9 +262,9 @@ std::optional<NodeIndex> Engine::in_charge(const Command& command, Now now) cons
     const ServiceState& s = st.services[*index];
     const ServiceContext c = st.context(*index, now);
     const auto* policy = std::get_if<ActivePassive>(&c.service.policy);
-    if (!policy || policy->order.empty() || c.service.hooks.empty()) return std::nullopt;
+    if (!policy || policy->order.empty()) return std::nullopt;
     if (const auto* elsewhere = switch_elsewhere(s, c)) return elsewhere->node;
-    if (std::holds_alternative<Abort>(command.what)) return std::nullopt;
+    if (std::holds_alternative<Abort>(command.what) || c.service.hooks.empty()) return std::nullopt;
     const auto target = to.empty() ? std::optional(policy->order.front()) : c.endpoint_in(to);
     const auto runs = target ? runs_hooks(s, c, *target, true) : std::nullopt;
     return runs && *runs != st.votes.self() ? runs : std::nullopt;

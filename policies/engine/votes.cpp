@@ -61,6 +61,8 @@ void VoteMessage::append(VoteMessage other) {
     move_all(claims, other.claims);
     move_all(holds, other.holds);
     move_all(switches, other.switches);
+    move_all(documents, other.documents);
+    if (other.announcement) announcement = std::move(other.announcement);
 }
 
 /// After each start and reload: members are others, and nodes may be.
@@ -290,7 +292,7 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
         return touched.back();
     };
     for (const Ballot& b : message.ballots)
-        if (const auto slot = slot_for(b.member)) take_ballot(*slot, from, b, out, now);
+        if (const auto slot = slot_for(b.member)) take_ballot(*slot, from, b, message.whole, out, now);
     if (message.whole) { // A vote that is repeated keeps the objections to it.
         std::vector<bool> repeated(members.size());
         for (const MemberSlot slot : touched) repeated[slot] = true;
@@ -305,10 +307,14 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
         if (const auto slot = slot_for(o.member); slot && o.node < votes.polls[*slot].casts.size())
             votes.polls[*slot].casts[o.node].object(from, o.row);
     for (const Observation& seen : message.seen) take_sight(seen, out, now);
+    take_announcement(from, message);
+    take_documents(message.documents, "names/", out, now); // the other records use them
     take_overrides(message.overrides, message.whole, out, now);
     for (const SharedLatch& latch : message.latches) take_latch(from, latch, out, now);
     for (const SharedClaim& claim : message.claims) take_claim(claim, out, now);
     for (const SharedHold& hold : message.holds) take_hold(hold, now);
+    take_documents(message.documents, "frozen/", out, now);
+    take_documents(message.documents, "ends/", out, now);
     take_switches(from, message, out, now);
     std::ranges::sort(touched);
     const auto rest = std::ranges::unique(touched);
@@ -317,11 +323,21 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
         if (!is_told(*members[slot].spec.check) && !played_lost(members[slot])) recount(slot, out, now);
 }
 
-void Engine::State::take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b, Effects& out, Now now) {
+void Engine::State::take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b, bool whole, Effects& out,
+                                Now now) {
     Poll& poll = votes.polls[slot];
     Cast& c = poll.casts[from];
     const bool news = b.failing && (!c.failing || c.row != b.row);
+    // A refusal from the time of a network partition came with no hint, so whoever passes now disputes it
+    // (L24).
+    const bool unannounced =
+        whole && b.vote == Vote::refused && c.vote != Vote::refused && !votes.hears(from);
     c.say(b);
+    for (NodeIndex n = 0; unannounced && n < poll.casts.size(); ++n) {
+        if (!votes.is_present(n) || poll.casts[n].vote != Vote::pass || poll.casts[n].failing) continue;
+        c.object(n, b.row);
+        if (n == votes.self()) out.votes.objections.push_back({b.member, from, b.row});
+    }
     // A single vote can hold the runbook back, although it changes no verdict (L28).
     if (members[slot].health.verdict() == Readiness::unready) mark(members[slot]);
     if (!b.failing) poll.hints &= ~only(from);
@@ -397,20 +413,27 @@ Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
     Assembly::Peer& peer = st.votes.peers[node];
     peer.why = is.why;
     peer.runbook = is.runbook;
-    const bool before = (st.votes.heard & only(node)) != 0;
-    if (before == is.heard) return out;
+    peer.version = is.version;
+    peer.clock = is.clock;
+    const bool heard = st.votes.hears(node), present = st.votes.is_present(node);
+    const bool departs = is.heard && is.left;
+    if (heard == is.heard && present == (is.heard && !departs)) return out;
     st.follow_clock(out, now);
-    peer.since = now.mono;
-    st.votes.heard ^= only(node);
+    st.votes.heard = is.heard ? st.votes.heard | only(node) : st.votes.heard & ~only(node);
+    st.votes.departed = departs ? st.votes.departed | only(node) : st.votes.departed & ~only(node);
+    if (present != st.votes.is_present(node)) peer.since = now.mono;
+    if (!st.votes.hears_most_places()) st.votes.majority_since.reset();
+    else if (!st.votes.majority_since) st.votes.majority_since = now.mono;
     st.votes.informed = true;
     const ClusterNode& n = st.votes.cluster.nodes[node];
-    out.transitions.push_back(
-        {.change = is.heard ? Change::node_heard : Change::node_lost,
-         .severity = is.heard ? Severity::info : Severity::warning,
-         .subject = n.name,
-         .reason = is.heard ? n.name + " in " + n.datacenter + " is heard"
-                            : n.name + " in " + n.datacenter + " is not heard any more: " + is.why,
-         .decided = now.mono});
+    if (heard != is.heard)
+        out.transitions.push_back(
+            {.change = is.heard ? Change::node_heard : Change::node_lost,
+             .severity = is.heard ? Severity::info : Severity::warning,
+             .subject = n.name,
+             .reason = is.heard ? n.name + " in " + n.datacenter + " is heard"
+                                : n.name + " in " + n.datacenter + " is not heard any more: " + is.why,
+             .decided = now.mono});
     st.recount_all(out, now);
     st.review_contact(out, now);
     st.mark_all(); // it may be this node's turn to run the hooks
@@ -433,6 +456,7 @@ VoteMessage Engine::votes(Now now) const {
     st.tell_records(all);
     st.tell_switches(all, now);
     st.tell_holds(all, now);
+    if (st.votes) all.announcement = st.announcement(now);
     return all;
 }
 

@@ -2,6 +2,10 @@
 #include "policies/engine/state.hpp"
 
 #include "config/counted.hpp"
+#include "policies/service/line.hpp"
+#include "policies/service/outage.hpp"
+#include "policies/service/standbys.hpp"
+#include "policies/service/switch_view.hpp"
 
 #include <bit>
 #include <map>
@@ -61,6 +65,30 @@ Alarm alarm_of(const Assembly& votes, NodeSet fail, const std::string& datacente
             split.since};
 }
 
+std::vector<std::string> differing_sections(const Model& own, const Announcement& other) {
+    std::set<std::string> names;
+    for (const auto& [a, b] :
+         {std::pair(&own.sections, &other.sections), std::pair(&other.sections, &own.sections)})
+        for (const auto& [name, hash] : *a)
+            if (!b->contains(name) || b->at(name) != hash) names.insert(name);
+    return {names.begin(), names.end()};
+}
+
+/// For the loss of a datacenter where the service is not, it is assumed to be there and to return.
+Successor successor_of(const ServiceState& s, const ServiceContext& c, EndpointIndex lost) {
+    const auto place = seat(s, c);
+    auto to = place;
+    if (place == lost) to = c.service.follows_primary() ? best_standby(s, c) : std::nullopt;
+    if (const auto* p = std::get_if<ActivePassive>(&c.service.policy); p && !to)
+        for (const EndpointIndex e : p->order)
+            if (!to && e != lost) to = e;
+    Successor next = runs_hooks_after_loss(s, c, c.datacenter(lost), to ? c.datacenter(*to) : "");
+    const bool fences =
+        c.service.hooks.contains(Hook::Step::fence) || c.service.hooks.contains(Hook::Step::promote);
+    std::string unproved = next.node && fences && c.service.stateful ? cannot_prove_loss(c, lost) : "";
+    return unproved.empty() ? next : Successor{.why = std::move(unproved)};
+}
+
 } // namespace
 
 void Engine::State::report_votes(Report& r, Now now) const {
@@ -69,7 +97,9 @@ void Engine::State::report_votes(Report& r, Now now) const {
     c.name = votes.cluster.name;
     c.self = votes.cluster.nodes[votes.self()].name;
     c.cut_off = votes.cut_off;
+    c.has_etcd = static_cast<bool>(votes.cluster.etcd);
     report_nodes(r, now);
+    report_runners(r, now);
     report_runbook(r);
     report_splits(r, now);
 }
@@ -81,6 +111,20 @@ void Engine::State::report_nodes(Report& r, Now now) const {
         const bool heard = (votes.heard & only(n)) != 0;
         r.cluster->nodes.push_back({node.name, node.datacenter, node.witness, heard, votes.peers[n].since,
                                     heard ? "" : votes.peers[n].why});
+        ClusterReport::Node& shown = r.cluster->nodes.back();
+        const Assembly::Peer& peer = votes.peers[n];
+        shown.stopped = heard && !votes.is_present(n);
+        shown.version = peer.version;
+        if (n == votes.self()) {
+            shown.clock = Duration{};
+            shown.differs.emplace();
+            if (votes.cluster.etcd) shown.etcd = votes.records_answer;
+        } else if (votes.is_present(n)) {
+            shown.clock = peer.clock;
+            if (peer.announced)
+                shown.etcd = peer.announced->etcd,
+                shown.differs = differing_sections(*model, *peer.announced);
+        }
         if (heard || now.mono - started < first_contact) continue;
         r.alarms.push_back({"node_lost", Severity::warning, "", "",
                             "the name server " + node.name + " in " + node.datacenter +
@@ -98,6 +142,24 @@ void Engine::State::report_nodes(Report& r, Now now) const {
              "this name server reaches too few of the others, and no reference. Its answers stay as "
              "they are, and a site that falls silent is not left",
              *votes.cut_off});
+}
+
+/// Services with the same datacenter and the same node, or without one, are one entry.
+void Engine::State::report_runners(Report& r, Now now) const {
+    std::map<std::pair<DatacenterIndex, std::string>, ClusterReport::Runner> all;
+    for (const ServiceState& s : services) {
+        const Service& service = model->services[s.index];
+        if (service.hooks.empty()) continue;
+        const ServiceContext c = context(s.index, now);
+        for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) {
+            Successor next = successor_of(s, c, e);
+            const std::string node = next.node ? votes.cluster.nodes[*next.node].name : "";
+            ClusterReport::Runner& entry = all[{service.endpoints[e].datacenter, node}];
+            if (entry.services == 0) entry = {c.datacenter(e), node, std::move(next.why), 0, service.title()};
+            ++entry.services;
+        }
+    }
+    for (auto& [key, entry] : all) r.cluster->runners.push_back(std::move(entry));
 }
 
 /// Without an etcd one name server alone may run the hooks.

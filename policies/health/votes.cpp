@@ -199,23 +199,18 @@ bool Assembly::asks(Instant now) const {
     return now < asks_until && (!hears_all || (cluster.etcd && !records_answer));
 }
 
-bool Assembly::hears_most_places() const {
-    const auto is_heard = [&](NodeSet place) { return (place & heard) != 0; };
-    return 2 * std::ranges::count_if(places.nodes, is_heard) > std::ssize(places.nodes);
+bool Assembly::hears_most_places() const { return are_majority(heard); }
+
+NodeSet Assembly::nodes_in(std::string_view datacenter) const {
+    const auto place = places.find(datacenter);
+    return place ? places.nodes[*place] : 0;
 }
 
-std::optional<NodeIndex> Assembly::runs_hooks(bool self_may, std::string_view from,
-                                              std::string_view to) const {
-    const auto rank = [&](NodeIndex n) {
-        const std::string& there = cluster.nodes[n].datacenter;
-        return !cluster.etcd || there == to ? 0 : there == from ? 2 : 1;
-    };
-    std::optional<NodeIndex> first;
-    for (NodeIndex n = 0; n < peers.size(); ++n) {
-        const bool may = n == self() ? self_may : hears(n) && peers[n].runbook;
-        if (may && (!first || rank(n) < rank(*first))) first = n;
-    }
-    return first;
+bool Assembly::are_majority(NodeSet nodes, std::string_view without) const {
+    const NodeSet excluded = nodes_in(without);
+    const auto counts = [&](NodeSet place) { return (place & nodes & ~excluded) != 0; };
+    return 2 * std::ranges::count_if(places.nodes, counts) >
+           std::ssize(places.nodes) - (excluded != 0 ? 1 : 0);
 }
 
 std::string Assembly::names(NodeSet nodes) const {

@@ -89,10 +89,16 @@ struct Assembly {
         Instant since{};      ///< that it is heard, or is not
         std::string why;      ///< it is not
         bool runbook = false; ///< it says that it runs the hooks
+        std::string version{};
+        std::optional<Duration> clock{};
+        std::optional<Announcement> announced{}; ///< unset: it has an older version
     };
     Cluster cluster;
     Places places;
-    NodeSet heard = 0;             ///< they hear us as well; this node included
+    NodeSet heard = 0;                       ///< they hear us as well; this node included
+    NodeSet departed = 0;                    ///< those of `heard` that have said goodbye
+    std::optional<Instant> majority_since{}; ///< most places have been heard since then
+    bool owes_announcement = true;
     std::vector<Peer> peers;       ///< by node
     std::vector<Poll> polls;       ///< by MemberSlot
     std::vector<MemberId> members; ///< whose they are, likewise
@@ -133,11 +139,12 @@ struct Assembly {
     /// More than half of the places answer: a node there is heard, or a target there has answered a look that
     /// began at `since` or later. One reference speaks for all (L25).
     bool reaches_most(Instant since, std::span<const std::optional<std::size_t>> place_of_datacenter) const;
-    std::string names(NodeSet nodes) const; ///< "ns1 and ns3"
-    /// Who runs the hooks of a switch from one datacenter to another (L28): of those that are heard and may,
-    /// one that stands in `to` comes first, and one in `from` last. Without an etcd it is always the same
-    /// one.
-    std::optional<NodeIndex> runs_hooks(bool self_may, std::string_view from, std::string_view to) const;
+    std::string names(NodeSet nodes) const;               ///< "ns1 and ns3"
+    NodeSet present() const { return heard & ~departed; } ///< they can be asked to act
+    bool is_present(NodeIndex n) const { return (present() & only(n)) != 0; }
+    NodeSet nodes_in(std::string_view datacenter) const;
+    /// These nodes stand in more than half of the places, of which the datacenter `without` is not counted.
+    bool are_majority(NodeSet nodes, std::string_view without = {}) const;
     bool hears(NodeIndex n) const { return (heard & only(n)) != 0; }
     std::vector<std::optional<std::size_t>> place_of{}; ///< by datacenter
 };

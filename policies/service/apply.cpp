@@ -1,7 +1,9 @@
 // The one place where the decisions of the stages change the service's state (policies/service/decided.hpp).
 #include "policies/service/decided.hpp"
+#include "policies/service/provisional.hpp"
 #include "policies/service/shared_claim.hpp"
 #include "policies/service/superseded.hpp"
+#include "policies/service/switch_end.hpp"
 
 #include <algorithm>
 
@@ -32,10 +34,19 @@ void take_place(Turn& t, EndpointIndex to) {
     t.s.active_since = t.c.now.mono;
 }
 
-void move_place(Turn& t, EndpointIndex to) {
+void move_place(Turn& t, EndpointIndex to, bool binds) {
+    ServiceState& s = t.s;
+    if (binds) s.provisional.reset();
+    else if (!s.provisional) {
+        const Override* order = ruling_override(t.c, *s.active);
+        s.provisional = {*s.active, s.moves, order && order->this_node}; // the others are to stay
+    }
     take_place(t, to);
-    ++t.s.moves;
-    if (t.c.votes) t.out.votes.latches.push_back({t.c.service.title(), t.datacenter(to), t.s.moves});
+    ++s.moves;
+    s.backers = 0;
+    if (s.provisional && s.provisional->agreed == to)
+        s.moves = std::exchange(s.provisional, std::nullopt)->moves;
+    if (t.c.votes) t.out.votes.latches.push_back(shared_latch_of(s, t.c.model));
 }
 
 /// In a cluster a change that no higher epoch shows begins a new term (L27).
@@ -103,14 +114,14 @@ void apply(Turn& t, SwitchDecision&& d) {
     expect(d.hooks.empty() || t.s.served, "no hook begins before the service is decided");
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
-    if (d.ended) t.s.last_switch = std::move(d.ended);
+    if (d.ended) note_end(t.s, std::move(*d.ended));
     t.s.running = std::move(d.running);
     t.s.hook_running = d.hook_running;
     t.s.drill_held = std::move(d.drill_held);
     t.latched |= d.durable;
     if (d.to) {
         t.why = std::move(d.why);
-        move_place(t, *d.to);
+        move_place(t, *d.to, d.binds);
     }
     if (!d.done) return;
     if (const auto left = t.c.endpoint_in(d.done->from))
@@ -127,7 +138,7 @@ void apply(Turn& t, const LatchDecision::Move& move) {
     said.evidence = t.evidence;
     said.fault = t.fault;
     t.why = move.reason;
-    move_place(t, move.to);
+    move_place(t, move.to, move.binds);
     t.s.opening.unsure = false;
     t.s.awaiting_failback = false;
     t.latched = true;
@@ -137,6 +148,11 @@ void apply(Turn& t, LatchDecision&& d) {
     expect(!d.first || (!t.s.active && !d.move), "only a service without a place gets its first one");
     apply(t, std::move(d.notes));
     t.s.awaiting_failback = d.awaiting_failback;
+    if (d.confirmed) {
+        t.s.provisional.reset();
+        t.noted = true;
+        if (t.c.votes) t.out.votes.latches.push_back(shared_latch_of(t.s, t.c.model));
+    }
     if (d.settled) {
         t.s.opening.unsure = false;
         t.latched = true;

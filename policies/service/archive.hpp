@@ -7,6 +7,7 @@
 #pragma once
 
 #include "policies/answer_plan.hpp"
+#include "policies/service/layout.hpp"
 #include "policies/stored.hpp"
 #include "policies/switch.hpp"
 
@@ -56,6 +57,7 @@ struct ArchiveContext {
     const Model* model = nullptr; ///< null: it is only asked whether this version knows all of it
     ServiceIndex service = 0;
     Now now{};
+    const Renamed* names = nullptr; ///< of what was written under another configuration
 
     const std::string& name_of(EndpointIndex e) const {
         return model->datacenter_of(model->services[service], e).name;
@@ -227,6 +229,23 @@ class Reader {
     const Stored& from_;
     bool* whole_;
 };
+
+/// A record with one field.
+template<class T> Stored stored_field(const char* name, const T& value, const ArchiveContext& at = {}) {
+    Writer writer(at);
+    writer(name, value);
+    return std::move(writer).all();
+}
+
+/// Unset: it is missing, or this version does not understand it.
+template<class T>
+std::optional<T> field_in(const Stored& from, const char* name, const ArchiveContext& at = {}) {
+    std::optional<T> value;
+    bool whole = true;
+    Reader reader(at, from, &whole);
+    reader(name, value);
+    return value;
+}
 
 /// After a reload: the same datacenters have other numbers, and some are gone. Everything else stays as it
 /// is.

@@ -20,7 +20,8 @@ enum class GateStep : std::uint8_t {
     unfence,
     after_failover,
     rejoin,
-    routine_preflight
+    routine_preflight,
+    lock ///< does a hook that was requested still begin, now that etcd has been read?
 };
 
 struct Blocker {
@@ -41,6 +42,7 @@ struct Blocker {
         reason_unconfirmed,
         another_claim,
         without_cluster,
+        not_current,
         // No switch begins by itself.
         needs_approval,
         no_runner,

@@ -66,6 +66,7 @@ struct SwitchDecision {
     std::string drill_held;          ///< what a drill keeps from being done
     std::optional<EndpointIndex> to; ///< the latch moves there, because the switch has moved the service
     std::string why;                 ///< it moves
+    bool binds = true;               ///< that move, for the whole cluster (L27)
     std::optional<Switch> done;      ///< it has ended, and the old primary may rejoin
     std::optional<SwitchEnd> ended;  ///< however it has ended
     bool durable = false;            ///< the switch has to be written down
@@ -81,7 +82,9 @@ struct LatchDecision {
         EndpointIndex to = 0;
         Change change{};
         std::string reason;
+        bool binds = true; ///< the whole cluster (L27)
     };
+    bool confirmed = false;             ///< its provisional move binds the cluster from now on
     std::optional<EndpointIndex> first; ///< it had no place before
     bool settled = false;               ///< its place was provisional, and stays from now on
     std::optional<Move> move;

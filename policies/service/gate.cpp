@@ -5,6 +5,7 @@
 #include "policies/service/rules.hpp"
 #include "policies/service/shared_database.hpp"
 #include "policies/service/standbys.hpp"
+#include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 #include "policies/service/when.hpp"
@@ -30,7 +31,8 @@ class Gate {
     Blockers of(GateStep step) && {
         switch (step) {
         case GateStep::start: check_start(); break;
-        case GateStep::preflight: break; // it changes nothing
+        case GateStep::preflight: add_if(no_runner, waits, never_runs_hooks(c_)); break; // it changes nothing
+        case GateStep::lock: check_current(); break;
         case GateStep::routine_preflight: check_routine(); break;
         case GateStep::rejoin: check_rejoin(); break;
         case GateStep::after_failover: check_hooks(); break;
@@ -46,7 +48,7 @@ class Gate {
             check_never_passed();
             check_forward(GateStep::promote);
         }
-        check_records();
+        if (c_.votes && c_.votes->cluster.etcd) check_records();
         return std::move(all_);
     }
 
@@ -73,8 +75,8 @@ class Gate {
                            : w_.to + " can take over and waits for your approval");
         if (e_.assumed) check_standstill();
         else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false))
-            add(no_runner, asks, "no name server that may run the hooks is heard");
-        check_records();
+            add(no_runner, asks, "no name server that may run the hooks automatically is heard");
+        if (!e_.assumed) check_records();
         if (w_.cause == SwitchCause::application_down && !requires_fence(c_.service))
             add(no_required_fence, asks, database_runs_on());
         if (c_.forgetful && hooks)
@@ -108,9 +110,10 @@ class Gate {
             add(not_ready, waits, "switch " + s_.running->id + " waits for your approval");
         else if (const ServiceState* at_work = s_.running ? &s_ : switching_database(s_, c_))
             add(not_ready, waits, "switch " + at_work->running->id + " is under way");
-        check_hooks();
+        check_rejoining();
         check_sites();
         add_if(outage_unproved, asks, cannot_prove_loss(c_, *from_));
+        if (c_.votes) add_if(no_runner, asks, runs_hooks_after_loss(s_, c_, w_.from, w_.to).why);
         const std::size_t before = all_.size();
         if (to_) check_data();
         else add(not_ready, waits, "no standby can take over");
@@ -129,8 +132,36 @@ class Gate {
     }
 
     void check_records() {
-        std::string why = records_do_not_answer(c_);
-        if (!why.empty()) add(without_cluster, asks, std::move(why), Flag::without_cluster);
+        std::string why = may_run_elsewhere(c_);
+        if (!why.empty())
+            add(without_cluster, asks, std::move(why), Flag::without_cluster).accepted = w_.alone;
+    }
+
+    /// A node that was away, or stood still, may hold a switch that the cluster has left behind (L28).
+    void check_current() {
+        add_if(not_current, waits, void_reason(w_, s_, c_));
+        if (!c_.votes) return;
+        if (c_.votes->asks(c_.now.mono))
+            add(not_current, waits, "the other name servers have not been asked yet").due =
+                c_.votes->asks_until;
+        if (c_.votes->claims.contains(c_.service.title()))
+            add(not_current, waits, "another name server follows a later primary");
+    }
+
+    /// Even a switch that an operator has requested does not continue on the probes of an earlier time.
+    void check_source_probed() {
+        if (!c_.votes || !from_ || !follows()) return;
+        std::vector<MemberId> outdated;
+        c_.each_stateful(*from_, [&](const MemberState& m) {
+            const CheckTiming& timing = m.spec.check->timing;
+            const Instant begun = m.health.last.begun;
+            const bool old =
+                begun == Instant{} || c_.now.mono - begun > believed_for(timing) + timing.timeout;
+            if (old && !is_told(*m.spec.check)) outdated.push_back(m.id);
+        });
+        if (!outdated.empty())
+            add(not_current, waits, "the database in " + w_.from + " is probed first").look =
+                std::move(outdated);
     }
 
     // ---- from prepare to promote
@@ -138,6 +169,8 @@ class Gate {
     void check_forward(GateStep step) {
         check_reason();
         check_hooks();
+        check_source_probed();
+        if (c_.votes && !c_.votes->cluster.etcd) check_records(); // with an etcd the lock decides
         if (step == GateStep::promote) check_fence(), check_old_primary();
         check_witnesses();
         check_data();
@@ -148,6 +181,12 @@ class Gate {
     }
 
     void check_hooks() {
+        add_if(no_runner, waits, never_runs_hooks(c_));
+        check_current();
+        check_rejoining();
+    }
+
+    void check_rejoining() {
         if (const ServiceState* other = rejoining_database(s_, c_))
             add(hook_runs, waits, "the rejoin hook runs for " + other->rejoin->datacenter).due =
                 c_.now.mono + 1s;
@@ -165,6 +204,7 @@ class Gate {
                     " was interrupted, and it is not known whether it is still needed")
                 .accepted = w_.approved;
         else add(reason_unconfirmed, waits, "the failure in " + w_.from + " is probed once more");
+        if (c_.votes) all_.back().due = c_.now.mono + 1s; // a vote may be awaited that never comes
     }
 
     /// Silence does not prove that the primary is off: only the fence does.
@@ -343,7 +383,7 @@ class Gate {
 
     /// A preflight that fails because a site is down, or is being switched, would report nothing new.
     void check_routine() {
-        check_hooks();
+        check_rejoining();
         if (s_.running || switching_database(s_, c_)) add(hook_runs, waits, "a switch is under way");
         const bool runs_none =
             c_.votes && (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness

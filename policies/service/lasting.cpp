@@ -9,7 +9,8 @@ namespace fairway::policies {
 
 std::optional<EndpointIndex> ArchiveContext::site_in(std::string_view datacenter) const {
     if (!model) return 0;
-    return model->endpoint_in(model->services[service], datacenter);
+    const std::string name(datacenter);
+    return model->endpoint_in(model->services[service], names ? name_now(*names, name) : name);
 }
 
 // ---- the parts of a service's state that have fields of their own
@@ -49,6 +50,35 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("given_up", s.given_up);
     a("unfenced", s.unfenced);
     a("accepted", s.accepted);
+    a("instance", s.instance);
+    a("term", s.term);
+    a("overtaken", s.overtaken);
+    a("trail", s.trail);
+}
+
+template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
+    a("id", s.id);
+    a("instance", s.instance);
+    a("cause", s.cause);
+    a("from", s.from);
+    a("to", s.to);
+    a("began_for", s.began_for);
+    a("done", s.done);
+    a("aborted", s.aborted);
+    a("reason", s.reason);
+    a("fence_begun", s.fence_begun);
+    a("promotion_begun", s.promotion_begun);
+    a("started", s.started);
+    a("at", s.at);
+    a("trail", s.trail);
+    a("node", s.node);
+    a("serial", s.serial);
+}
+
+template<class A, Is<ProvisionalMove> S> void describe(A& a, S& s) {
+    a("datacenter", Site{s.agreed}, [&](auto at) { s.agreed = at.endpoint; });
+    a("moves", s.moves);
+    a("refuted", s.refuted);
 }
 
 template<class A, Is<Rejoin> S> void describe(A& a, S& s) {
@@ -208,6 +238,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("active_since", since_if(placed && s.active_since != Instant{}, s.active_since),
       [&](auto t) { s.active_since = t.value_or(Instant{}); });
     a("moves", s.moves);
+    a("provisional", s.provisional);
     a("followed", s.followed);
     a("term", s.term);
     a("primary_losses", s.site.losses, [&](auto losses) {
@@ -244,18 +275,22 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a.each("limits", s.shedding.limits, limited, [](auto& one, auto& limit) { one("limit", limit); });
     a("load_lag", s.shedding.lag);
     a("frozen", s.frozen);
+    a("frozen_order", s.frozen_order);
     a("kept", s.kept);
     a("running", s.running);
+    a("ends", s.ends);
     a("diverging_since", s.diverging_since);
     a("rejoin", s.rejoin);
-    a.each("replaced", s.endpoints,
-           where(s.endpoints, [](auto& e) { return e.superseded || e.promoted || e.owes_rejoin; }),
-           [](auto& one, auto& e) {
-               one("superseded", e.superseded);
-               one("promoted", e.promoted);
-               one("unfenced", e.unfenced);
-               one("owes_rejoin", e.owes_rejoin);
-           });
+    a.each(
+        "replaced", s.endpoints,
+        where(s.endpoints, [](auto& e) { return e.superseded || e.rejoined || e.promoted || e.owes_rejoin; }),
+        [](auto& one, auto& e) {
+            one("superseded", e.superseded);
+            one("rejoined", e.rejoined);
+            one("promoted", e.promoted);
+            one("unfenced", e.unfenced);
+            one("owes_rejoin", e.owes_rejoin);
+        });
     a.each("preflights", s.endpoints,
            where(s.endpoints, [](auto& e) { return e.preflight_ended.has_value(); }), [](auto& one, auto& e) {
                one("ended", e.preflight_ended);
@@ -304,7 +339,10 @@ StoredService stored(const ServiceState& s, const Model& model, Now now) {
     Writer writer(at);
     writer("service", title);
     describe(writer, s);
-    return {title, std::move(writer).all()};
+    Stored all = std::move(writer).all();
+    std::get<Stored::Fields>(all.value).push_back(
+        {"layout", stored_layout(layout_of(model, model.services[s.index]))});
+    return {title, std::move(all)};
 }
 
 StoredService stored_switch(const ServiceState& s, const Model& model) {
@@ -317,27 +355,32 @@ StoredService stored_switch(const ServiceState& s, const Model& model) {
     return {title, std::move(writer).all()};
 }
 
-namespace {
+std::optional<Switch> switch_in(const Stored& from) { return field_in<Switch>(from, "running"); }
+std::optional<Rejoin> rejoin_in(const Stored& from) { return field_in<Rejoin>(from, "rejoin"); }
 
-template<class T> std::optional<T> read_one(const Stored& from, const char* field) {
-    const ArchiveContext nowhere;
-    std::optional<T> value;
-    bool whole = true; // of a later version what is known counts
-    Reader reader(nowhere, from, &whole);
-    reader(field, value);
-    return value;
+Stored stored_ends(const std::vector<SwitchEnd>& ends) { return stored_field("ends", ends); }
+
+std::vector<SwitchEnd> ends_in(const Stored& from) {
+    return field_in<std::vector<SwitchEnd>>(from, "ends").value_or(std::vector<SwitchEnd>{});
 }
 
+Stored stored_plan(const AnswerPlan& plan, const Model& model, ServiceIndex s) {
+    return stored_field("plan", plan, {&model, s});
 }
 
-std::optional<Switch> switch_in(const Stored& from) { return read_one<Switch>(from, "running"); }
-std::optional<Rejoin> rejoin_in(const Stored& from) { return read_one<Rejoin>(from, "rejoin"); }
+std::optional<AnswerPlan> plan_in(const Stored& from, const Model& model, ServiceIndex s,
+                                  const Renamed& names) {
+    return field_in<AnswerPlan>(from, "plan", {.model = &model, .service = s, .names = &names});
+}
 
-void restore(ServiceState& s, const Stored& from, const Model& model, Now now) {
-    const ArchiveContext at{&model, s.index, now};
+void restore(ServiceState& s, const Stored& from, const Model& model, Now now, const Renamed& names) {
+    const ArchiveContext at{&model, s.index, now, &names};
     bool whole = true; // who has read it from the disk has told people if it is not
     Reader reader(at, from, &whole);
     describe(reader, s);
+    const auto rename = [&](std::string& datacenter) { datacenter = name_now(names, datacenter); };
+    if (s.running) rename(s.running->from), rename(s.running->to);
+    if (s.rejoin) rename(s.rejoin->datacenter), rename(s.rejoin->to);
     resume(s, model, now);
 }
 

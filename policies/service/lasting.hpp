@@ -9,6 +9,7 @@
 #include "policies/command.hpp"
 #include "policies/health/damping.hpp"
 #include "policies/service/follow.hpp"
+#include "policies/service/layout.hpp"
 #include "policies/stored.hpp"
 
 #include <optional>
@@ -37,11 +38,19 @@ struct LastingEndpoint {
 
     /// Since when: Fairway has replaced its primary, which has not rejoined. Its claims are stale (L13).
     std::optional<Instant> superseded;
+    bool rejoined = false; ///< it was superseded by the present primary, and is its standby now
     bool promoted = false; ///< Fairway has begun to make its database the primary, and does not follow it yet
     bool unfenced = false; ///< it was superseded although its fence had failed
     bool owes_rejoin = false; ///< the rejoin hook is yet to be planned for it, if it is superseded
     std::optional<Instant> preflight_ended; ///< with this datacenter as the target
     std::string preflight_failure;
+};
+
+/// The latch has moved on this node, and that does not bind its cluster (L27).
+struct ProvisionalMove {
+    EndpointIndex agreed = 0; ///< where the cluster has the service
+    std::uint64_t moves = 0;  ///< the number of that place
+    bool refuted = false;     ///< a majority stays there
 };
 
 struct Lasting {
@@ -50,6 +59,7 @@ struct Lasting {
     std::optional<EndpointIndex> active; ///< the latch (L10, L12)
     Instant active_since{};
     std::uint64_t moves = 0; ///< of the latch, ever: tells one switch from a later one to the same site
+    std::optional<ProvisionalMove> provisional;
     bool awaiting_failback = false;
 
     std::optional<Followed> followed;
@@ -59,9 +69,12 @@ struct Lasting {
 
     std::vector<EndpointIndex> last_good;
     std::optional<AnswerPlan> frozen; ///< a freeze holds this plan
+    /// Grows when an operator changes the frozen plan. 0: this node has not seen the freeze begin (L27).
+    std::uint64_t frozen_order = 1;
     std::optional<AnswerPlan>
         kept; ///< answered while the checks have decided nothing yet: a restart keeps it (L20)
     std::optional<Switch> running;
+    std::vector<SwitchEnd> ends;  ///< in a cluster: of the latest switches of all nodes, oldest first
     std::optional<Rejoin> rejoin; ///< is waited for, or failed
     std::string relaxed;          ///< the promote hook's warning, until the old primary has rejoined
     Instant relaxed_since{};
@@ -90,9 +103,15 @@ StoredService stored(const ServiceState& s, const Model& model, Now now);
 StoredService stored_switch(const ServiceState& s, const Model& model);
 std::optional<Switch> switch_in(const Stored& from);
 std::optional<Rejoin> rejoin_in(const Stored& from);
+/// The same for the ends of its switches, and for a frozen plan.
+Stored stored_ends(const std::vector<SwitchEnd>& ends);
+std::vector<SwitchEnd> ends_in(const Stored& from);
+Stored stored_plan(const AnswerPlan& plan, const Model& model, ServiceIndex s);
+std::optional<AnswerPlan> plan_in(const Stored& from, const Model& model, ServiceIndex s,
+                                  const Renamed& names);
 
 /// After a restart. What of it this version does not know, or the configuration no longer has, is left out.
-void restore(ServiceState& s, const Stored& from, const Model& model, Now now);
+void restore(ServiceState& s, const Stored& from, const Model& model, Now now, const Renamed& names = {});
 
 /// Does this version know every field, every word and every form of it?
 bool knows(const Stored& service);

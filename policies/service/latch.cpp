@@ -4,6 +4,7 @@
 #include "policies/service/decided.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
+#include "policies/service/provisional.hpp"
 #include "policies/service/rules.hpp"
 
 #include <algorithm>
@@ -46,6 +47,9 @@ std::string keeps_from_returning(const ServiceState& s, const ServiceContext& c,
 void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceContext& c,
                        EndpointIndex better) {
     using Mode = Service::Failback;
+    if (s.provisional && s.provisional->agreed == better && c.service.failback == Mode::manual && c.votes &&
+        c.votes->hears_most_places())
+        return; // the other nodes are about to confirm or refute the move
     const std::string& dc = c.datacenter(better);
     const std::string ruled = keeps_from_returning(s, c, d.notes.due);
     const auto return_because = [&](std::string why) { d.move = {better, Change::failback, std::move(why)}; };
@@ -129,6 +133,7 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     if (!s.served) return d;
     if (!s.drill_held.empty()) return d; // what would have to run first is not run
     if (s.running && s.running->step < SwitchStep::after_failover) return d; // the switch decides
+    if (review_provisional(d, s, c)) return d;
     const auto best = best_place(s, c);
     if (!best) return d;
     if (!s.active) {
@@ -145,6 +150,7 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
         if (c.now.mono < judged && !judged_above(s, c, *better)) d.notes.due.push_back(judged);
         else consider_failback(d, s, c, *better);
     } else d.awaiting_failback = false;
+    if (d.move) d.move->binds = d.confirmed || is_backed(s, c, d.move->to);
     return d;
 }
 

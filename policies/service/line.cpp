@@ -1,51 +1,132 @@
 #include "policies/service/line.hpp"
 
 #include "policies/service/shared_database.hpp"
+#include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace fairway::policies {
 
+namespace {
+
+/// An older node announces nothing, and is able if it has the runbook. So is any node where there are no
+/// hooks.
+Announcement::Hooks hooks_of(NodeIndex n, const ServiceState& s, const ServiceContext& c) {
+    if (n == c.votes->self()) return own_hooks(s, c);
+    if (c.votes->cluster.nodes[n].witness) return {Ability::witness};
+    const Assembly::Peer& peer = c.votes->peers[n];
+    if (c.service.hooks.empty()) return {Ability::able, true};
+    if (!peer.announced) return {peer.runbook ? Ability::able : Ability::none, true};
+    const auto found = peer.announced->hooks.find(c.service.title());
+    return found == peer.announced->hooks.end() ? Announcement::Hooks{} : found->second;
+}
+
+/// The most able node comes first. With an etcd one that stands in `to` is next, and one in `from` is last.
+std::optional<NodeIndex> first_in_line(const ServiceState& s, const ServiceContext& c, NodeSet among,
+                                       std::string_view from, std::string_view to) {
+    const Cluster& cluster = c.votes->cluster;
+    const auto rank = [&](NodeIndex n) {
+        const std::string& there = cluster.nodes[n].datacenter;
+        return std::pair(hooks_of(n, s, c).ability, !cluster.etcd || there == to ? 2 : there == from ? 0 : 1);
+    };
+    std::optional<NodeIndex> first;
+    for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
+        if ((among & only(n)) != 0 && rank(n).first >= Ability::asks && (!first || rank(n) > rank(*first)))
+            first = n;
+    return first;
+}
+
+NodeSet absent_nodes(const Assembly& votes, bool witnesses) {
+    NodeSet away = 0;
+    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
+        if (!votes.is_present(n) && (witnesses || !votes.cluster.nodes[n].witness)) away |= only(n);
+    return away;
+}
+
+} // namespace
+
+Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
+    const Cluster& cluster = c.votes->cluster;
+    if (cluster.nodes[cluster.self].witness) return {Ability::witness};
+    if (c.service.hooks.empty()) return {Ability::able, true};
+    if (!c.model.node.runbook) return {};
+    const bool automatic = c.service.failover != Service::Failover::approval;
+    const Override* freeze = s.frozen ? freezing_override(c) : nullptr;
+    if ((freeze && freeze->this_node) || c.doubt || (!s.served && !s.keeps_plan))
+        return {Ability::paused, automatic};
+    const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
+    return {writes ? Ability::able : Ability::asks, automatic};
+}
+
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || c.votes->switches.empty()) return nullptr;
-    const auto of = [&](const std::string& service) -> const Assembly::Elsewhere* {
-        const auto found = c.votes->switches.find(service);
-        return found != c.votes->switches.end() && c.votes->hears(found->second.node) ? &found->second
-                                                                                      : nullptr;
-    };
-    if (const auto* own = of(c.service.title())) return own;
+    const auto own = c.votes->switches.find(c.service.title());
+    if (own != c.votes->switches.end() && c.votes->is_present(own->second.node)) return &own->second;
     if (!c.service.follows_primary()) return nullptr;
     for (const auto& [service, theirs] : c.votes->switches) {
         const auto other = c.model.find_titled(service);
-        if (other && c.votes->hears(theirs.node) && share_database(s, c, c.all[*other])) return &theirs;
+        if (other && c.votes->is_present(theirs.node) && share_database(s, c, c.all[*other])) return &theirs;
     }
     return nullptr;
 }
 
+bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const ServiceState& s,
+               const ServiceContext& c) {
+    if (!void_reason(other.is, s, c).empty() && other.is.id.starts_with(c.service.title() + ":"))
+        return false;
+    const bool announces = c.votes->peers[other.node].announced.has_value();
+    const auto rank = [&](const Switch& w, NodeIndex node) {
+        const Ability ability = announces ? hooks_of(node, s, c).ability : Ability::able;
+        return std::tuple(w.next_step(), !w.waits(), ability, -static_cast<int>(node));
+    };
+    return rank(other.is, other.node) > rank(own, c.votes->self());
+}
+
 std::optional<NodeIndex> runs_hooks(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                    bool planned) {
+                                    bool approved) {
     const auto from = seat(s, c);
     const std::string left = from ? c.datacenter(*from) : "";
-    const auto first = c.votes->runs_hooks(c.model.node.runbook, left, c.datacenter(to));
+    const auto first = first_in_line(s, c, c.votes->present(), left, c.datacenter(to));
     // Whoever stands in a site that has failed sees less of it than others do.
     const bool inside = first && c.votes->cluster.etcd && c.votes->cluster.nodes[*first].datacenter == left;
-    return inside && !planned ? std::nullopt : first;
+    return inside && !approved ? std::nullopt : first;
+}
+
+Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
+                                const std::string& to) {
+    const Assembly& votes = *c.votes;
+    const auto first = first_in_line(s, c, votes.present() & ~votes.nodes_in(lost), lost, to);
+    if (!first) return {.why = "no name server outside of " + lost + " can run the hooks"};
+    const std::string& name = votes.cluster.nodes[*first].name;
+    const Announcement::Hooks hooks = hooks_of(*first, s, c);
+    if (hooks.ability != Ability::able)
+        return {.why = name + " would run the hooks, and cannot write to " +
+                       (votes.cluster.etcd ? "etcd or to its disk" : "its disk")};
+    if (!hooks.automatic && own_hooks(s, c).automatic)
+        return {.why = name + " would run the hooks, and its configuration needs an approval"};
+    if (votes.cluster.etcd.lost_with == lost) return {.why = "etcd would be lost with " + lost};
+    return {.node = first};
 }
 
 const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || !c.votes->cluster.etcd) return nullptr;
     const auto found = c.votes->switches.find(c.service.title());
-    if (found == c.votes->switches.end() || c.votes->hears(found->second.node)) return nullptr;
-    const auto to = c.endpoint_in(found->second.is.to);
-    const bool planned = found->second.is.cause >= SwitchCause::requested_failover;
-    return to && runs_hooks(s, c, *to, planned) == c.votes->self() ? &found->second : nullptr;
+    if (found == c.votes->switches.end()) return nullptr;
+    const auto& [holder, w] = found->second;
+    const bool stuck = w.waits() && hooks_of(holder, s, c).ability < Ability::able &&
+                       own_hooks(s, c).ability == Ability::able;
+    if ((c.votes->is_present(holder) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
+    const auto to = c.endpoint_in(w.to);
+    const bool approved = w.requested() || w.approved || w.waits();
+    return to && runs_hooks(s, c, *to, approved) == c.votes->self() ? &found->second : nullptr;
 }
 
 const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || !c.votes->cluster.etcd || others_may_return(c)) return nullptr;
     const auto found = c.votes->rejoins.find(c.service.title());
-    if (found == c.votes->rejoins.end() || c.votes->hears(found->second.node)) return nullptr;
+    if (found == c.votes->rejoins.end() || c.votes->is_present(found->second.node)) return nullptr;
     const auto to = c.endpoint_in(found->second.is.to);
     return to && runs_hooks(s, c, *to, true) == c.votes->self() ? &found->second.is : nullptr;
 }
@@ -54,32 +135,45 @@ bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin) {
     if (!c.votes) return false;
     const auto found = c.votes->rejoins.find(c.service.title());
     return found != c.votes->rejoins.end() && found->second.node < c.votes->self() &&
-           c.votes->hears(found->second.node) && found->second.is.switch_id == rejoin.switch_id;
+           c.votes->is_present(found->second.node) && found->second.is.switch_id == rejoin.switch_id;
 }
 
 std::optional<Instant> others_may_return(const ServiceContext& c) {
-    if (!c.votes || !c.votes->cluster.etcd || c.service.hooks.empty()) return std::nullopt;
+    if (!c.votes || c.service.hooks.empty()) return std::nullopt;
     constexpr Duration away_for_good = 3s;
+    const NodeSet awaited = c.votes->cluster.etcd ? absent_nodes(*c.votes, true) : c.votes->departed;
     Instant latest{};
     for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
-        if (!c.votes->hears(n)) latest = std::max(latest, c.votes->peers[n].since + away_for_good);
+        if ((awaited & only(n)) != 0) latest = std::max(latest, c.votes->peers[n].since + away_for_good);
     return latest > c.now.mono ? std::optional(latest) : std::nullopt;
 }
 
 bool left_to_another_node(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (!c.votes || c.service.hooks.empty()) return false;
+    if (!c.votes) return false;
     if (switch_elsewhere(s, c)) return true;
-    const auto runs = runs_hooks(s, c, to, false);
+    const auto runs = c.service.hooks.empty() ? std::nullopt : runs_hooks(s, c, to, true);
     return runs && *runs != c.votes->self();
 }
 
-std::string records_do_not_answer(const ServiceContext& c) {
-    if (!c.votes || !c.votes->cluster.etcd || c.votes->records_answer || c.service.hooks.empty()) return {};
-    NodeSet away = 0;
-    for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
-        if (!c.votes->hears(n)) away |= only(n);
-    return "the shared records (etcd) do not answer, so another name server may run the same hooks" +
-           (away == 0 ? "" : " (not heard: " + c.votes->names(away) + ")");
+std::string may_run_elsewhere(const ServiceContext& c) {
+    if (!c.votes || c.service.hooks.empty()) return {};
+    const Assembly& votes = *c.votes;
+    const NodeSet away = absent_nodes(votes, static_cast<bool>(votes.cluster.etcd));
+    const std::string unheard = away == 0 ? "" : " (not heard: " + votes.names(away) + ")";
+    if (votes.cluster.etcd)
+        return votes.records_answer ? ""
+                                    : "the shared records (etcd) do not answer, so another name server may "
+                                      "run the same hooks" +
+                                          unheard;
+    bool knows_runner = c.model.node.runbook || away == 0;
+    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
+        knows_runner |= votes.is_present(n) && votes.peers[n].runbook;
+    return knows_runner ? "" : "the name server with the runbook may run the same hooks" + unheard;
+}
+
+std::string never_runs_hooks(const ServiceContext& c) {
+    if (!c.votes || c.service.hooks.empty() || !c.votes->cluster.nodes[c.votes->self()].witness) return {};
+    return c.model.node.name + " is a witness and runs no hooks. Use another name server";
 }
 
 } // namespace fairway::policies

@@ -8,12 +8,19 @@
 
 namespace fairway::policies {
 
-/// The switch that another node has, which is heard, for this service or for one on the same database. Null:
-/// none.
+/// What this node announces for the service.
+Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c);
+
+/// The switch that another node has, which is present, for this service or for one on the same database.
+/// Null: none.
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c);
 
-/// The service's switch that a node had which is not heard any more, if it is this node's turn to go on with
+/// Of two nodes that have a switch the one that is further keeps it, then the more able one. Both agree on
 /// it.
+bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const ServiceState& s,
+               const ServiceContext& c);
+
+/// The service's switch that a node had which is gone, or cannot continue it, if it is this node's turn.
 const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceContext& c);
 
 /// The old primary that a node was to bring back which is not heard any more, if it is this node's turn.
@@ -21,10 +28,18 @@ const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c)
 /// Another node that is heard will bring it back.
 bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin);
 
-/// Who runs the hooks of a switch to `to`. `planned`: a person has asked for it, so that a node in the site
-/// that is left will do. None: nobody who may is heard.
+/// Who runs the hooks of a switch to `to`. `approved`: an operator has asked for it or will be asked, so that
+/// a node in the site that is left will do. None: nobody who may is heard.
 std::optional<NodeIndex> runs_hooks(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                    bool planned);
+                                    bool approved);
+
+/// Who would start the hooks automatically if a datacenter were lost with its nodes.
+struct Successor {
+    std::optional<NodeIndex> node;
+    std::string why; ///< nobody would
+};
+Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
+                                const std::string& to);
 
 /// A node that is not heard since a moment ago may be back at once, after an upgrade say, and know of a
 /// switch that this one does not: until when nobody takes its turn. Unset: nobody is away so shortly.
@@ -34,6 +49,9 @@ std::optional<Instant> others_may_return(const ServiceContext& c);
 bool left_to_another_node(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
 /// Why nobody knows whether another node runs a hook of the service; empty: that is known, or there is none.
-std::string records_do_not_answer(const ServiceContext& c);
+std::string may_run_elsewhere(const ServiceContext& c);
+
+/// Why this node runs no hook of the service whatever is approved; empty: it may.
+std::string never_runs_hooks(const ServiceContext& c);
 
 } // namespace fairway::policies

@@ -1,6 +1,7 @@
 #include "policies/service/outage.hpp"
 
 #include "policies/health/hidden_role.hpp"
+#include "policies/service/quorum.hpp"
 #include "policies/service/shared_database.hpp"
 #include "policies/service/when.hpp"
 
@@ -142,60 +143,38 @@ constexpr Duration others_catch_up = 10s;
 std::string not_borne_out(const ServiceContext& c, EndpointIndex e) {
     const Assembly& votes = *c.votes;
     const std::string& site = c.datacenter(e);
-    const auto home = votes.places.find(site);
-    std::size_t outside = 0, heard = 0;
-    for (std::size_t p = 0; p < votes.places.nodes.size(); ++p) {
-        if (p == home) continue;
-        ++outside;
-        heard += (votes.places.nodes[p] & votes.heard) != 0;
-    }
-    NodeSet pass = 0, fail = 0;
-    for (auto* tier : {&c.bound[e].application, &c.bound[e].stateful})
-        for (const BoundCheck& b : *tier)
-            for (const MemberSlot slot : b.members)
-                for (std::size_t n = 0; n < votes.polls[slot].casts.size(); ++n) {
-                    const NodeSet node = only(static_cast<NodeIndex>(n)) & votes.heard;
-                    const Vote vote = votes.polls[slot].casts[n].vote;
-                    if (vote == Vote::pass) pass |= node;
-                    else if (vote != Vote::none) fail |= node;
-                }
+    NodeSet pass = 0;
+    bool fails = false;
+    c.each_member(e, [&](const MemberState& m) {
+        pass |= passing_nodes(c, m);
+        const std::vector<Cast>& casts = votes.polls[&m - c.members.data()].casts;
+        for (NodeIndex n = 0; n < casts.size(); ++n) fails |= votes.hears(n) && casts[n].vote > Vote::pass;
+    });
     if (pass != 0) return votes.names(pass) + " still reached something in " + site;
     if (votes.acts()) return {};
-    if (outside < 2)
+    if (votes.places.names.size() - votes.places.find(site).has_value() < 2)
         return "only one datacenter besides " + site +
                " has a name server, and a cut link would look the same";
-    if (2 * heard <= outside) return "most of the name servers outside of " + site + " are not heard";
-    return fail != 0 ? "" : "no name server has said yet that " + site + " fails";
-}
-
-/// Returns the nodes that are heard and for which a member passes although it is down.
-NodeSet disputing(const ServiceContext& c, const MemberState& m) {
-    if (m.health.verdict() != Readiness::unready) return 0;
-    NodeSet pass = 0;
-    const std::vector<Cast>& casts = c.votes->polls[&m - c.members.data()].casts;
-    for (std::size_t n = 0; n < casts.size(); ++n)
-        if (casts[n].vote == Vote::pass && !casts[n].failing) pass |= only(static_cast<NodeIndex>(n));
-    return pass & c.votes->heard;
+    if (!votes.are_majority(votes.present(), site))
+        return "most of the name servers outside of " + site + " are not heard";
+    return fails ? lacks_quorum(c, e, Loss::site) : "no name server has said yet that " + site + " fails";
 }
 
 /// A database or an application that fails in a living site may only refuse some name servers. So most places
-/// have to be heard, and no node may reach it (L28).
+/// have to vote on it, and no node may reach it (L28).
 Outage with_votes(Outage o, const ServiceContext& c, EndpointIndex e) {
     if (!c.votes || o.kind == Outage::Kind::none) return o;
-    NodeSet others = 0;
-    const auto ask = [&](const MemberState& m) { others |= disputing(c, m); };
-    c.each_member(e, ask);
-    if (c.service.group && c.binding)
-        for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
-            const ServiceContext its = context_of(c, other);
-            if (const auto there = its.endpoint_in(c.datacenter(e))) its.each_member(*there, ask);
-        }
+    const NodeSet others = disputing_nodes(c, e);
     o.disputed = others != 0;
+    const Instant held = o.starts;
+    o.starts = std::max(o.starts, first_votes_due(c, e));
     if (o.kind == Outage::Kind::site_gone || !o.person.empty()) return o;
     if (o.disputed) o.person = c.votes->names(others) + " still reached what fails in " + c.datacenter(e);
-    else if (!c.votes->acts() && !c.votes->hears_most_places())
+    else if (c.votes->acts()) return o;
+    else if (!c.votes->are_majority(c.votes->present()))
         o.person = "too few name servers are heard, so " + c.datacenter(e) + " may fail only for this one";
-    if (!o.person.empty()) o.asks = std::max(o.asks, o.starts - c.service.no_primary_hold + others_catch_up);
+    else o.person = lacks_quorum(c, e, Loss::target);
+    if (!o.person.empty()) o.asks = std::max(o.asks, held - c.service.no_primary_hold + others_catch_up);
     return o;
 }
 
@@ -305,7 +284,7 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
 
 bool database_is_disputed(const ServiceContext& c, EndpointIndex e) {
     bool disputed = false;
-    each_database(c, e, [&](const MemberState& m) { disputed |= disputing(c, m) != 0; });
+    each_database(c, e, [&](const MemberState& m) { disputed |= disputing_nodes(c, m) != 0; });
     return disputed;
 }
 
@@ -412,7 +391,11 @@ std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
         if (c.votes->places.names.size() - c.votes->places.find(site).has_value() < 2)
             return "only one datacenter besides " + site +
                    " has a name server, and a cut link would look like a dead site";
-        return c.votes->hears_most_places() ? "" : "too few of the other name servers are heard";
+        if (c.votes->are_majority(c.votes->present(), site)) return lacks_quorum(c, e, Loss::assumed_site);
+        const auto all = static_cast<NodeSet>((std::uint64_t{1} << c.votes->peers.size()) - 1);
+        return "too few of the other name servers are heard. Without " +
+               c.votes->names(all & ~c.votes->present() & ~c.votes->nodes_in(site)) +
+               " no majority could confirm the loss of " + site;
     }
     if (refuses(c, e) || witnessed(c, e, Instant{})) return {};
     return "only " + site +

@@ -107,6 +107,7 @@ void request_rejoin(Turn& t, EndpointIndex site) {
                            .from = rejoin.datacenter,
                            .to = rejoin.to,
                            .reason = rejoin.datacenter + " answers again",
+                           .judged = t.c.now,
                            .superseded = t.c.service.follows_primary()
                                              ? t.s.endpoints[site].superseded.has_value()
                                              : rejoin.superseded});
@@ -164,14 +165,15 @@ std::string relaxed_text(const ServiceState& s) {
 
 Transition rejoin_ended(ServiceState& s, const Service& service, const HookResult& result, Now now) {
     s.rejoin_running = false;
-    if (result.refused) {
-        s.rejoin_pause = now.mono + tries_again_after;
+    if (result.refused || result.barred) {
+        s.rejoin_pause = now.mono + (result.late ? looks_again_after : tries_again_after);
         return {.change = Change::rejoin_failed,
-                .severity = Severity::warning,
+                .severity = result.late ? Severity::info : Severity::warning,
                 .service = service.title(),
                 .datacenter = s.rejoin->datacenter,
                 .subject = s.rejoin->switch_id,
-                .reason = "it is tried again later, because the rejoin hook failed: " + result.detail,
+                .reason = "it is tried again later, because the rejoin hook " +
+                          std::string(result.barred ? "did not begin: " : "failed: ") + result.detail,
                 .decided = now.mono};
     }
     Transition said{.change = result.ok ? Change::rejoin_ended : Change::rejoin_failed,

@@ -2,6 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "policies/mistake.hpp"
+#include "policies/service/switch_end.hpp"
 
 #include <algorithm>
 
@@ -44,12 +45,6 @@ class Walk {
         if (text.find(as_sentence(s_.failure)) == text.npos) add_sentence(text, s_.failure);
         add_sentence(text, to_go_on(s_, danger));
         say(Change::switch_waiting, Severity::critical, std::move(text));
-    }
-
-    /// Another name server has it: nothing is lost, and nobody has to do anything.
-    void leave(std::string why) {
-        say(Change::switch_obsolete, Severity::info, std::move(why));
-        out_.changed = out_.ended = true;
     }
 
     void failed(std::string why) { say(Change::switch_failed, Severity::critical, std::move(why)); }
@@ -246,6 +241,7 @@ class Walk {
         s_.fence_begun |= first_fence;
         s_.promotion_begun |= promotes;
         say(Change::switch_step, Severity::info, "the " + std::string(to_string(s_.step)) + " hook runs");
+        add_to_trail(s_, view_.node, "the " + std::string(to_string(s_.step)) + " hook began", view_.now.wall);
         out_.hooks.push_back({.service = view_.service.title(),
                               .switch_id = s_.id,
                               .step = hook,
@@ -288,12 +284,9 @@ class Walk {
 /// The right to run it could not be had (L28).
 RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
     if (result.first_fence) s.fence_begun = false;
+    if (!s.trail.empty()) s.trail.pop_back();
     if (result.late) return {.changed = true};
     Walk walk(s, hook_running, view);
-    if (!result.by.empty()) {
-        walk.leave(result.detail);
-        return std::move(walk).said();
-    }
     walk.wait(s.step, "the " + std::string(to_string(s.step)) + " hook did not begin: " + result.detail);
     s.by_records = true;
     return std::move(walk).said();
@@ -348,6 +341,7 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + result.detail;
     Walk walk(s, hook_running, view);
     const std::string what = "the " + std::string(to_string(s.step)) + " hook ";
+    add_to_trail(s, view.node, what + (result.ok ? "succeeded" : "failed: " + result.detail), view.now.wall);
     const bool may_fail = s.step == SwitchStep::after_failover ||
                           (fence && view.service.hooks.contains(result.step) && !requires_fence(view.service));
     if (!result.ok && !may_fail) take_failure(walk, s, result, view.service);
@@ -397,8 +391,10 @@ RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const
     s.operator_name = who;
     s.failure.clear();
     Walk walk(s, hook_running, view);
-    walk.enter(s.resume, "it was approved by " + who +
-                             (owes_fence && two_primaries ? ", without the fence of " + s.from : ""));
+    const std::string approval =
+        "it was approved by " + who + (owes_fence && two_primaries ? ", without the fence of " + s.from : "");
+    add_to_trail(s, view.node, approval, view.now.wall);
+    walk.enter(s.resume, approval);
     return std::move(walk).said();
 }
 

@@ -27,6 +27,7 @@ struct RunbookView {
     Now now;
     /// The fence is about to be tried once more, and needs its reason as the first try did (L17).
     bool repeats_fence = false;
+    std::string_view node{}; ///< in a cluster: this one's name, for the switch's trail
 };
 
 /// What a step of the runbook wants done.

@@ -101,6 +101,10 @@ struct ServiceState : Lasting {
     bool thawed = false; ///< for one turn: an operator acts under the freeze
     bool hook_running = false;
     std::string switch_told; ///< to the other nodes of a cluster: the gist of it
+    std::vector<SwitchEnd> ends_untold; ///< likewise: switches that have ended here since the last turn
+    Announcement::Hooks hooks_told;     ///< likewise
+    std::string frozen_told;            ///< likewise: tag and order of the frozen plan
+    NodeSet backers = 0;                ///< they have made the same provisional move
     std::string
         orphan; ///< id of a switch whose target a reload removed while its hook ran: no other begins yet
 

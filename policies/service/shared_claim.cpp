@@ -7,8 +7,25 @@ namespace fairway::policies {
 SharedClaim shared_claim_of(const ServiceState& s, const Model& model) {
     const Service& service = model.services[s.index];
     const Followed& f = *s.followed;
-    return {service.title(), model.datacenter_of(service, f.endpoint).name, f.system, f.counted_by, f.epoch,
-            s.term};
+    SharedClaim claim{service.title(), model.datacenter_of(service, f.endpoint).name,
+                      f.system,        f.counted_by,
+                      f.epoch,         s.term};
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        const EndpointState& state = s.endpoints[e];
+        if (state.superseded || state.rejoined)
+            (state.superseded ? claim.superseded : claim.rejoined)
+                .push_back(model.datacenter_of(service, e).name);
+    }
+    return claim;
+}
+
+bool is_same_reign(const SharedClaim& a, const SharedClaim& b) {
+    return round_of(a.term) == round_of(b.term) && a.system == b.system && a.epoch == b.epoch;
+}
+
+bool has_later_marks(const SharedClaim& a, const SharedClaim& b) {
+    const auto progress = [](const SharedClaim& k) { return k.superseded.size() + 2 * k.rejoined.size(); };
+    return is_same_reign(a, b) && a.term >= b.term && progress(a) > progress(b);
 }
 
 bool supersedes(const SharedClaim& later, const SharedClaim& earlier) {

@@ -18,6 +18,15 @@ bool supersedes(const SharedClaim& later, const SharedClaim& earlier);
 /// two.
 bool needs_new_term(const SharedClaim& from, const SharedClaim& to);
 
+/// Nodes that see the same move each make a term of their own for it. These terms are of one round.
+constexpr std::uint64_t round_of(std::uint64_t term) { return term / Cluster::most_nodes; }
+
+/// No move lies between the two, as far as their numbers show.
+bool is_same_reign(const SharedClaim& a, const SharedClaim& b);
+
+/// `a` is of the reign of `b`, and knows more of the superseded primaries.
+bool has_later_marks(const SharedClaim& a, const SharedClaim& b);
+
 /// Returns a higher term that no other node makes.
 std::uint64_t next_term(std::uint64_t term, NodeIndex self);
 

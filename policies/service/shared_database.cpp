@@ -77,6 +77,43 @@ std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceC
     return others;
 }
 
+std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext& c) {
+    constexpr std::size_t most_of_a_kind = 50; // etcd takes 128 operations in a transaction
+    std::map<std::string, const ServiceState*> by_title;
+    for (const ServiceState& o : c.all) by_title.emplace(c.model.services[o.index].title(), &o);
+    // f05b147 locks the first title among the services with a common target or system identifier.
+    const auto older_name = [&](const ServiceState& of) {
+        const auto& targets = c.binding->databases[of.index];
+        return std::ranges::find_if(by_title,
+                                    [&](const auto& entry) {
+                                        const ServiceState& o = *entry.second;
+                                        const bool same_system = of.followed && o.followed &&
+                                                                 !of.followed->system.empty() &&
+                                                                 of.followed->system == o.followed->system;
+                                        return o.index == of.index || same_system ||
+                                               std::ranges::find_first_of(
+                                                   targets, c.binding->databases[o.index]) != targets.end();
+                                    })
+            ->first;
+    };
+    std::vector<ServiceIndex> users = sharing_database(s, c);
+    users.push_back(s.index);
+    std::set<std::string> services, targets;
+    for (const ServiceIndex user : users) {
+        services.insert(older_name(c.all[user]));
+        const ServiceContext its = context_of(c, user);
+        for (EndpointIndex e = 0; e < its.bound.size(); ++e)
+            its.each_stateful(e, [&](const MemberState& m) {
+                if (m.spec.port != 0 && !is_told(*m.spec.check))
+                    targets.insert(".target/" + m.spec.target_text());
+            });
+    }
+    std::vector<std::string> names;
+    for (const auto* kind : {&services, &targets})
+        std::copy_n(kind->begin(), std::min(kind->size(), most_of_a_kind), std::back_inserter(names));
+    return names;
+}
+
 bool is_at_work(const Switch& s) {
     return s.step != SwitchStep::awaiting_approval || s.fence_begun || s.stepped.has_value();
 }

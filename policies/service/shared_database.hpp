@@ -33,4 +33,8 @@ bool another_moves_it(const ServiceState& s, const ServiceContext& c);
 /// Where a service of the same database that sees its primary follows it, as an endpoint of this one (L15).
 std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c);
 
+/// The names of the locks in etcd that a hook of the service needs (L28): one for each of the database's
+/// targets, so that nodes with different services agree, and those that release f05b147 takes.
+std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext& c);
+
 } // namespace fairway::policies

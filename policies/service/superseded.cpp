@@ -1,5 +1,7 @@
 #include "policies/service/superseded.hpp"
 
+#include <algorithm>
+
 namespace fairway::policies {
 
 namespace {
@@ -30,12 +32,30 @@ bool expect_promotion(ServiceState& s, EndpointIndex e, bool begun) {
 void leave_primary(ServiceState& s, EndpointIndex to, Instant now) {
     const bool moves = s.followed && s.followed->endpoint != to;
     if (moves) s.followed_since = now;
+    for (EndpointState& e : s.endpoints) e.rejoined &= !moves;
     if (s.endpoints[to].promoted)
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
             if (std::exchange(s.endpoints[e].promoted, false) || (moves && s.followed->endpoint == e))
                 s.endpoints[e].superseded = now;
     s.endpoints[to].superseded.reset();
     s.endpoints[to].unfenced = false;
+}
+
+bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedClaim& claim) {
+    bool news = false;
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        EndpointState& state = s.endpoints[e];
+        if (e == s.followed->endpoint || state.promoted || (state.rejoined && !state.superseded)) continue;
+        if (std::ranges::count(claim.rejoined, c.datacenter(e)) > 0) {
+            state.superseded.reset();
+            state.unfenced = false;
+            news = state.rejoined = true;
+        } else if (!state.superseded && std::ranges::count(claim.superseded, c.datacenter(e)) > 0) {
+            state.superseded = c.now.mono;
+            news = true;
+        }
+    }
+    return news;
 }
 
 void end_supersessions(Turn& t) {
@@ -52,6 +72,7 @@ void end_supersessions(Turn& t) {
         if (rejoined && !claims) {
             state.superseded.reset();
             state.unfenced = false;
+            state.rejoined = true;
             t.noted = true;
         } else if (stands_by) t.due(t.c.now.mono + rejoined_checked_every);
     }

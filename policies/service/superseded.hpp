@@ -15,4 +15,8 @@ void leave_primary(ServiceState& s, EndpointIndex to, Instant now);
 /// Ends the mark of each database that replicates from the followed primary.
 void end_supersessions(Turn& t);
 
+/// Takes the marks that another node has for the primary that is followed here, too. A mark that has ended
+/// does not return. True: one has changed.
+bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedClaim& claim);
+
 } // namespace fairway::policies

@@ -4,13 +4,14 @@
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
+#include "policies/service/provisional.hpp"
 #include "policies/service/shared_database.hpp"
 #include "policies/service/standbys.hpp"
+#include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
-#include <tuple>
 
 namespace fairway::policies {
 
@@ -63,11 +64,11 @@ class Stage {
         yield_to_another_node();
         // Whoever has just started may have a switch that others have ended since.
         if (const auto when = d_.hook_running ? std::nullopt : others_may_return(c_)) return due(*when);
+        if (!d_.running) take_over();
         if (overtaken()) return;
         go_on_without_primary();
         go_on_with_records();
         judge_waiting_anew();
-        if (!d_.running) take_over();
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
@@ -113,7 +114,7 @@ class Stage {
 
     void end_waiting(const std::string& why) {
         d_.notes.say(c_, Change::switch_obsolete, Severity::info, why).subject = d_.running->id;
-        d_.ended = {d_.running->id, d_.running->to, d_.running->cause, false, why};
+        d_.ended = end_of(*d_.running, why, c_.now.wall);
         d_.running.reset();
         d_.durable = true;
     }
@@ -122,27 +123,25 @@ class Stage {
     /// Both come to the same (L28).
     void yield_to_another_node() {
         const auto* other = d_.running && !d_.hook_running ? switch_elsewhere(s_, c_) : nullptr;
-        if (!other) return;
-        const auto far = [](const Switch& w, NodeIndex node) {
-            const bool waits = w.step == SwitchStep::awaiting_approval;
-            return std::tuple(waits ? w.resume : w.step, !waits, -static_cast<int>(node));
-        };
-        if (far(other->is, other->node) > far(*d_.running, c_.votes->self()))
-            end_waiting(c_.votes->cluster.nodes[other->node].name + " has switch " + other->is.id);
+        if (!other || !yields_to(*other, *d_.running, s_, c_)) return;
+        end_waiting(c_.votes->cluster.nodes[other->node].name + " has switch " + other->is.id);
+        d_.ended.reset(); // it continues there
     }
 
-    /// The node that had it is not heard any more, and this one is the next in line.
+    /// The node that had it is gone or cannot continue, and this one is the next in line.
     void take_over() {
         const auto* left = left_behind(s_, c_);
         if (!left) return;
         d_.running = left->is;
+        d_.running->alone = false;
         d_.hook_running = false;
         d_.durable = true;
-        d_.notes
-            .say(c_, Change::switch_step, Severity::warning,
-                 c_.votes->cluster.nodes[left->node].name +
-                     " had this switch and is not heard: this node goes on")
-            .subject = left->is.id;
+        const std::string why = c_.votes->cluster.nodes[left->node].name + " had this switch and " +
+                                (c_.votes->is_present(left->node) ? "cannot run its hooks" : "is not heard") +
+                                ": this node goes on";
+        add_to_trail(*d_.running, c_.model.node.name,
+                     "it took the switch over from " + c_.votes->cluster.nodes[left->node].name, c_.now.wall);
+        d_.notes.say(c_, Change::switch_step, Severity::warning, why).subject = left->is.id;
     }
 
     /// A hook did not begin because nobody could say that it was the only one.
@@ -302,6 +301,7 @@ class Stage {
         if (from && only_played(c_, *from)) return stay_in_drill(to, reason, wait);
         d_.running = new_switch(c_.service, cause, switch_epoch(s_, c_), from ? c_.datacenter(*from) : "",
                                 c_.datacenter(to), std::move(reason), wait, c_.now);
+        note_origin(*d_.running, s_, c_);
         d_.hook_running = false;
         d_.durable = true;
         const Switch& running = *d_.running;
@@ -351,9 +351,7 @@ class Stage {
         d_.durable |= step.changed;
         d_.hooks = std::move(step.hooks);
         await(step.blockers);
-        if (step.ended)
-            d_.ended = {d_.running->id, d_.running->to, d_.running->cause,
-                        d_.running->step == SwitchStep::done, step.transitions.back().reason};
+        if (step.ended) d_.ended = end_of(*d_.running, step.transitions.back().reason, c_.now.wall);
         std::ranges::move(step.transitions, std::back_inserter(d_.notes.transitions));
         const SwitchStep is = d_.running->step;
         const bool moved = was < SwitchStep::after_failover && is >= SwitchStep::after_failover &&
@@ -361,7 +359,9 @@ class Stage {
         if (moved && !c_.service.follows_primary()) {
             const auto to = c_.endpoint_in(d_.running->to);
             if (to && s_.active != to && !target_failed(s_, c_, *to)) {
+                const Switch& w = *d_.running;
                 d_.to = to;
+                d_.binds = !by_itself(w) || w.fence_begun || w.promotion_begun || is_backed(s_, c_, *to);
                 d_.why =
                     "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->reason);
             }

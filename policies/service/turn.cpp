@@ -2,6 +2,7 @@
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/superseded.hpp"
+#include "policies/service/switch_end.hpp"
 
 #include <algorithm>
 #include <array>
@@ -181,12 +182,22 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     climb_ramps(t);
     pull_brake(t);
     bool confirmed = follow_primary(t);
+    drop_void_switch(t);
     open_service(t, confirmed);
     return t;
 }
 
+/// Another name server has told what the freeze holds (L27).
+static void answer_frozen(Turn& t) {
+    if (t.s.plan == *t.s.frozen) return;
+    const AnswerPlan before = std::exchange(t.s.plan, *t.s.frozen);
+    t.s.reason = "a freeze holds this answer on the other name servers";
+    t.noted = true;
+    tell_plan(t, before, {});
+}
+
 void decide(Turn& t) {
-    if (t.frozen) return;
+    if (t.frozen) return answer_frozen(t);
     if (!t.led) {
         apply(t, judge_switch(t.s, t.c, t.claims));
         run_rejoin(t);
@@ -207,6 +218,7 @@ void decide(Turn& t) {
         if (resumes || before != t.s.plan) tell_plan(t, before, cause);
     }
     remember_good(t);
+    if (t.s.frozen && t.s.frozen_order > 0 && !same_but_ttl(*t.s.frozen, t.s.plan)) ++t.s.frozen_order;
     if (t.s.frozen && std::exchange(t.s.frozen, t.s.plan) != t.s.plan) t.noted = true;
     const auto kept = t.s.served || t.s.plan.undecided ? std::nullopt : std::optional(t.s.plan);
     t.noted |= std::exchange(t.s.kept, kept) != kept;
@@ -232,7 +244,7 @@ Effects end_turn(Turn& t) {
     watch_redundancy(t);
     watch_divergence(t);
     bool opened = !t.was_served && t.s.served;
-    if (opened && freezing_override(t.c)) t.s.frozen = t.s.plan;
+    if (opened && freezing_override(t.c)) t.s.frozen = t.s.plan, t.s.frozen_order = 0;
     if (t.latched || t.noted || opened || !t.out.services.empty() || told(t.out))
         t.out.services = {stored(t.s, t.c.model, t.c.now)};
     return std::move(t.out);

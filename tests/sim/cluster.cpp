@@ -61,8 +61,9 @@ struct ClusterStory::Node {
                   loop, hooks, n.name + std::to_string(++n.starts), n.disk.restored().token,
                   {[this, &n]() -> daemon::SharedStore* { return n.model->cluster.etcd ? &shared : nullptr; },
                    [&n] { return n.name; },
-                   [this](const std::string& s) { return controller->engine().database_of(s, loop.now()); },
-                   [this](const std::string& node) { return peers.hears(node); },
+                   [this](const std::string& s) { return controller->engine().locks_of(s, loop.now()); },
+                   [this](auto done) { records.refresh(std::move(done)); },
+                   [this](const HookRequest& r) { return controller->engine().wants(r, loop.now()); },
                    [this](std::uint64_t token) { controller->keep_token(token); },
                    [this](const std::string& why) { records.not_written(why); }}) {
             daemon::Outlets out;
@@ -77,8 +78,7 @@ struct ClusterStory::Node {
             };
             out.happened = [&](const auto& what) { n.journal.push_back({story.now(), what}); };
             out.votes = [this, &n](VoteMessage m) {
-                const bool kept = !m.overrides.empty() || !m.latches.empty() || !m.claims.empty();
-                if (kept && n.model->cluster.etcd) records.changed();
+                if (m.has_records() && n.model->cluster.etcd) records.changed();
                 peers.tell(std::move(m));
             };
             out.members = [this](auto all) {

@@ -122,8 +122,9 @@ TEST_CASE("L28: a hook has the token of its own right, whatever others are given
     RunbookRight right(loop, runner, "p", 4,
                        {.store = [&] { return &store; },
                         .node = [] { return std::string("ns1"); },
-                        .database = [](const std::string& service) { return service; },
-                        .heard = [](const std::string&) { return true; },
+                        .locks = [](const std::string& service) { return std::vector{service}; },
+                        .refresh = [](const auto& done) { done(""); },
+                        .wanted = [](const HookRequest&) { return true; },
                         .raised = [](std::uint64_t) {}});
     right.run({}, {}, {.service = "shop"}, [](const HookResult&) {});
     REQUIRE(store.written.size() == 1);

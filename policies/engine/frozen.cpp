@@ -1,0 +1,93 @@
+// The answers that a freeze holds are a shared record (L27), so a node that starts under the freeze, or has
+// missed a change of them, serves what the others serve.
+#include "policies/choose/all_down.hpp"
+#include "policies/engine/state.hpp"
+#include "policies/service/overrides.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// Another node's plan is checked before the packet path relies on it.
+bool is_usable(const AnswerPlan& plan) {
+    const auto is_valid = [&](const Pool& pool) {
+        return !pool.members.empty() && std::ranges::all_of(pool.members, [&](const Pool::Member& m) {
+            return m.choice < plan.choices.size() && m.weight > 0;
+        });
+    };
+    if (plan.kind == AnswerPlan::Kind::servfail || plan.kind == AnswerPlan::Kind::nodata)
+        return plan.pools.empty();
+    return !plan.choices.empty() && std::ranges::all_of(plan.pools, is_valid) &&
+           (plan.kind != AnswerPlan::Kind::pooled || !plan.pools.empty());
+}
+
+/// Each node has client classes of its own, so it assigns them to the frozen choices itself.
+AnswerPlan for_own_clients(const AnswerPlan& told, const ServiceState& s, const ServiceContext& c) {
+    std::vector<Candidate> list;
+    for (EndpointIndex e = 0; e < c.service.endpoints.size(); ++e) {
+        const Endpoint& endpoint = c.service.endpoints[e];
+        const auto choice = std::ranges::find(told.choices, e, &Choice::endpoint);
+        const bool chosen = choice != told.choices.end();
+        list.push_back({e, chosen, chosen, chosen ? choice->addresses : endpoint.addresses, endpoint.weight,
+                        endpoint.cname});
+    }
+    if (std::ranges::none_of(list, &Candidate::usable)) return s.plan;
+    AnswerPlan plan = as_if_fit(c.model, c.service, std::move(list), s.active);
+    plan.ttl = told.ttl;
+    return plan;
+}
+
+} // namespace
+
+/// Of several freezes every node names the same one.
+std::string Engine::State::freeze_tag(const ServiceState& s) const {
+    if (!s.frozen) return {};
+    const Service& service = model->services[s.index];
+    const std::string title = service.title();
+    const Place place = place_of(*model, service, title);
+    std::string tag;
+    for (const Override& o : overrides) {
+        if (!covers({o.scope.service, "", o.scope.tag}, place)) continue;
+        if (o.this_node) return {};
+        if (o.kind == Override::Kind::freeze && (tag.empty() || o.instance < tag)) tag = o.instance;
+    }
+    return tag;
+}
+
+SharedDocument Engine::State::frozen_document(const ServiceState& s, std::string tag) const {
+    AnswerPlan plan = *s.frozen;
+    plan.by_client.resize(
+        std::min<std::size_t>(plan.by_client.size(), 1)); // it only shows that there are classes
+    return {"frozen/" + model->services[s.index].title(), std::move(tag), s.frozen_order,
+            stored_plan(plan, *model, s.index)};
+}
+
+void Engine::State::share_frozen(ServiceState& s, Effects& out) {
+    std::string tag = votes ? freeze_tag(s) : "";
+    const std::string is = tag.empty() ? "" : tag + " " + std::to_string(s.frozen_order);
+    if (std::exchange(s.frozen_told, is) != is && !is.empty())
+        out.votes.documents.push_back(frozen_document(s, std::move(tag)));
+}
+
+void Engine::State::take_frozen(ServiceIndex index, const SharedDocument& document, Effects& out, Now now) {
+    ServiceState& s = services[index];
+    const ServiceContext c = context(index, now);
+    if (!freezing_override(c) || (s.frozen && document.order <= s.frozen_order)) return;
+    const auto told = plan_in(document.body, *model, index, other_names);
+    if (!told || !is_usable(*told)) return;
+    const bool by_class = !told->by_client.empty() || told->kind == AnswerPlan::Kind::by_client;
+    const auto before = std::exchange(s.frozen, by_class ? for_own_clients(*told, s, c) : *told);
+    if (s.frozen->undecided || freeze_tag(s) != document.tag) {
+        s.frozen = before;
+        return;
+    }
+    s.frozen_order = document.order;
+    s.served = true;
+    s.keeps_plan = s.thawed = false;
+    out.services.push_back(stored(s, *model, now));
+    mark(index);
+}
+
+} // namespace fairway::policies

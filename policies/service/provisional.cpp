@@ -1,0 +1,63 @@
+#include "policies/service/provisional.hpp"
+
+#include "policies/service/quorum.hpp"
+
+namespace fairway::policies {
+
+namespace {
+
+/// An older node neither confirms nor refutes a move, so with one in the cluster every move binds.
+bool hears_older_node(const Assembly& votes) {
+    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
+        if (n != votes.self() && votes.is_present(n) && !votes.peers[n].announced) return true;
+    return false;
+}
+
+bool is_left_by_all(const ServiceState& s, const ServiceContext& c, EndpointIndex from) {
+    if (s.endpoints[from].excluded) {
+        const Override* order = ruling_override(c, from);
+        return !order || !order->this_node;
+    }
+    return c.votes->hears_most_places() && lacks_quorum(c, from, Loss::target).empty();
+}
+
+} // namespace
+
+bool is_backed(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (!c.votes || !s.active || hears_older_node(*c.votes)) return true;
+    if (s.provisional && s.provisional->agreed == to) return false; // it returns, which is no news
+    return is_left_by_all(s, c, s.provisional ? s.provisional->agreed : *s.active);
+}
+
+bool review_provisional(LatchDecision& d, const ServiceState& s, const ServiceContext& c) {
+    if (!s.provisional) return false;
+    const EndpointIndex agreed = s.provisional->agreed;
+    const EndpointState& there = s.endpoints[agreed];
+    if (!c.votes) {
+        d.confirmed = true;
+    } else if (s.provisional->refuted && movable_here(there)) {
+        d.move = {agreed, Change::failback,
+                  "the other name servers have kept it in " + c.datacenter(agreed) + ", which is healthy",
+                  false};
+    } else {
+        // A site that only waits out its hold-down here is not down for the others.
+        const bool out =
+            there.excluded || (!s.provisional->refuted && there.readiness == Readiness::unready &&
+                               c.now.mono >= first_votes_due(c, agreed));
+        d.confirmed = (out && is_left_by_all(s, c, agreed)) ||
+                      c.votes->are_majority(s.backers | only(c.votes->self())) || hears_older_node(*c.votes);
+    }
+    return d.move.has_value();
+}
+
+SharedLatch shared_latch_of(const ServiceState& s, const Model& model) {
+    const Service& service = model.services[s.index];
+    SharedLatch latch{service.title(), model.datacenter_of(service, *s.active).name, s.moves};
+    if (!s.provisional) return latch;
+    if (!s.provisional->refuted) latch.provisional = {latch.datacenter, latch.moves};
+    latch.datacenter = model.datacenter_of(service, s.provisional->agreed).name;
+    latch.moves = s.provisional->moves;
+    return latch;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,96 @@
+#include "policies/service/quorum.hpp"
+
+#include "policies/service/shared_database.hpp"
+
+#include <algorithm>
+#include <bit>
+
+namespace fairway::policies {
+
+namespace {
+
+constexpr Duration first_vote_within = 5s;
+
+const std::vector<Cast>& casts_of(const ServiceContext& c, const MemberState& m) {
+    return c.votes->polls[static_cast<std::size_t>(&m - c.members.data())].casts;
+}
+
+template<class F> NodeSet nodes_where(const ServiceContext& c, const MemberState& m, F is_meant) {
+    const std::vector<Cast>& casts = casts_of(c, m);
+    NodeSet nodes = 0;
+    for (std::size_t n = 0; n < casts.size(); ++n)
+        if (is_meant(casts[n])) nodes |= only(static_cast<NodeIndex>(n));
+    return nodes & c.votes->heard;
+}
+
+/// Of a node that has stopped, only a failure is fresh. A failing probe counts before it becomes a vote:
+/// without a reference a node may never vote on a silence (L22).
+NodeSet voters(const ServiceContext& c, const MemberState& m) {
+    const NodeSet voting = nodes_where(c, m, [](const Cast& k) { return k.vote != Vote::none; });
+    return (voting & c.votes->present()) | nodes_where(c, m, [](const Cast& k) { return k.failing; });
+}
+
+bool fails(const MemberState& m) {
+    return m.health.verdict() == Readiness::unready || m.health.last.outcome == Outcome::fail;
+}
+
+template<class F> void each_voted_target(const ServiceContext& c, EndpointIndex e, F f) {
+    const auto if_voted = [&](const MemberState& m) {
+        if (!is_told(*m.spec.check)) f(m);
+    };
+    if (!c.service.group || !c.binding) return c.each_member(e, if_voted);
+    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
+        const ServiceContext its = context_of(c, other);
+        if (const auto there = its.endpoint_in(c.datacenter(e))) its.each_member(*there, if_voted);
+    }
+}
+
+} // namespace
+
+NodeSet passing_nodes(const ServiceContext& c, const MemberState& m) {
+    NodeSet current = c.votes->present();
+    for (const Cast& k : casts_of(c, m))
+        if (k.failing) current |= k.despite;
+    return current & nodes_where(c, m, [](const Cast& k) { return k.vote == Vote::pass; });
+}
+
+NodeSet disputing_nodes(const ServiceContext& c, const MemberState& m) {
+    if (m.health.verdict() != Readiness::unready) return 0;
+    return passing_nodes(c, m) & nodes_where(c, m, [](const Cast& k) { return !k.failing; });
+}
+
+NodeSet disputing_nodes(const ServiceContext& c, EndpointIndex e) {
+    NodeSet nodes = 0;
+    each_voted_target(c, e, [&](const MemberState& m) { nodes |= disputing_nodes(c, m); });
+    return nodes;
+}
+
+std::string lacks_quorum(const ServiceContext& c, EndpointIndex e, Loss loss) {
+    const Assembly& votes = *c.votes;
+    const std::string_view without = loss == Loss::target ? std::string_view() : c.datacenter(e);
+    std::string why;
+    const auto judge = [&](const MemberState& m) {
+        if (!why.empty() || is_told(*m.spec.check) || (loss != Loss::assumed_site && !fails(m))) return;
+        if (votes.are_majority(voters(c, m), without)) return;
+        const NodeSet mute = votes.present() & ~voters(c, m) & ~votes.nodes_in(without);
+        why = "too few name servers vote on the check " + m.spec.check->name + " of " + m.spec.target_text();
+        if (mute != 0) why += " (no vote from " + votes.names(mute) + ")";
+    };
+    if (loss == Loss::target) each_voted_target(c, e, judge);
+    else c.each_member(e, judge);
+    return why;
+}
+
+Instant first_votes_due(const ServiceContext& c, EndpointIndex e) {
+    NodeSet mute = 0;
+    each_voted_target(c, e, [&](const MemberState& m) {
+        if (fails(m)) mute |= c.votes->present() & ~voters(c, m) & ~only(c.votes->self());
+    });
+    Instant due{};
+    for (; mute != 0; mute &= mute - 1)
+        due = std::max(due, c.votes->peers[static_cast<std::size_t>(std::countr_zero(mute))].since +
+                                first_vote_within);
+    return due;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,124 @@
+#include "policies/service/switch_end.hpp"
+
+#include "config/fingerprint.hpp"
+#include "config/sentence.hpp"
+#include "policies/service/shared_claim.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <tuple>
+
+namespace fairway::policies {
+
+namespace {
+
+constexpr std::size_t ends_kept = 16, longest_trail = 24, longest_line = 300;
+
+/// The id is "SERVICE:eEPOCH:TARGET" in every version.
+std::optional<std::uint64_t> epoch_of(const Switch& w) {
+    const std::size_t at = w.id.find(":e");
+    std::uint64_t epoch = 0;
+    if (at == std::string::npos) return std::nullopt;
+    const auto read = std::from_chars(w.id.data() + at + 2, w.id.data() + w.id.size(), epoch);
+    return read.ec == std::errc{} ? std::optional(epoch) : std::nullopt;
+}
+
+/// The primary has changed since the switch began, and not by its own promotion or rollback.
+bool is_overtaken(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    if (w.overtaken) return true;
+    if (!s.followed || w.unfenced || c.datacenter(s.followed->endpoint) != w.from) return false;
+    const auto epoch = epoch_of(w);
+    return (w.term && round_of(s.term) > round_of(*w.term)) || (epoch && s.followed->epoch > epoch);
+}
+
+} // namespace
+
+void note_origin(Switch& w, const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes) return;
+    w.term = s.term;
+    TextHash hash;
+    hash.add(c.model.node.name).add(w.id).add(fairway::to_string(c.now.wall));
+    w.instance = hash.add(std::to_string(c.now.mono.time_since_epoch().count())).hex();
+}
+
+void add_to_trail(Switch& w, std::string_view node, const std::string& what, WallTime now) {
+    if (node.empty()) return;
+    if (w.trail.size() >= longest_trail) w.trail.erase(w.trail.begin() + longest_trail / 2);
+    w.trail.push_back(fairway::to_string(now) + " " + std::string(node) + ": " +
+                      what.substr(0, longest_line));
+}
+
+SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
+    return {.id = w.id,
+            .to = w.to,
+            .cause = w.cause,
+            .done = w.step == SwitchStep::done,
+            .reason = std::move(reason),
+            .instance = w.instance,
+            .from = w.from,
+            .began_for = w.reason,
+            .fence_begun = w.fence_begun,
+            .promotion_begun = w.promotion_begun,
+            .started = w.started,
+            .at = now,
+            .trail = w.trail};
+}
+
+void note_end(ServiceState& s, SwitchEnd end) {
+    const bool requested = end.cause >= SwitchCause::requested_failover;
+    if (end.done || end.aborted || requested || !end.trail.empty()) s.ends_untold.push_back(end);
+    s.last_switch = std::move(end);
+}
+
+bool keep_end(std::vector<SwitchEnd>& ends, SwitchEnd end) {
+    const auto key = [](const SwitchEnd& e) { return std::tie(e.serial, e.node); };
+    const auto at = std::ranges::lower_bound(ends, key(end), {}, key);
+    if (at != ends.end() && key(*at) == key(end)) return false;
+    if (ends.size() >= ends_kept && at == ends.begin()) return false;
+    ends.insert(at, std::move(end));
+    if (ends.size() > ends_kept) ends.erase(ends.begin());
+    return true;
+}
+
+const SwitchEnd* ended_by(const Switch& w, const ServiceState& s) {
+    const auto found = std::ranges::find_if(s.ends, [&](const SwitchEnd& end) {
+        // An outdated copy may have lapsed on a node that was cut off. That must not abandon a fenced
+        // primary.
+        const bool further =
+            (w.fence_begun && !end.fence_begun) || (w.promotion_begun && !end.promotion_begun);
+        return !w.instance.empty() && end.instance == w.instance && (end.done || end.aborted || !further);
+    });
+    return found == s.ends.end() ? nullptr : &*found;
+}
+
+std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    if (const SwitchEnd* end = ended_by(w, s))
+        return "the switch has ended on " + end->node + ": " + end->reason;
+    if (!is_overtaken(w, s, c)) return {};
+    return s.followed ? "the primary in " + w.from + " has changed since the switch began"
+                      : "another name server has moved the service meanwhile";
+}
+
+void drop_void_switch(Turn& t) {
+    if (!t.s.running || t.s.hook_running) return;
+    const Switch& w = *t.s.running;
+    std::string why = void_reason(w, t.s, t.c);
+    if (why.empty()) return;
+    Transition& said = t.say(Change::switch_obsolete, Severity::info, why);
+    said.subject = w.id;
+    said.from = w.from;
+    said.to = said.datacenter = w.to;
+    if (const SwitchEnd* end = ended_by(w, t.s)) t.s.last_switch = *end;
+    else note_end(t.s, end_of(w, std::move(why), t.c.now.wall));
+    t.s.running.reset();
+    t.noted = true;
+}
+
+std::string account_of(const SwitchEnd& end) {
+    std::string text = "switch " + end.id + " began at " + fairway::to_string(end.started) + ": " +
+                       as_sentence(end.began_for);
+    for (const std::string& line : end.trail) text += " " + line + (line.ends_with('.') ? "" : ".");
+    return text + " " + fairway::to_string(end.at) + " " + end.node + ": " + end.reason;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,37 @@
+// The end of a switch, and when a switch is void because it has ended or was overtaken elsewhere (L28).
+#pragma once
+
+#include "policies/service/service.hpp"
+
+#include <string>
+
+namespace fairway::policies {
+
+/// Binds a new switch to the present term. In a cluster it also gets its instance.
+void note_origin(Switch& w, const ServiceState& s, const ServiceContext& c);
+
+/// Adds a line to the trail. Nothing happens if `node` is empty, as it is outside of a cluster.
+void add_to_trail(Switch& w, std::string_view node, const std::string& what, WallTime now);
+
+SwitchEnd end_of(const Switch& w, std::string reason, WallTime now);
+
+/// Keeps it for the status, and for the other nodes unless the switch had done nothing and nobody asked for
+/// it.
+void note_end(ServiceState& s, SwitchEnd end);
+
+/// Inserts it in order and keeps the latest ones. False: it was known, or is older than all of them.
+bool keep_end(std::vector<SwitchEnd>& ends, SwitchEnd end);
+
+/// The shared end that makes this copy of a switch void; null: there is none.
+const SwitchEnd* ended_by(const Switch& w, const ServiceState& s);
+
+/// Why the switch must not continue on any node; empty: it may.
+std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c);
+
+/// Drops the service's switch if it is void and no hook of it runs, also under a freeze.
+void drop_void_switch(Turn& t);
+
+/// For the history of a node that did not run it: who asked for it, its steps, and how it ended.
+std::string account_of(const SwitchEnd& end);
+
+} // namespace fairway::policies
