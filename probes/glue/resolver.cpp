@@ -41,6 +41,14 @@ Resolution read(int status, const ares_addrinfo* info) {
     return r;
 }
 
+Resolution literal(const IpAddress& address, int family) {
+    Resolution r{.answered = true};
+    if (family == AF_UNSPEC || (family == AF_INET) == (address.family == Family::v4))
+        r.addresses.push_back(address);
+    else r.error = "no address";
+    return r;
+}
+
 } // namespace
 
 /// A channel of c-ares, with the files as they were when it was made. Ends when neither the resolver nor a
@@ -138,6 +146,8 @@ Task<Resolution> Resolver::resolve(std::string name, Family family) {
 }
 
 Task<Resolution> Resolver::ask(std::string name, int family) {
+    // c-ares 1.18 sends queries even for an IP address.
+    if (const auto address = IpAddress::parse(name)) co_return literal(*address, family);
     const std::shared_ptr<Impl> with = impl_; // until it has answered, whatever is reloaded meanwhile
     Answer answer(loop_);
     ares_addrinfo_hints hints{};
