@@ -8,6 +8,7 @@
 #include <openssl/ssl.h>
 #include <pthread.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace fairway::daemon {
@@ -44,6 +45,33 @@ struct Said {
     long status = 0;
     std::string body, problem;
 };
+
+/// etcd's own text. Errors that arise before a request reaches the gateway are plain text, not JSON.
+std::string quotation(const Said& said) {
+    constexpr std::size_t longest = 300;
+    if (std::string text = etcd::problem(said.body); !text.empty()) return text;
+    if (!said.problem.empty()) return said.problem;
+    const std::string status = "HTTP " + std::to_string(said.status);
+    if (said.status == 200) return status + " with a response that is not etcd's";
+    std::string line = said.body.substr(0, std::min(said.body.find_first_of("\r\n"), longest));
+    std::ranges::replace_if(
+        line, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+    return line.empty() ? status : status + ": " + line;
+}
+
+/// Explains the errors that come from a limit of the gateway (etcd 3.4 to 3.6, embed/serve.go).
+std::string explanation(const Said& said, const EtcdAccess& access) {
+    if (said.status == 404)
+        return " (the JSON gateway of etcd is off, as is the default with a configuration file before etcd "
+               "3.5: set `enable-grpc-gateway: true` there)";
+    if (said.status == 400 && said.body.starts_with("CommonName"))
+        return " (the JSON gateway of etcd refuses a client certificate that has a common name: use one "
+               "without a common name, and log in with `user` and `password_file`)";
+    if (access.user.empty() && said.body.find("user name is empty") != said.body.npos)
+        return " (etcd requires a login, and its JSON gateway takes none from a certificate: set `user` and "
+               "`password_file`)";
+    return {};
+}
 
 } // namespace
 
@@ -137,6 +165,9 @@ class Etcd::Line {
         const CURLcode code = curl_easy_perform(easy_);
         if (code != CURLE_OK) said.problem = curl_easy_strerror(code);
         curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &said.status);
+        // A token contains the Raft index of its login, and etcd waits until it has applied that index
+        // (auth/simple_token.go). So a restored etcd blocks on an old token instead of refusing it.
+        if (code != CURLE_OK || said.status >= 500) token_.clear();
         return said;
     }
 
@@ -220,6 +251,7 @@ void Etcd::work(const std::stop_token& stop) {
 /// no answer was carried out, and whoever asked reads first.
 SharedStore::Answer Etcd::ask(Line& line, const Call& call, const std::stop_token& stop) {
     Answer answer;
+    bool quoted = false; // a member's own error says more than that another member is unreachable
     for (std::size_t tried = 0; tried < access_.endpoints.size() && !stop.stop_requested(); ++tried) {
         const std::size_t member = member_;
         const Said said = line.ask(member, call.path, call.body, stop);
@@ -232,11 +264,9 @@ SharedStore::Answer Etcd::ask(Line& line, const Call& call, const std::stop_toke
                     answer.entries.push_back({e.key.substr(root_.size()), e.value, e.changed});
             return answer;
         }
-        const std::string told = etcd::problem(said.body);
-        answer.problem = access_.endpoints[member] + ": " +
-                         (!told.empty()           ? told
-                          : !said.problem.empty() ? said.problem
-                                                  : "HTTP " + std::to_string(said.status));
+        if (!quoted)
+            answer.problem = access_.endpoints[member] + ": " + quotation(said) + explanation(said, access_);
+        quoted = quoted || said.status != 0;
         std::size_t expected = member;
         member_.compare_exchange_strong(expected, (member + 1) % access_.endpoints.size());
         if (call.path.ends_with("txn") && said.status != 0) return answer;
