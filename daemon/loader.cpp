@@ -6,6 +6,7 @@
 #include "config/load/programs.hpp"
 #include "daemon/base/memory.hpp"
 #include "daemon/base/notify.hpp"
+#include "daemon/cluster/node_certificate.hpp"
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
 #include "daemon/http/hosts.hpp"
@@ -174,6 +175,7 @@ Prospect Loader::prospect_of(const Candidate& candidate) const {
         {.given = candidate.texts ? &*candidate.texts : nullptr, .below = candidate.below.string()});
     Loaded loaded = load_all(candidate.file, problems, {}, before(configured_));
     problems = load::refusing_programs(problems);
+    if (loaded.model) check_node_certificate(loaded.model->cluster, problems);
     if (!problems.ok()) loaded = {};
     Prospect p{.model = loaded.model};
     for (const auto& problem : problems.all()) p.problems.push_back(problem.to_string());
@@ -348,6 +350,8 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     if (!problems.ok()) return refusal("a program that it names cannot be run", problems);
     check_certificates(*loaded.model, problems);
     if (!problems.ok()) return refusal("checks cannot use their certificates", problems);
+    check_node_certificate(loaded.model->cluster, problems);
+    if (!problems.ok()) return refusal("the cluster link cannot use this node's certificate", problems);
     check_remote_files(loaded.model->control, problems); // else a token that was taken out goes on
     if (!problems.ok()) return refusal("remote control cannot use its files", problems);
     if (loaded.serials) {

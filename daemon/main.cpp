@@ -6,6 +6,7 @@
 #include "daemon/base/first_process.hpp"
 #include "daemon/base/memory.hpp"
 #include "daemon/base/version.hpp"
+#include "daemon/cluster/node_certificate.hpp"
 #include "daemon/daemon.hpp"
 #include "daemon/files/remote_files.hpp"
 #include "daemon/first_configuration.hpp"
@@ -151,6 +152,11 @@ int check(const Options& o) {
     const ModelPtr model = load_and_tell(o).model;
     Diagnostics problems;
     if (model) check_remote_files(model->control, problems);
+    if (model) // a certificate that works with the running version must not block its upgrade
+        for (const CertificateFault& fault : certificate_faults(model->cluster)) {
+            if (fault.disables_link) problems.error({fault.file}, "cluster.tls: " + fault.text);
+            else problems.warning({fault.file}, "cluster.tls: " + fault.text);
+        }
     std::cerr << problems.to_string();
     return model && problems.ok() ? stopped : bad_input;
 }
@@ -168,6 +174,8 @@ int start(const Options& o, const Program& program) {
         if (!loaded.model) throw std::runtime_error("the configuration is refused. The log has its errors");
         if (const std::string why = stored_refusal(*loaded.model); !why.empty())
             throw std::runtime_error("the configuration is refused: " + why);
+        if (const std::string why = link_disabled_by(loaded.model->cluster); !why.empty())
+            throw std::runtime_error("the new process would have no cluster link: " + why);
         return take_over(std::move(loaded), std::move(helper), program, takeover);
     } catch (const std::exception& e) {
         takeover->failed(e.what());

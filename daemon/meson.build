@@ -5,8 +5,9 @@ version_dep = declare_dependency(link_with: static_library('version', version_cp
 
 # What fairwayctl shares with the daemon.
 remote_files_lib = static_library('remote_files', 'files/remote_files.cpp', 'files/check_certificates.cpp', 'files/tokens.cpp', '../probes/glue/key_pair.cpp',
-  dependencies: [config_dep, dependency('openssl', include_type: 'system')])
-remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies: config_dep)
+  'cluster/node_certificate.cpp',
+  dependencies: [config_dep, config_load_dep, dependency('openssl', include_type: 'system')])
+remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies: [config_dep, config_load_dep])
 
 # JSON that fairwayctl and the simulator read or write, too.
 json_lib = static_library('json',

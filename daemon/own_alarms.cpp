@@ -91,6 +91,13 @@ void OwnAlarms::remote_control_loaded() {
     end("remote_certificate");
 }
 
+void OwnAlarms::cluster(const std::string& id, const std::string& text) {
+    if (id != "cluster_link" && !id.starts_with("duplicate_name_")) return raise(id, Severity::warning, text);
+    if (!controller_.alarm(id, Severity::critical, as_sentence(text))) return;
+    reports_.changed();
+    if (!text.empty()) log_.write(Severity::critical, "cluster-problem", {{"alarm", id}, {"why", text}});
+}
+
 void OwnAlarms::kubernetes(const std::string& datacenter, const std::string& text) {
     if (!controller_.alarm("kubernetes", Severity::warning, text, datacenter)) return;
     reports_.changed();

@@ -44,9 +44,7 @@ class OwnAlarms {
     void remote_control(policies::Severity severity, const std::string& why);
     void remote_control_loaded();
     /// A condition of the cluster's, by its id; without a text it is over.
-    void cluster(const std::string& id, const std::string& text) {
-        raise(id, policies::Severity::warning, text);
-    }
+    void cluster(const std::string& id, const std::string& text);
 
     /// A Kubernetes cluster cannot be watched, or misses too much; without a text that is over.
     void kubernetes(const std::string& datacenter, const std::string& text);

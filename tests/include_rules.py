@@ -39,7 +39,7 @@ TREE = {
     "daemon/http/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/files/", "daemon/json/", "daemon/kubernetes/clusters.hpp", "daemon/page/", "daemon/post/",
                      "daemon/store/", "daemon/upgrade/"],
     "daemon/alerts/": ["config/", "policies/", "daemon/base/", "daemon/http/", "daemon/json/", "daemon/post/"],
-    "daemon/ctl/": ["config/", "policies/", "daemon/base/", "daemon/files/", "daemon/json/"],
+    "daemon/ctl/": ["config/", "policies/", "daemon/base/", "daemon/cluster/node_certificate.hpp", "daemon/files/", "daemon/json/"],
     "daemon/": ["config/", "policies/", "probes/", "dns/", "daemon/"],
     "tests/": ["config/", "policies/", "probes/", "dns/", "daemon/"],
 }

@@ -10,9 +10,23 @@ constexpr auto node_certificate_warning = std::chrono::days(30);
 
 Neighbours::Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given,
                        Peers::Callbacks callbacks, std::function<void(bool)> records_answer)
-    : loop_(loop), callbacks_(std::move(callbacks)), records_answer_(std::move(records_answer)) {
-    if (cluster) parts_ = std::make_unique<Parts>(loop, cluster, given, callbacks_);
-    if (parts_) share();
+    : loop_(loop),
+      callbacks_(tracking_alarms(std::move(callbacks))),
+      records_answer_(std::move(records_answer)) {
+    if (!cluster) return;
+    parts_ = std::make_unique<Parts>(loop, cluster, callbacks_);
+    parts_->streams.listen(given);
+    share();
+}
+
+Peers::Callbacks Neighbours::tracking_alarms(Peers::Callbacks callbacks) {
+    callbacks.alarm = [this, alarm = std::move(callbacks.alarm)](const std::string& id,
+                                                                 const std::string& text) {
+        if (text.empty()) raised_.erase(id);
+        else raised_.insert(id);
+        alarm(id, text);
+    };
+    return callbacks;
 }
 
 void Neighbours::share() {
@@ -54,24 +68,61 @@ void Neighbours::order(NodeIndex n, policies::Command command, Peers::Done done)
 
 void Neighbours::start() {
     started_ = true;
+    review_certificate();
     if (parts_) start_parts();
 }
 
 void Neighbours::configure(const Cluster& cluster) {
     std::string why;
-    if (parts_ && parts_->cluster == cluster) {
-        why = parts_->streams.read_again();
-    } else {
-        parts_.reset(); // its sockets first: the new one wants them
-        try {
-            if (cluster) parts_ = std::make_unique<Parts>(loop_, cluster, nullptr, callbacks_);
-            if (parts_) share(), parts_->peers.members(members_);
-            if (parts_ && started_) start_parts();
-        } catch (const std::runtime_error& e) {
-            why = std::string("this node has no connection to the others: ") + e.what();
-        }
+    try {
+        if (parts_ && parts_->cluster == cluster && parts_->streams.listens()) parts_->streams.read_again();
+        else replace_parts(cluster);
+    } catch (const std::runtime_error& e) {
+        why = std::string("other nodes cannot connect to this node: ") + e.what();
     }
     callbacks_.alarm("cluster", why);
+    review_certificate();
+}
+
+/// If the port cannot be bound, this throws after everything else has started: without its etcd client the
+/// node would run hooks without the lock.
+void Neighbours::replace_parts(const Cluster& cluster) {
+    parts_.reset(); // its sockets first: the new one wants them
+    // The new parts know nothing of the old parts' alarms. Only those that are decided anew in any case stay.
+    for (const std::string& id : std::set(raised_)) {
+        const bool stays =
+            id == "shared_records" ? cluster && cluster.etcd : cluster && id.starts_with("cluster");
+        if (!stays) callbacks_.alarm(id, "");
+    }
+    if (!cluster) return;
+    parts_ = std::make_unique<Parts>(loop_, cluster, callbacks_);
+    std::string not_bound;
+    try {
+        parts_->streams.listen(nullptr);
+    } catch (const std::runtime_error& e) { not_bound = e.what(); }
+    share();
+    parts_->peers.members(members_);
+    if (started_) start_parts();
+    if (!not_bound.empty()) throw std::runtime_error(not_bound);
+}
+
+void Neighbours::review_certificate() {
+    const std::string why = parts_ ? parts_->streams.certificate_problem() : "";
+    callbacks_.alarm("cluster_link", why.empty() ? "" : why + ". Correct it, then: fairwayctl reload");
+}
+
+void Neighbours::review_names() {
+    for (NodeIndex n = 0; parts_ && n < parts_->cluster.nodes.size(); ++n) {
+        const std::string& name = parts_->cluster.nodes[n].name;
+        std::string text;
+        if (const auto at = parts_->streams.duplicate(n))
+            text = (at->first == at->second
+                        ? "two nodes at the address " + at->first.to_string()
+                        : "two machines, " + at->first.to_string() + " and " + at->second.to_string() + ",") +
+                   " use the node name " + name +
+                   ". Stop one, or give it its own `node.name` and certificate";
+        callbacks_.alarm("duplicate_name_" + name, text);
+    }
 }
 
 void Neighbours::members(std::span<const policies::Member> all) {
@@ -80,6 +131,7 @@ void Neighbours::members(std::span<const policies::Member> all) {
 }
 
 void Neighbours::review(WallTime now) {
+    review_names();
     const auto ends = parts_ ? parts_->streams.certificate_ends() : std::nullopt;
     const bool soon = ends && *ends - now < node_certificate_warning;
     callbacks_.alarm("cluster_certificate",

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 
 namespace fairway::daemon {
 
@@ -35,25 +36,30 @@ class Neighbours {
         if (parts_ && parts_->records) parts_->records->not_written(why);
     }
     SharedStore* store() { return parts_ ? parts_->etcd.get() : nullptr; } ///< null: there is none
-    void review(WallTime now); ///< now and then: the end of the certificate
+    void review(WallTime now); ///< now and then: the end of the certificate, and duplicate names
     std::string addresses() const;
     std::vector<Descriptor> sockets() const;
     void leave(); ///< says goodbye: the last votes count until somebody else speaks for this node
 
   private:
     struct Parts {
-        Parts(Loop& loop, const Cluster& c, dns::GivenSockets* given, const Peers::Callbacks& callbacks)
-            : cluster(c), streams(loop, cluster, given), peers(loop, streams, cluster, callbacks) {}
+        Parts(Loop& loop, const Cluster& c, const Peers::Callbacks& callbacks)
+            : cluster(c), streams(loop, cluster), peers(loop, streams, cluster, callbacks) {}
         const Cluster cluster;
         TlsStreams streams;
         Peers peers;
         std::unique_ptr<Etcd> etcd; ///< null: the cluster has none
         std::optional<SharedRecords> records;
     };
+    Peers::Callbacks tracking_alarms(Peers::Callbacks callbacks);
+    void replace_parts(const Cluster& cluster);
+    void review_certificate();
+    void review_names();
     void share();
     void start_parts();
     void records(const std::string& problem);
     Loop& loop_;
+    std::set<std::string> raised_; ///< ids of the alarms that are active
     const Peers::Callbacks callbacks_;
     const std::function<void(bool)> records_answer_;
     std::unique_ptr<Parts> parts_;

@@ -3,6 +3,7 @@
 #include "config/system/raw_address.hpp"
 #include "daemon/base/sockets.hpp"
 #include "daemon/cluster/messages.hpp"
+#include "daemon/cluster/node_certificate.hpp"
 #include "probes/async/race.hpp"
 #include "probes/glue/socket.hpp"
 #include "probes/glue/stream.hpp"
@@ -17,6 +18,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <random>
 #include <stdexcept>
 #include <sys/socket.h>
 
@@ -26,6 +28,23 @@ namespace {
 
 constexpr std::size_t header = 4; ///< of a message: its size, the high byte first
 constexpr std::size_t read_size = 65536;
+constexpr std::string_view self_check_suffix = ".self-check.invalid";
+/// A node sends a heartbeat every second, and connects again only after three seconds of silence.
+constexpr Duration in_use_for = 2s;
+
+std::string new_self_check_name() {
+    std::random_device random;
+    return std::to_string(random()) + "-" + std::to_string(random()) + std::string(self_check_suffix);
+}
+
+std::string_view server_name_of(const SSL* ssl) {
+    const char* name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+    return name ? name : "";
+}
+
+bool names_node(X509* certificate, const std::string& name) {
+    return X509_check_host(certificate, name.data(), name.size(), X509_CHECK_FLAG_NO_WILDCARDS, nullptr) == 1;
+}
 
 std::string openssl_text() {
     const unsigned long e = ERR_peek_last_error();
@@ -75,6 +94,8 @@ struct TlsStreams::Context {
 struct TlsStreams::Link {
     using Handle = std::unique_ptr<SSL, decltype([](SSL* s) { SSL_free(s); })>;
     Descriptor socket;
+    IpAddress peer;
+    Instant active{};              ///< when it was proved, or last brought data
     std::optional<NodeIndex> node; ///< whom we have called, or who has proved to be it
     bool calls = false;            ///< we have
     bool proved = false;
@@ -85,28 +106,35 @@ struct TlsStreams::Link {
     Loop::HandlePtr watch, limit;
 };
 
-TlsStreams::TlsStreams(Loop& loop, const Cluster& cluster, dns::GivenSockets* given)
+TlsStreams::TlsStreams(Loop& loop, const Cluster& cluster)
     : loop_(loop),
       cluster_(cluster),
       resolver_(loop),
-      context_(std::make_unique<Context>(cluster)),
+      self_check_name_(new_self_check_name()),
+      duplicates_(cluster.nodes.size()),
       by_node_(cluster.nodes.size()),
       dialling_(cluster.nodes.size()) {
-    const std::uint16_t port = cluster.nodes[cluster.self].port;
-    const bool everywhere = cluster.listen.empty();
+    read_certificates();
+}
+
+void TlsStreams::listen(dns::GivenSockets* given) {
+    const std::uint16_t port = cluster_.nodes[cluster_.self].port;
+    const bool everywhere = cluster_.listen.empty();
     const std::vector<SocketAddress> where =
         everywhere ? std::vector{wildcard(fairway::Family::v4, port), wildcard(fairway::Family::v6, port)}
-                   : cluster.listen;
+                   : cluster_.listen;
+    std::vector<Listener> bound;
     std::string why;
     for (const SocketAddress& address : where) {
         try {
-            listeners_.push_back({listen_tcp(address, given), {}});
+            bound.push_back({listen_tcp(address, given), {}});
         } catch (const std::runtime_error& e) {
             why = "cluster.listen " + std::string(e.what());
             if (!everywhere) throw std::runtime_error(why);
         }
     }
-    if (listeners_.empty()) throw std::runtime_error(why); // a machine without IPv6 has the other one
+    if (bound.empty()) throw std::runtime_error(why); // a machine without IPv6 has the other one
+    listeners_ = std::move(bound);
 }
 
 TlsStreams::~TlsStreams() {
@@ -123,18 +151,22 @@ void TlsStreams::open(Sink sink) {
                               [this, fd = l.socket.fd()](unsigned) { accept_from(fd); });
     for (std::size_t n = cluster_.self + 1u; n < cluster_.nodes.size(); ++n)
         dial_later(static_cast<NodeIndex>(n), 0s);
+    dial_later(cluster_.self, self_check_every);
 }
 
 // ---- how a connection comes to be
 
 void TlsStreams::accept_from(int listener) {
     for (;;) {
-        Descriptor socket(accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+        RawAddress from;
+        Descriptor socket(accept4(listener, from.get(), &from.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
         if (!socket) return;
+        if (!context_) continue;
         const auto unknown = [](auto& l) { return !l->over && !l->proved && !l->calls; };
         if (static_cast<std::size_t>(std::ranges::count_if(links_, unknown)) >= strangers) continue;
         auto link = std::make_unique<Link>();
         link->socket = std::move(socket);
+        link->peer = address_in(from.get()).value_or(SocketAddress{}).ip;
         begin(std::move(link));
     }
 }
@@ -143,6 +175,8 @@ void TlsStreams::dial_later(NodeIndex n, Duration in) {
     if (left_) return;
     dialling_[n].next = loop_.after(in, [this, n] {
         const auto spent = std::move(dialling_[n].next); // alive until we are done: it is what called us
+        if (n == cluster_.self && !take_self_check()) return dial_later(n, self_check_every);
+        if (!context_) return not_connected(n, "the certificate of this node is unusable");
         dialling_[n].task = dial(n);
         dialling_[n].task.start();
     });
@@ -166,6 +200,7 @@ Task<void> TlsStreams::dial(NodeIndex n) {
         if (made && made->stands()) {
             auto link = std::make_unique<Link>();
             link->socket = std::move(made->socket);
+            link->peer = to.ip;
             link->node = n;
             link->calls = true;
             begin(std::move(link));
@@ -173,6 +208,12 @@ Task<void> TlsStreams::dial(NodeIndex n) {
         }
         why = to.to_string() + ": " + (made ? made->text() : "no answer");
     }
+    not_connected(n, why);
+}
+
+/// A connection that this node makes has failed or ended.
+void TlsStreams::not_connected(NodeIndex n, const std::string& why) {
+    if (n == cluster_.self) return dial_later(n, self_check_every);
     sink_.ended(n, why);
     dial_later(n, tries_again_after);
 }
@@ -183,6 +224,10 @@ void TlsStreams::begin(std::unique_ptr<Link> made) {
     link.ssl.reset(SSL_new(context_->ssl.get()));
     SSL_set_fd(link.ssl.get(), link.socket.fd());
     link.calls ? SSL_set_connect_state(link.ssl.get()) : SSL_set_accept_state(link.ssl.get());
+    if (link.node == cluster_.self) {
+        std::string name = self_check_name_; // the macro of OpenSSL casts const away
+        SSL_set_tlsext_host_name(link.ssl.get(), name.data());
+    }
     link.limit =
         loop_.after(handshake_limit, [this, &link] { lose(link, "it does not prove who it is in time"); });
     links_.push_back(std::move(made));
@@ -191,13 +236,12 @@ void TlsStreams::begin(std::unique_ptr<Link> made) {
 
 /// The certificate names a node of the cluster: the one that was called, or one whose turn it is to call.
 void TlsStreams::proved(Link& link) {
+    if (link.node == cluster_.self || server_name_of(link.ssl.get()).ends_with(self_check_suffix))
+        return check_self(link);
     X509* certificate = SSL_get0_peer_certificate(link.ssl.get());
     std::optional<NodeIndex> who;
     for (std::size_t n = 0; n < cluster_.nodes.size(); ++n) {
-        const std::string& name = cluster_.nodes[n].name;
-        if (X509_check_host(certificate, name.data(), name.size(), X509_CHECK_FLAG_NO_WILDCARDS, nullptr) !=
-            1)
-            continue;
+        if (!names_node(certificate, cluster_.nodes[n].name)) continue;
         const bool expected = link.calls ? link.node == static_cast<NodeIndex>(n) : n < cluster_.self;
         if (expected) who = static_cast<NodeIndex>(n);
     }
@@ -207,13 +251,37 @@ void TlsStreams::proved(Link& link) {
                               : "a certificate without the name of a node that may call this one");
     link.node = who;
     link.proved = true;
+    link.active = loop_.now().mono;
     link.limit.reset();
     if (Link* before =
             std::exchange(by_node_[*who], &link)) { // it has started anew, and the old end was lost
+        if (link.active - before->active < in_use_for)
+            duplicates_[*who].observe(before->peer, link.peer, link.active);
         before->node.reset();
         lose(*before, "");
     }
     sink_.opened(*who);
+}
+
+bool TlsStreams::take_self_check() {
+    const bool lacks_link = std::ranges::count(by_node_, nullptr) > 1; // our own entry is always null
+    return std::exchange(self_check_due_, false) || lacks_link;
+}
+
+/// Handles either end of a connection that a node has made to its own URL. Addresses cannot tell whether both
+/// ends are this process, because there may be NAT between them; the server name can.
+void TlsStreams::check_self(Link& link) {
+    const auto is_ours = [&](const Link& l) {
+        return !l.calls && server_name_of(l.ssl.get()) == self_check_name_;
+    };
+    const bool same_process =
+        link.calls ? std::ranges::any_of(links_, [&](const auto& l) { return is_ours(*l); }) : is_ours(link);
+    X509* certificate = SSL_get0_peer_certificate(link.ssl.get());
+    if (!same_process && names_node(certificate, cluster_.nodes[cluster_.self].name)) {
+        duplicates_[cluster_.self].observe(bound_address(link.socket).ip, link.peer, loop_.now().mono);
+        if (link.calls) self_check_due_ = true;
+    }
+    lose(link, "");
 }
 
 // ---- talking
@@ -255,6 +323,7 @@ void TlsStreams::read(Link& link) {
                                                                : std::string("it closed the connection");
             break; // what it said before counts
         }
+        link.active = loop_.now().mono;
         link.in.append(buffer, 0, static_cast<std::size_t>(n));
     }
     std::size_t done = 0;
@@ -309,10 +378,11 @@ void TlsStreams::lose(Link& link, const std::string& why) {
     if (std::exchange(link.over, true)) return;
     const auto node = link.node;
     if (node && by_node_[*node] == &link) by_node_[*node] = nullptr;
+    if (link.proved) self_check_due_ = true;
     if (!burying_) burying_ = loop_.after(0s, [this] { bury(); });
     if (!node || (!link.proved && !link.calls)) return;
-    sink_.ended(*node, why);
-    if (link.calls) dial_later(*node, tries_again_after);
+    if (link.calls) not_connected(*node, why);
+    else sink_.ended(*node, why);
 }
 
 void TlsStreams::end(NodeIndex with) {
@@ -338,16 +408,31 @@ void TlsStreams::bury() {
 
 // ---- the daemon's side
 
-std::string TlsStreams::read_again() {
+void TlsStreams::read_certificates() {
+    std::string why = link_disabled_by(cluster_);
     try {
-        resolver_.reload();
-        context_ = std::make_unique<Context>(cluster_);
-        return {};
-    } catch (const std::runtime_error& e) { return e.what(); }
+        if (why.empty()) context_ = std::make_unique<Context>(cluster_);
+    } catch (const std::runtime_error& e) { why = e.what(); }
+    if (!why.empty())
+        why = (context_ ? "the cluster link keeps its previous certificate: "
+                        : "the cluster link is disabled, so this node is cut off from the other nodes: ") +
+              why;
+    else if (const auto faults = certificate_faults(cluster_); !faults.empty())
+        why = "other nodes may refuse the cluster link: " + faults.front().file + ": " + faults.front().text;
+    certificate_problem_ = why;
+}
+
+void TlsStreams::read_again() {
+    read_certificates();
+    resolver_.reload();
+}
+
+std::optional<DuplicateName::Addresses> TlsStreams::duplicate(NodeIndex n) const {
+    return duplicates_[n].confirmed(loop_.now().mono);
 }
 
 std::optional<WallTime> TlsStreams::certificate_ends() const {
-    const X509* own = SSL_CTX_get0_certificate(context_->ssl.get());
+    const X509* own = context_ ? SSL_CTX_get0_certificate(context_->ssl.get()) : nullptr;
     std::tm t{};
     if (!own || ASN1_TIME_to_tm(X509_get0_notAfter(own), &t) != 1) return std::nullopt;
     return WallTime(std::chrono::seconds(timegm(&t)));

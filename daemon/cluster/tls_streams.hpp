@@ -4,9 +4,14 @@
 // by the cluster's authority and to have the node's name among its DNS names; its dates are an alarm and
 // never a reason to refuse (L24). Nothing is read from who has not proved that. Belongs to the control
 // thread.
+//
+// Two machines with one name are detected in two ways. Their connections to a third node keep replacing each
+// other. And while a node lacks a connection, it connects to its own URL to see which process responds there:
+// this also finds a second machine that no node connects to.
 #pragma once
 
 #include "config/system/descriptor.hpp"
+#include "daemon/cluster/duplicate_name.hpp"
 #include "daemon/cluster/streams.hpp"
 #include "dns/sockets.hpp"
 #include "probes/async/loop.hpp"
@@ -24,19 +29,29 @@ class TlsStreams : public PeerStreams {
   public:
     static constexpr Duration tries_again_after = 500ms;
     static constexpr Duration handshake_limit = 5s;
+    static constexpr Duration self_check_every = 2s;
     static constexpr std::size_t strangers = 64;          ///< at once that have not proved who they are
     static constexpr std::size_t most_waiting = 64 << 20; ///< bytes that the other side does not take
 
-    /// Binds, and reads the certificates; throws std::runtime_error with what is in the way. `given`: sockets
-    /// of the process before us, or of the service manager.
-    TlsStreams(Loop& loop, const Cluster& cluster, dns::GivenSockets* given);
+    /// Reads the certificates. If they are unusable, no connection is made or accepted until read_again()
+    /// finds usable ones.
+    TlsStreams(Loop& loop, const Cluster& cluster);
     ~TlsStreams() override;
+
+    /// Binds, before open(); throws std::runtime_error with what is in the way. `given`: sockets of the
+    /// process before us, or of the service manager.
+    void listen(dns::GivenSockets* given);
+    bool listens() const { return !listeners_.empty(); }
 
     void open(Sink sink) override;
     void send(NodeIndex to, std::string message) override;
     void end(NodeIndex with) override;
 
-    std::string read_again(); ///< the certificates, for new connections; why they cannot be used
+    void read_again(); ///< resolv.conf and the certificates, for new connections
+    /// What is wrong with the certificates that were read last, and the consequence; empty: nothing.
+    const std::string& certificate_problem() const { return certificate_problem_; }
+    /// The addresses of two machines that both use this node's name.
+    std::optional<DuplicateName::Addresses> duplicate(NodeIndex n) const;
     std::optional<WallTime> certificate_ends() const;
     std::vector<SocketAddress> addresses() const;
     std::vector<Descriptor> sockets() const; ///< for the process that takes our place
@@ -45,12 +60,16 @@ class TlsStreams : public PeerStreams {
   private:
     struct Link;
     struct Context;
+    void read_certificates();
     void accept_from(int listener);
     Task<void> dial(NodeIndex n);
     void dial_later(NodeIndex n, Duration in);
+    void not_connected(NodeIndex n, const std::string& why);
     void begin(std::unique_ptr<Link> link);
     void drive(Link& link);
     void proved(Link& link);
+    void check_self(Link& link);
+    bool take_self_check();
     void read(Link& link);
     void write(Link& link);
     void lose(Link& link, const std::string& why);
@@ -60,7 +79,11 @@ class TlsStreams : public PeerStreams {
     const Cluster& cluster_;
     Sink sink_;
     probes::Resolver resolver_;
-    std::unique_ptr<Context> context_;
+    std::unique_ptr<Context> context_; ///< null: the link is disabled
+    std::string certificate_problem_;
+    const std::string self_check_name_;     ///< sent as SNI to our own URL; unique to this object
+    std::vector<DuplicateName> duplicates_; ///< by node
+    bool self_check_due_ = false;           ///< a link was lost, or the last check found a duplicate
     struct Listener {
         Descriptor socket;
         Loop::HandlePtr watch;

@@ -4,6 +4,7 @@
 #include "config/load/programs.hpp"
 #include "config/load/schema.hpp"
 #include "config/load/text_file.hpp"
+#include "daemon/cluster/node_certificate.hpp"
 #include "daemon/ctl/command.hpp"
 #include "daemon/ctl/daemon_user.hpp"
 #include "daemon/files/check_certificates.hpp"
@@ -229,6 +230,7 @@ ModelPtr read(const Context& c, const std::string& file, Diagnostics& problems, 
                                      ", may not read this file yet: what else it may read is not judged");
     if (model && !among(unjudged, model->control)) daemon::check_remote_files(model->control, problems);
     if (model) daemon::check_certificates(*model, problems);
+    if (model) daemon::check_node_certificate(model->cluster, problems);
     for (const std::string& f : unjudged)
         problems.warning({f}, "nobody but the daemon, which runs as " + user->name +
                                   ", can judge it: you may not look at it");

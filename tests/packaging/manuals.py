@@ -15,6 +15,7 @@ import yaml
 from packages import BUILT, PACKAGING, ROOT, HEAD, Fairwayd, check, equal, story, tell
 from lab.messages import message_ids
 from lab.fairwayd import SANITIZERS, program
+from lab.pki import authority, certificate
 
 EXAMPLES = PACKAGING / "examples"
 PAGES = ["fairwayd.8", "fairwayctl.1", "fairway.yaml.5"]
@@ -119,16 +120,21 @@ def headings(page):
 @story("YAML in the manual loads, and its links and commands exist")
 def _(world):
     pages = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
-    for named in ("node.pem", "node.key", "cluster-ca.pem", "example.com.key"):  # by them
-        file = world.lab.directory / named
-        subprocess.run(["openssl", "genpkey", "-algorithm", "ED25519", "-out", file], check=True)
-        file.chmod(0o600)
+    home = world.lab.directory  # has the files that the pages name
+    subprocess.run(["openssl", "genpkey", "-algorithm", "ED25519", "-out", home / "example.com.key"], check=True)
+    (home / "example.com.key").chmod(0o600)
+    authority(home, "cluster-ca")
     (world.lab.directory / "transfer.key").write_text('key "ns2.example.com" { algorithm hmac-sha256; secret "AAECAwQFBgc="; };\n')
     for page in pages:
         text = page.read_text()
         for number, block in enumerate(re.findall(r"```yaml\n(.*?)```", text, re.S)):
             file = world.lab.directory / f"{page.stem}-{number}.yaml"
             file.write_text(block.replace("/etc/fairway/postgresql/", f"{EXAMPLES}/runbook/postgresql/"))
+            if "node.pem" in block:
+                node = yaml.safe_load(block)["node"]["name"]
+                certificate(home, node, by="cluster-ca")
+                for kind in ("pem", "key"):
+                    (home / f"{node}.{kind}").replace(home / f"node.{kind}")
             result = fairwayctl("check-config", file)
             equal(result.returncode, 0, f"{page.name}, block {number}: {result.stdout}{result.stderr}")
         for link, section in re.findall(r"\]\(([^)#:]*)#?([^)#:]*)\)", text):
