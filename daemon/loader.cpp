@@ -89,6 +89,10 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     std::shared_ptr<const SourceFiles> sources;
     if (copy.empty()) sources = std::make_shared<const SourceFiles>(source_files(files));
     else ask_a_person(*model);
+    // Without its link a node cannot know what the other nodes see, or whether they run the hooks.
+    const bool starts = problems.faults() == Diagnostics::Faults::leave_out;
+    const bool link_disabled = starts ? !link_disabled_by(model->cluster).empty() : before.link_disabled;
+    if (link_disabled) model->node.runbook = false;
     std::ranges::move(name_servers(*model), std::back_inserter(web->hosts));
     const std::vector<AnswerPlan> undecided(model->services.size());
     const auto serials = number(*model, before.serials);
@@ -104,8 +108,19 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
         if (zone.records.size() > most_kept_records) zone.records = {};
     auto joins = std::make_shared<SourceFiles>();
     for (const auto& [path, text] : files.generated()) joins->push_back({path, text, {}});
-    return {model,   std::move(names),   std::move(written), std::move(web), std::move(sources), {}, whole,
-            serials, std::move(joining), files.read(),       copy,           std::move(joins)};
+    return {model,
+            std::move(names),
+            std::move(written),
+            std::move(web),
+            std::move(sources),
+            {},
+            whole,
+            serials,
+            std::move(joining),
+            files.read(),
+            copy,
+            std::move(joins),
+            link_disabled};
 }
 
 std::string needs_restart(const Model& a, const Model& b) {
@@ -208,7 +223,9 @@ void Loader::join() {
 /// Files that a person is at work on are not loaded in passing.
 CommandResult Loader::join_now() {
     Diagnostics problems;
-    Loaded loaded = load_all(first_->file, problems, {}, before(configured_));
+    Before running = before(configured_);
+    running.link_disabled = configured_.link_disabled;
+    Loaded loaded = load_all(first_->file, problems, {}, running);
     const bool same = loaded.model && loaded.stamps == configured_.stamps;
     std::string why = same ? guard(*loaded.model) : "";
     if (!same) why = "the files of the configuration have changed since. They join with: fairwayctl reload";

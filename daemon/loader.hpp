@@ -49,12 +49,14 @@ struct Loaded {
     std::map<std::string, load::FileStamp> stamps{}; ///< of the files that were read
     std::filesystem::path copy{}; ///< the folder in served/ that has its files; empty: none does
     std::shared_ptr<const SourceFiles> joins{}; ///< the objects of clusters that had joined, as a file
+    bool link_disabled = false; ///< the start found this node's certificate unusable, so the node runs no hooks
 };
 
 /// What a configuration goes on with: signatures that were made, and serial numbers.
 struct Before {
     dns::SignerPtr signer = nullptr;
     std::shared_ptr<const Serials> serials = nullptr; ///< null: the state directory has them
+    bool link_disabled = false;                       ///< it stays so until a reload
 };
 
 /// Loads and compiles. Null model: `problems` says why. With a `copy` (daemon/files/served.hpp) the files are read

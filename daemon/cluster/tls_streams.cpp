@@ -415,7 +415,7 @@ void TlsStreams::read_certificates() {
     } catch (const std::runtime_error& e) { why = e.what(); }
     if (!why.empty())
         why = (context_ ? "the cluster link keeps its previous certificate: "
-                        : "the cluster link is disabled, so this node is cut off from the other nodes: ") +
+                        : "the cluster link is disabled, so this node is isolated and starts no hooks: ") +
               why;
     else if (const auto faults = certificate_faults(cluster_); !faults.empty())
         why = "other nodes may refuse the cluster link: " + faults.front().file + ": " + faults.front().text;

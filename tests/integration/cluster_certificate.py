@@ -165,18 +165,23 @@ def _(world: World) -> None:
     wait_until("the alarm ends", lambda: not alarm(world.ns3, "cluster"), 5)
 
 
-@story("a node whose link is disabled does not act as if it were alone: the other nodes run the hooks")
+@story("a node whose link is disabled starts no hooks, although no other node does; after a reload the failover runs")
 def _(world: World) -> None:
     world.key.write_bytes((world.pki / "ns1.key").read_bytes())
-    world.ns3.kill()
+    for node in world.nodes.values():
+        node.kill()
     world.ns3.start()
     wait_until("the alarm names the cause", lambda: "belongs to another certificate" in alarm(world.ns3, "cluster_link"), 5)
     check("is disabled" in alarm(world.ns3, "cluster_link"), alarm(world.ns3, "cluster_link"))
-    wait_until("it serves DNS", lambda: world.ns3.addresses(WWW) == [world.sites["east"]], 10)
+    wait_until("it serves DNS", lambda: world.ns3.addresses(WWW) == [world.sites["east"]] and world.ns3.endpoint(WWW, "east")["fit"], 10)
     world.web["east"].kill()
+    wait_until("it decides", lambda: "approval" in world.ns3.alarms(WWW) or world.hooks.runs(), 30, every=0.1)
+    equal(world.hooks.runs(), [], "the hooks")
+    world.restore()
+    world.ns3.reload()
+    world.nodes["ns1"].start()  # it completes a majority, and runs no hooks because it is in east
     wait_until("the hooks have run", world.hooks.is_quiet, 30)
-    check("hook" not in world.ns3.ctl("history", "--kind", "hook"), "ns3 has run no hook")
-    equal(world.connected(), [], "the nodes that ns3 is connected to")
+    wait_until("ns3 has run them", lambda: "msg=hook " in world.ns3.log(), 10)
 
 
 if __name__ == "__main__":
