@@ -5,6 +5,7 @@ import os
 import pathlib
 import socket
 import subprocess
+import time
 
 from cluster_world import Cluster
 from world import WWW, Fairwayd, Lab, check, equal, story, tell, wait_until
@@ -104,7 +105,8 @@ def _(world: World) -> None:
 
 @story("they accept an expired certificate, a common name alone, an intermediate CA in either file, and several CAs")
 def _(world: World) -> None:
-    world.issue("subjectAltName=DNS:ns3", "extendedKeyUsage=serverAuth,clientAuth", days=-1)
+    world.issue("subjectAltName=DNS:ns3", "extendedKeyUsage=serverAuth,clientAuth", days=0)
+    time.sleep(1.1)  # now it has expired
     world.accepted()
     world.issue()
     world.accepted()
