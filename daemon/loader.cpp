@@ -6,6 +6,7 @@
 #include "config/load/programs.hpp"
 #include "daemon/base/memory.hpp"
 #include "daemon/base/notify.hpp"
+#include "daemon/cluster/node_certificate.hpp"
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
 #include "daemon/http/hosts.hpp"
@@ -88,6 +89,10 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     std::shared_ptr<const SourceFiles> sources;
     if (copy.empty()) sources = std::make_shared<const SourceFiles>(source_files(files));
     else ask_a_person(*model);
+    // Without its link a node cannot know what the other nodes see, or whether they run the hooks.
+    const bool starts = problems.faults() == Diagnostics::Faults::leave_out;
+    const bool link_disabled = starts ? !link_disabled_by(model->cluster).empty() : before.link_disabled;
+    if (link_disabled) model->node.runbook = false;
     std::ranges::move(name_servers(*model), std::back_inserter(web->hosts));
     const std::vector<AnswerPlan> undecided(model->services.size());
     const auto serials = number(*model, before.serials);
@@ -103,8 +108,19 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
         if (zone.records.size() > most_kept_records) zone.records = {};
     auto joins = std::make_shared<SourceFiles>();
     for (const auto& [path, text] : files.generated()) joins->push_back({path, text, {}});
-    return {model,   std::move(names),   std::move(written), std::move(web), std::move(sources), {}, whole,
-            serials, std::move(joining), files.read(),       copy,           std::move(joins)};
+    return {model,
+            std::move(names),
+            std::move(written),
+            std::move(web),
+            std::move(sources),
+            {},
+            whole,
+            serials,
+            std::move(joining),
+            files.read(),
+            copy,
+            std::move(joins),
+            link_disabled};
 }
 
 std::string needs_restart(const Model& a, const Model& b) {
@@ -174,6 +190,7 @@ Prospect Loader::prospect_of(const Candidate& candidate) const {
         {.given = candidate.texts ? &*candidate.texts : nullptr, .below = candidate.below.string()});
     Loaded loaded = load_all(candidate.file, problems, {}, before(configured_));
     problems = load::refusing_programs(problems);
+    if (loaded.model) check_node_certificate(loaded.model->cluster, problems);
     if (!problems.ok()) loaded = {};
     Prospect p{.model = loaded.model};
     for (const auto& problem : problems.all()) p.problems.push_back(problem.to_string());
@@ -206,7 +223,9 @@ void Loader::join() {
 /// Files that a person is at work on are not loaded in passing.
 CommandResult Loader::join_now() {
     Diagnostics problems;
-    Loaded loaded = load_all(first_->file, problems, {}, before(configured_));
+    Before running = before(configured_);
+    running.link_disabled = configured_.link_disabled;
+    Loaded loaded = load_all(first_->file, problems, {}, running);
     const bool same = loaded.model && loaded.stamps == configured_.stamps;
     std::string why = same ? guard(*loaded.model) : "";
     if (!same) why = "the files of the configuration have changed since. They join with: fairwayctl reload";
@@ -348,6 +367,8 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     if (!problems.ok()) return refusal("a program that it names cannot be run", problems);
     check_certificates(*loaded.model, problems);
     if (!problems.ok()) return refusal("checks cannot use their certificates", problems);
+    check_node_certificate(loaded.model->cluster, problems);
+    if (!problems.ok()) return refusal("the cluster link cannot use this node's certificate", problems);
     check_remote_files(loaded.model->control, problems); // else a token that was taken out goes on
     if (!problems.ok()) return refusal("remote control cannot use its files", problems);
     if (loaded.serials) {
