@@ -10,7 +10,7 @@ from .network import address, inside
 PORT = 8080
 
 
-def serve(site: str, healthy: Callable[[], bool], passes: list[float]) -> None:
+def serve(site: str, healthy: Callable[[], bool], passes: list[float], failures: list[float]) -> None:
     with inside(site):
         server = socket.create_server((address(site), PORT))
     while True:
@@ -19,5 +19,4 @@ def serve(site: str, healthy: Callable[[], bool], passes: list[float]) -> None:
             if connection.recv(4096):
                 passing = healthy()
                 connection.sendall(b"HTTP/1.1 %s\r\nContent-Length: 0\r\nConnection: close\r\n\r\n" % (b"200 OK" if passing else b"503 Service Unavailable"))
-                if passing:
-                    passes.append(time.time())
+                (passes if passing else failures).append(time.time())

@@ -13,6 +13,7 @@ from lab import Failure
 
 from .isolation import Job, run_isolated
 from .judge import judge
+from .node import OLD
 from .report import Outcome, describe, timeline
 from .schedule import Schedule
 from .store import Store
@@ -20,7 +21,9 @@ from .store import Store
 STAGGER = 1.5  # seconds between two starts, which cost most of a schedule's CPU time
 
 
-def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path, hooks: pathlib.Path, jobs: int, keep: bool = False) -> list[Outcome]:
+def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path, hooks: pathlib.Path, jobs: int, keep: bool = False,
+                 old: tuple[pathlib.Path, pathlib.Path] | None = None) -> list[Outcome]:
+    """`old`: the build and the hooks with which the nodes begin in a schedule that upgrades them."""
     store: type[Store] = getattr(importlib.import_module(f"chaos.{store_name}"), store_name.title())  # each needs another client library
     os.umask(0o022)
     home = pathlib.Path(tempfile.mkdtemp(prefix=f"fairway-chaos-{store_name}."))
@@ -42,7 +45,12 @@ def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path
 
     pool = ThreadPoolExecutor(jobs)
     try:
-        _prepare(store, common, build, hooks)
+        _install(store, common, build, hooks)
+        if old:
+            _install(store, common / OLD, *old)
+        (common / "template").mkdir()
+        shutil.chown(common / "template", store.user, store.user)
+        store.make_template(common / "template")
         return list(pool.map(run_one, schedules))
     finally:
         pool.shutdown(cancel_futures=True)
@@ -60,13 +68,11 @@ def find_program(build: pathlib.Path, name: str) -> pathlib.Path:
     raise Failure(f"{name} is not built in {build}")
 
 
-def _prepare(store: type[Store], common: pathlib.Path, build: pathlib.Path, hooks: pathlib.Path) -> None:
+def _install(store: type[Store], common: pathlib.Path, build: pathlib.Path, hooks: pathlib.Path) -> None:
     """Programs and hooks are copied, so that work on them does not change a run that has begun."""
-    (common / "template").mkdir(parents=True)
+    common.mkdir()
     for name in ("fairwayd", "fairwayctl"):
         shutil.copy(find_program(build, name), common)
     if not (hooks / store.runbook / "promote.sh").exists():
         raise Failure(f"{hooks} has no {store.runbook}/promote.sh")
     shutil.copytree(hooks, common / "hooks")
-    shutil.chown(common / "template", store.user, store.user)
-    store.make_template(common / "template")

@@ -3,20 +3,23 @@
 import itertools
 import threading
 import time
+from collections.abc import Callable
 
 from lab import Silence, ask
 
 from .history import CLIENT, Answer, History, Read, Write
-from .network import NAME_SERVER, address, inside
+from .network import address, inside
 from .store import PADDING, Refused, Session, Store
 
-SERVICE = "shop.gtm.example.com"
+ZONE = "gtm.example.com"
+SERVICE = f"shop.{ZONE}"
 PAUSE = 0.1  # between the writes of one writer
 RETRY = 0.25
 
 
 class Clients:
-    def __init__(self, store: Store, history: History) -> None:
+    def __init__(self, store: Store, history: History, name_servers: Callable[[], list[str]]) -> None:
+        self.name_servers = name_servers
         self.store, self.history, self.rows, self.stopped = store, history, itertools.count(1), threading.Event()
         self.responded = dict.fromkeys(history.sites, 0.0)  # when each database last answered its local writer
 
@@ -56,14 +59,16 @@ class Clients:
                 session = _close(session)
 
     def _resolve(self) -> tuple[tuple[str, ...], float]:
-        asked = time.time()
-        try:
-            answer = ask((address(NAME_SERVER), 53), SERVICE, timeout=1)
-        except Silence:
-            return (), RETRY
-        sites = tuple(site for site in self.history.sites if address(site) in answer.addresses)
-        self.history.answers.append(Answer(asked, sites))
-        return sites, min((record.ttl for record in answer.answers), default=RETRY)
+        for server in self.name_servers():
+            asked = time.time()
+            try:
+                answer = ask((server, 53), SERVICE, timeout=1)
+            except (Silence, OSError):
+                continue
+            sites = tuple(site for site in self.history.sites if address(site) in answer.addresses)
+            self.history.answers.append(Answer(asked, sites))
+            return sites, min((record.ttl for record in answer.answers), default=RETRY)
+        return (), RETRY
 
     def _write(self, session: Session, writer: str, site: str) -> None:
         row, sent = next(self.rows), time.time()

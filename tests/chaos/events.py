@@ -7,8 +7,9 @@ from collections.abc import Callable
 
 from . import processes
 from .history import Fault, History, Promise
-from .name_server import NameServer
-from .power import OFF, Power
+from .name_server import Fairway, NameServer
+from .network import OFF
+from .power import Power
 from .schedule import Event
 from .store import Store
 
@@ -23,7 +24,9 @@ def sleep_until(condition: Callable[[], object], seconds: float) -> None:
 
 
 class Events:
-    def __init__(self, store: Store, power: Power, server: NameServer, history: History) -> None:
+    promotion_patience: float = 12  # of restore_power
+
+    def __init__(self, store: Store, power: Power, server: Fairway, history: History) -> None:
         self.store, self.power, self.server, self.history = store, power, server, history
 
     def primary(self) -> str:
@@ -36,8 +39,14 @@ class Events:
         elif event.anchor:
             sleep_until(lambda: any(h.step in ANCHOR_STEPS[event.anchor] for h in self.history.hooks), ANCHOR_PATIENCE)
         time.sleep(event.at)
-        standbys = [site for site in self.history.sites if site != self.primary()]
-        site = {"primary": self.primary(), "standby": standbys[0], "last": standbys[-1], "": ""}[event.role]
+        self._begin(event, self._site(event.role))
+
+    def _site(self, role: str) -> str:
+        primary = self.primary()
+        standbys = [site for site in self.history.sites if site != primary]
+        return {"primary": primary, "standby": standbys[0], "last": standbys[-1], "": ""}[role]
+
+    def _begin(self, event: Event, site: str) -> None:
         if event.kind == "switchover":
             self.server.command("switch", "shop", "--to", site)
         elif event.kind == "failback":
@@ -62,7 +71,7 @@ class Events:
         return next((c.words[0] == "freeze" for c in reversed(self.history.commands) if c.words[0] in ("freeze", "unfreeze") and c.status == 0), False)
 
     def _fault(self, event: Event, site: str) -> None:
-        if event.kind == "power":
+        if event.kind == "power" and not self.history.machines:
             self.history.promises.append(Promise(time.time(), self.server.promises_failover()))
         fault, stopped = self.power.begin(event.kind, site), []
         if event.kind == "crash":
@@ -76,7 +85,7 @@ class Events:
             processes.send(running, signal.SIGKILL)  # as the service manager does
         elif event.kind == "read_only":
             self.store.set_read_only(site, True)
-        elif event.kind == "kill":
+        elif event.kind == "kill" and isinstance(self.server, NameServer):
             self.server.kill()
         sleep_until(lambda: event.role == "primary" and self._replaced(fault), event.lasts)
         self._heal(fault, stopped)
@@ -98,7 +107,7 @@ class Events:
             sleep_until(lambda: not self._hook_runs(site), 60)
             sleep_until(lambda: not self.power.active(site, "hang"), 60)
             self.store.set_read_only(site, False)
-        elif fault.kind == "kill":
+        elif fault.kind == "kill" and isinstance(self.server, NameServer):
             self.server.kill()  # one that another event has started
             self.server.start()
         self.power.end(fault)
@@ -113,7 +122,7 @@ class Events:
             busy = any(h.end == math.inf and h.step != "rejoin" for h in self.history.hooks)
             if busy or self._frozen() or any(f.end == math.inf and f.kind != "cut_off" for f in self.history.faults):
                 calm = time.time()
-            elif time.time() > calm + 12:
+            elif time.time() > calm + self.promotion_patience:
                 break
             time.sleep(0.2)
         sleep_until(lambda: self._replaced(cut_off), self.history.timing.ttl + 5)

@@ -6,6 +6,13 @@ from dataclasses import dataclass, field
 
 CLIENT = "client"     # the writer that resolves the service by DNS; a local writer has the name of its site
 CLIENT_TIMEOUT = 2.0  # after which a writer gives up a connection
+SERVICES = ("shop", "www", "mail")  # shop follows the primary; only a cluster has the others, which have no database
+RENAMED = "2"         # a rollout renames the datacenter east to east2
+
+
+def site_of(name: str) -> str:
+    """The history knows a datacenter by its first name."""
+    return name.removesuffix(RENAMED) if name in (f"{site}{RENAMED}" for site in ("east", "west", "north")) else name
 
 
 @dataclass(frozen=True)
@@ -54,6 +61,17 @@ class Answer:
     sites: tuple[str, ...]
 
 
+@dataclass(frozen=True)
+class Sample:
+    """The answer of one node of a cluster. `site` is empty if the response had no address."""
+
+    node: str
+    service: str
+    site: str
+    asked: float
+    answered: float
+
+
 @dataclass
 class HookRun:
     step: str
@@ -65,16 +83,27 @@ class HookRun:
     status: int | None = None  # None: it was killed, or still runs
     no_loss: bool = False
     last_line: str = ""
+    node: str = ""
+    token: int | None = None
+
+    @property
+    def name(self) -> str:
+        return f"{self.step} on {self.node}" if self.node else self.step
 
 
 @dataclass
 class Fault:
-    """`kind` is one of schedule.FAULTS, or `cut_off` while a hook keeps a site powered off."""
+    """`kind` is one of schedule.FAULTS or CLUSTER_FAULTS, `etcd_power`, or `cut_off` while a hook keeps a site powered off."""
 
     kind: str
     site: str
     start: float
     end: float = math.inf
+    machine: str = ""  # the node or etcd member that has the fault; without one it is the site's database machine
+
+    @property
+    def place(self) -> str:
+        return self.machine or self.site
 
     def overlaps(self, start: float, end: float) -> bool:
         return self.start <= end and self.end >= start
@@ -90,6 +119,7 @@ class Command:
     status: int | None = None
     offered: bool = False
     last_line: str = ""
+    node: str = ""
 
 
 @dataclass(frozen=True)
@@ -98,6 +128,7 @@ class Promise:
 
     at: float
     ready: bool
+    nodes: tuple[str, ...] = ()  # of a cluster: those that reported it
 
 
 @dataclass
@@ -119,6 +150,12 @@ class History:
     stalls: list[tuple[float, float]] = field(default_factory=list)  # from when to when the test itself got no CPU
     final: dict[str, frozenset[int]] = field(default_factory=dict)   # the rows of each database that answered at the end
     withheld: list[str] = field(default_factory=list)                # commands with --accept-* that the operator was left with
+    # Only of a cluster:
+    machines: dict[str, str] = field(default_factory=dict)           # the datacenter of each node and etcd member
+    samples: list[Sample] = field(default_factory=list)
+    failures: list[float] = field(default_factory=list)              # when an application answered a probe with 503
+    work: list[tuple[float, str]] = field(default_factory=list)      # the steps of rollouts and upgrades
+    dropped: list[tuple[float, str]] = field(default_factory=list)   # upgrades during which a node lost queries
 
     def snapshot(self) -> "History":
         """A copy whose lists no other thread appends to."""
@@ -126,4 +163,4 @@ class History:
         return dataclasses.replace(self, **lists)  # type: ignore[arg-type]
 
     def faults_during(self, start: float, end: float, kinds: tuple[str, ...], site: str) -> list[Fault]:
-        return [f for f in self.faults if f.kind in kinds and f.site == site and f.overlaps(start, end)]
+        return [f for f in self.faults if f.kind in kinds and f.place == site and f.overlaps(start, end)]

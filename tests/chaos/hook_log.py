@@ -3,7 +3,7 @@
 import pathlib
 import time
 
-from .history import HookRun
+from .history import HookRun, site_of
 from .processes import is_alive
 
 
@@ -19,8 +19,9 @@ class HookLog:
         for line in self.file.readlines():
             kind, wrapper, at, *rest = line.split()
             if kind == "start":
-                pid, step, switch, source, target, no_loss = rest
-                self.by_wrapper[wrapper] = HookRun(step, switch, source, target, float(at), no_loss=no_loss == "1")
+                pid, step, switch, source, target, no_loss, node, token = rest
+                self.by_wrapper[wrapper] = HookRun(step, switch, site_of(source), site_of(target), float(at), no_loss=no_loss == "1",
+                                                   node=node.strip("-"), token=int(token) if token.isdigit() else None)
                 self.watched[wrapper] = int(pid), float(at)
                 self.runs.append(self.by_wrapper[wrapper])
             elif run := self.by_wrapper.get(wrapper):

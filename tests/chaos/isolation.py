@@ -11,6 +11,7 @@ import time
 from dataclasses import dataclass
 
 from . import processes
+from .cluster_trial import ClusterTrial
 from .history import History
 from .network import run
 from .schedule import Schedule
@@ -64,5 +65,6 @@ def _work(job: Job) -> None:
         run("mount", "-t", "tmpfs", "tmpfs", directory)
     machines = pathlib.Path("/run/chaos")
     machines.mkdir()
-    history = Trial(job.store(job.schedule.setup, machines, job.logs), job.schedule, job.programs, job.hooks).run(job.template)
+    trial = ClusterTrial if job.schedule.setup.cluster else Trial
+    history = trial(job.store(job.schedule.setup, machines, job.logs), job.schedule, job.programs, job.hooks).run(job.template)
     (job.logs / "history.pickle").write_bytes(pickle.dumps(history))

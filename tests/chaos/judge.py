@@ -1,4 +1,4 @@
-"""The judge: a pure function from a history to a verdict on G1 to G6 (docs/guarantees.md) and on the final state.
+"""The judge: a pure function from a history to a verdict on G1 to G6 and G8 (docs/guarantees.md), and on the final state.
 
 It knows none of Fairway's rules. Where a time is uncertain it takes the bound that favors Fairway, so a slow machine can hide a
 violation but cannot produce one. The operator never passes --accept-* and the fence is always required, so the exceptions for those do not arise.
@@ -9,20 +9,14 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Write
-from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, target_of
+from . import answer_rules, hook_rules
+from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Promise, Write
+from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, rejoined_at, target_of
+from .violation import NODE_DOWN, REPLICATION, SLACK, Violation, concerns
 
-REPLICATION = ("cut", "stall", "slow")
 PAUSE = 0.5   # a longer time between two writes is no time "of writes" (G2)
-SLACK = 3.0   # for process starts and scheduling (G5, G6)
 FINAL = 3.0   # the last seconds of a history show its final state
-
-
-@dataclass(frozen=True)
-class Violation:
-    guarantee: str  # G1 to G6, or END for the final state
-    at: float
-    text: str
+KNOWN = 9.0   # after so long status must allow for a node that is down or cannot reach etcd (G6)
 
 
 @dataclass
@@ -36,6 +30,8 @@ class Verdict:
     promises: int       # how often G6 applied
     waits: bool         # writes have not resumed, and status asks for an --accept-* flag
     notes: list[str]    # states that no guarantee excludes, but that an operator would have to repair
+    overrides: int      # how many drains and freezes of a cluster were judged
+    calm: float         # for how many seconds no answer of a cluster was allowed to change
 
 
 def judge(history: History) -> Verdict:
@@ -48,10 +44,18 @@ def judge(history: History) -> Verdict:
     primary = primary_at(history, promotions, math.inf)
     waits = not resumed and any("--accept-claim" not in command or primary in command.split() for command in history.withheld)
     violations = [*_g1(history, promotions), *_g2(history, promotions, vanished), *_g3_writes(history, promotions, stray), *_g3_hooks(history),
-                  *_g4(history, promotions), *_g5(history, promotions), *(v for _, v in promises if v), *_final_state(history, stray, resumed or waits)]
+                  *_g5(history, promotions), *(v for _, v in promises if v), *_final_state(history, stray, resumed or waits)]
+    overrides = answer_rules.find_overrides(history) if history.machines else []
+    calm = answer_rules.calm_periods(history, "shop") if history.machines else []
+    if history.machines:
+        violations += [*hook_rules.tokens_grow(history), *hook_rules.hooks_have_cause(history, promotions), *answer_rules.not_sent_back(history, promotions),
+                       *answer_rules.answers_stay(history), *answer_rules.overrides_hold(history, overrides)]
+    else:
+        violations += _g4(history, promotions)
     times = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT), history.end]
     return Verdict(sorted(violations, key=lambda v: v.at), promotions, len(history.writes), sum(len(p.lost) for p in promotions) + len(vanished),
-                   len(stray), _longest_gap(times), sum(applies for applies, _ in promises), waits, list(_notes(history, promotions, stray)))
+                   len(stray), _longest_gap(times), sum(applies for applies, _ in promises), waits, list(_notes(history, promotions, stray)),
+                   len(overrides), sum(end - start for start, end in calm))
 
 
 def _longest_gap(times: Iterable[float]) -> float:
@@ -106,7 +110,7 @@ def _on_reachable_standby(history: History, promotions: list[Promotion], promoti
     if not history.synchronous:
         return False
     for earlier in promotions:  # a promotion may relax synchronous replication until the old primary has rejoined
-        if earlier.run.start < write.acknowledged and earlier is not promotion and _rejoined_at(history, earlier) > write.sent:
+        if earlier.run.start < write.acknowledged and earlier is not promotion and rejoined_at(history, earlier) > write.sent:
             return False
     return not any(history.faults_during(write.sent - RECOVERY, promotion.run.end, OUTAGES, site) for site in history.sites if site != promotion.old)
 
@@ -115,11 +119,6 @@ def _vanished(history: History, promotions: list[Promotion]) -> list[Write]:
     rows = history.final.get(primary_at(history, promotions, math.inf))
     explained = {w for p in promotions for w in p.lost}
     return [w for w in history.writes if rows is not None and w.row not in rows and w not in explained and is_rightful(history, promotions, w)]
-
-
-def _rejoined_at(history: History, promotion: Promotion) -> float:
-    return min((h.end for h in history.hooks if h.step in ("rejoin", "failback") and h.source == promotion.old and h.status == 0
-                and h.start >= promotion.run.start), default=math.inf)
 
 
 def _g3_writes(history: History, promotions: list[Promotion], stray: list[Write]) -> Iterator[Violation]:
@@ -133,7 +132,7 @@ def _g3_writes(history: History, promotions: list[Promotion], stray: list[Write]
 def _after_boot(history: History, promotions: list[Promotion], write: Write) -> bool:
     """A power switch stores no fence: a primary that was cut off boots as a primary, until it has rejoined."""
     promotion = next((p for p in reversed(promotions) if p.old == write.site and p.handover < write.sent), None)
-    if not promotion or not promotion.run.end < write.acknowledged or write.sent > _rejoined_at(history, promotion):
+    if not promotion or not promotion.run.end < write.acknowledged or write.sent > rejoined_at(history, promotion):
         return False
     return bool(history.faults_during(promotion.run.start, promotion.run.end, ("cut_off",), write.site))
 
@@ -142,13 +141,13 @@ def _g3_hooks(history: History) -> Iterator[Violation]:
     runs = sorted((h for h in history.hooks if h.step != "preflight"), key=lambda h: h.start)
     for first, second in itertools.combinations(runs, 2):
         if second.start < first.end:
-            yield Violation("G3", second.start, f"the hook {second.step} began while {first.step} was running")
+            yield Violation("G3", second.start, f"the hook {second.name} began while {first.name} was running")
 
 
 def _g4(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
     for p in promotions:
         promoted_again = min((q.run.start for q in promotions if q.new == p.old and q.run.start > p.run.start), default=math.inf)
-        answers = [a for a in history.answers if a.sites and p.run.start < a.at < min(promoted_again, _rejoined_at(history, p))]
+        answers = [a for a in history.answers if a.sites and p.run.start < a.at < min(promoted_again, rejoined_at(history, p))]
         back = next((a for a in itertools.dropwhile(lambda a: p.old in a.sites, answers) if p.old in a.sites), None)
         if back:
             yield Violation("G4", back.at, f"clients were sent back to {p.old}, which {p.new} had replaced and which had not rejoined")
@@ -175,11 +174,21 @@ def _visibly_alive(history: History, promotions: list[Promotion], fence: HookRun
         return False
     if not steady((w.acknowledged for w in history.writes if w.site == site), timing.timeout):
         return False
-    if not history.faults_during(start, end, ("firewall",), site):
+    if _node_sees_database(history, site, start, end):
         return True
     # Only a standby can see it. After a promotion the history does not show who replicates from whom.
     standbys = () if any(p.run.start < end for p in promotions) else history.sites[1:2] if history.cascade else history.sites[1:]
     return any(not history.faults_during(start - RECOVERY, end, OUTAGES + REPLICATION, standby) for standby in standbys)
+
+
+def _node_sees_database(history: History, site: str, start: float, end: float) -> bool:
+    """A firewall keeps out only the name servers of other datacenters."""
+    firewall = history.faults_during(start, end, ("firewall",), site)
+    if not history.machines:
+        return not firewall
+    answering = {s.node for s in history.samples if start - RECOVERY - 1 < s.asked < start - RECOVERY} & {s.node for s in history.samples if s.asked > end}
+    return any((not firewall or history.machines[node] == site) and not history.faults_during(start - RECOVERY, end, (*NODE_DOWN, "blind", "isolate"), node)
+               and not history.faults_during(start - RECOVERY, end, ("partition",), history.machines[node]) for node in answering)
 
 
 def allowed_outage(history: History, start: float, end: float) -> float:
@@ -195,7 +204,8 @@ def allowed_outage(history: History, start: float, end: float) -> float:
 
 def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tuple[bool, Violation | None]:
     """Whether G6 applies to this power loss, and its violation."""
-    promise = next((p for p in reversed(history.promises) if loss.start - history.timing.interval <= p.at <= loss.start), None)
+    age = KNOWN if history.machines else history.timing.interval  # an orderly shutdown of the node lies between the two
+    promise = next((p for p in reversed(history.promises) if loss.start - age <= p.at <= loss.start), None)
     if not promise or not promise.ready or loss.site != primary_at(history, promotions, loss.start):
         return False, None
     resumed = min((w.acknowledged for w in history.writes if w.writer == CLIENT and w.sent > loss.start and (w.site != loss.site or w.sent > loss.end)),
@@ -203,8 +213,10 @@ def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tupl
     deadline = loss.start + allowed_outage(history, loss.start, resumed)
     helped = min((c.start for c in history.commands if c.offered and c.words[0] in ("approve", "failover") and loss.start < c.start < resumed), default=math.inf)
     until = min(resumed, deadline, helped)
-    second_fault = any(f is not loss and f.overlaps(promise.at - SLACK, until) and (f.kind, f.site) != ("cut_off", loss.site) for f in history.faults)
-    overruled = any((c.words[0] in ("freeze", "drain") or asks_for_switch(c)) and not c.offered and c.end >= promise.at and c.start < until for c in history.commands)
+    second_fault = any(_is_second_fault(history, f, loss, promise, until) for f in history.faults)
+    since = promise.at - (SLACK if history.machines else 0)  # a command takes a moment to reach the other nodes
+    overruled = any((c.words[0] in ("freeze", "drain") or asks_for_switch(c)) and concerns(c, "shop") and not c.offered and c.end >= since and c.start < until
+                    for c in history.commands)
     booted = loss.end < until and not history.faults_during(loss.end, loss.end, ("cut_off",), loss.site)
     if second_fault or overruled or booted:
         return False, None
@@ -214,6 +226,13 @@ def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tupl
     if resumed > deadline:
         return True, Violation("G6", deadline, f"{broken} no write succeeded for {resumed - loss.start:.1f} s; the limit is {deadline - loss.start:.1f} s")
     return True, None
+
+
+def _is_second_fault(history: History, fault: Fault, loss: Fault, promise: Promise, until: float) -> bool:
+    """What happens to the machines of the lost site is none. Nor is a fault of the cluster that status has had time to notice."""
+    if not fault.machine:
+        return fault is not loss and fault.overlaps(promise.at - SLACK, until) and (fault.kind, fault.site) != ("cut_off", loss.site)
+    return history.machines[fault.machine] != loss.site and promise.at - KNOWN < fault.start < until and fault.end > promise.at - SLACK
 
 
 def _final_state(history: History, stray: list[Write], resumed_or_waits: bool) -> Iterator[Violation]:

@@ -5,58 +5,11 @@ import pathlib
 import sys
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
-from chaos.history import CLIENT, SHORT, Answer, Command, Fault, History, HookRun, Promise, Read, Write  # noqa: E402
-from chaos.judge import Verdict, judge  # noqa: E402
+from chaos.case import END, Case  # noqa: E402
+from chaos.history import Answer, Write  # noqa: E402
 from chaos.schedule import FAULTS, ROUTINE, STORES, draw  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, check, equal, story, tell  # noqa: E402
-
-END = 60
-
-
-class Case:
-    """A history from 0 to END s with the short timing: G2 allows 6 s, and G6 13 s plus the hooks."""
-
-    def __init__(self, *sites: str, synchronous: bool = False) -> None:
-        self.history = History(sites or ("east", "west"), SHORT, synchronous, end=END)
-
-    def writes(self, site: str, start: float, end: float, writer: str = CLIENT) -> "Case":
-        """Ten a second. The client was given that site by DNS."""
-        for tenth in range(round(start * 10), round(end * 10)):
-            self.history.writes.append(Write(len(self.history.writes), writer, site, tenth / 10, tenth / 10 + 0.01))
-            if writer == CLIENT:
-                self.history.answers.append(Answer(tenth / 10, (site,)))
-        return self
-
-    def hook(self, step: str, start: float, end: float, status: int | None = 0, source: str = "east", target: str = "west", no_loss: bool = False) -> "Case":
-        self.history.hooks.append(HookRun(step, f"to-{target}", source, target, start, end, status, no_loss))
-        return self
-
-    def fault(self, kind: str, site: str, start: float, end: float) -> "Case":
-        self.history.faults.append(Fault(kind, site, start, end))
-        return self
-
-    def command(self, line: str, start: float, end: float, status: int = 0) -> "Case":
-        self.history.commands.append(Command(tuple(line.split()), start, end, status, offered=line.startswith("approve")))
-        return self
-
-    def takes_over(self, at: float, has_until: float = END, until: float = END) -> "Case":
-        """West begins to accept writes. Of the earlier ones it has those sent before `has_until`."""
-        rows = frozenset(w.row for w in self.history.writes if w.sent < min(at, has_until))
-        self.history.reads.append(Read("west", at + 0.05, rows))
-        self.writes("west", at, until)
-        self.history.final["west"] = rows | {w.row for w in self.history.writes if w.site == "west"}
-        return self
-
-    def promised(self, at: float, ready: bool = True) -> "Case":
-        self.history.promises.append(Promise(at, ready))
-        return self
-
-    def is_found(self, expected: str, what: str) -> Verdict:
-        self.history.answers.sort(key=lambda answer: answer.at)
-        verdict = judge(self.history)
-        equal(" ".join(sorted({v.guarantee for v in verdict.violations})), expected, what)
-        return verdict
 
 
 def switchover(status: int = 0) -> Case:

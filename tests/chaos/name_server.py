@@ -6,40 +6,68 @@ import pathlib
 import signal
 import subprocess
 import time
-from typing import Any
+from typing import Any, Protocol
 
 from lab.fairwayd import SANITIZERS, ControlSocket
 
 from . import application, processes
 from .clients import SERVICE
-from .history import DEFAULT, Command
+from .history import DEFAULT, Command, site_of
 from .network import NAME_SERVER, ROUTER, address
 from .store import Store
 
 POWER_SWITCH_PORT = 9000
+WRAPPER = pathlib.Path(__file__).with_name("logged-hook")
 HOOK_TIMEOUTS = {"fence": 60, "promote": 120, "unfence": 120, "rejoin": 120, "failback": 180, "preflight": 60}
 CUT_OFF = f"""cut_off() (
     exec 8<>/dev/tcp/{ROUTER}/{POWER_SWITCH_PORT} && echo "$1" >&8 && read -r reply <&8 && [ "$reply" = off ]
 )"""
 
 
-class NameServer:
-    def __init__(self, store: Store, programs: pathlib.Path, hooks: pathlib.Path, commands: list[Command]) -> None:
-        self.store, self.programs, self.hooks, self.commands = store, programs, hooks, commands
-        self.socket, self.config, self.sites_conf = store.machines / "control.sock", store.logs / "fairway.yaml", store.logs / "sites.conf"
-        self.sites_conf.write_text("\n".join([store.remote(store.machines / "unreachable"), *map(store.sites_conf, store.setup.sites), CUT_OFF, ""]))
-        self.config.write_text(json.dumps(self._configuration(), indent=1))
+class Fairway(Protocol):
+    """One name server, or a cluster."""
 
-    def _configuration(self) -> dict[str, object]:
-        setup, timing, wrapper = self.store.setup, self.store.setup.timing, pathlib.Path(__file__).with_name("logged-hook")
+    commands: list[Command]
+
+    def start(self) -> None: ...
+
+    def status(self) -> dict[str, Any]: ...
+
+    def promises_failover(self) -> bool: ...
+
+    def command(self, *words: str, offered: bool = False) -> Command: ...
+
+    def addresses(self) -> list[str]:
+        """Of DNS, in the order in which a resolver would try them now."""
+
+    def save_status(self) -> None: ...
+
+
+class NameServer:
+    def __init__(self, store: Store, programs: pathlib.Path, hooks: pathlib.Path, commands: list[Command], place: str = NAME_SERVER) -> None:
+        self.store, self.programs, self.hooks, self.commands, self.place = store, programs, hooks, commands, place
+        self.node, self.prefix = ("", "") if place == NAME_SERVER else (place, f"{place}-")
+        self.socket, self.state = store.machines / f"{self.prefix}control.sock", store.machines / f"{self.prefix}state"
+        self.config, self.sites_conf = store.logs / f"{self.prefix}fairway.yaml", store.logs / "sites.conf"
+        unreachable = f"{store.machines}/unreachable-${{CHAOS_NODE:-{NAME_SERVER}}}"
+        self.sites_conf.write_text("\n".join([store.remote(unreachable), *map(store.sites_conf, store.setup.sites), CUT_OFF, ""]))
+
+    def configure(self) -> None:
+        """Replaces the file at once, because a daemon may be starting."""
+        draft = self.config.with_suffix(".new")
+        draft.write_text(json.dumps(self.configuration(), indent=1))
+        draft.replace(self.config)
+
+    def configuration(self) -> dict[str, Any]:
+        setup, timing = self.store.setup, self.store.setup.timing
         service: dict[str, object] = {
             "policy": {"type": "active_passive", "follow": "primary", "order": setup.sites}, "failover": "automatic" if setup.automatic else "approval",
             "application": "web", "stateful": "db", "endpoints": {site: {"addresses": [address(site)]} for site in setup.sites},
-            "hooks": {step: {"exec": [str(wrapper), str(self.store.logs), str(self.hooks / f"{step}.sh")], "timeout": f"{seconds}s"}
+            "hooks": {step: {"exec": [str(WRAPPER), str(self.store.logs), str(self.hooks / f"{step}.sh")], "timeout": f"{seconds}s"}
                       for step, seconds in HOOK_TIMEOUTS.items() if (self.hooks / f"{step}.sh").exists()}}
         configuration: dict[str, object] = {
-            "dns": {"listen": [f"{address(NAME_SERVER)}:53"]}, "http": {"listen": f"{address(NAME_SERVER)}:8053"}, "control": {"socket": str(self.socket)},
-            "state": {"directory": str(self.store.machines / "state")}, "zones": {"gtm.example.com": {"nameservers": {"ns1": [address(NAME_SERVER)]}}},
+            "dns": {"listen": [f"{address(self.place)}:53"]}, "http": {"listen": f"{address(self.place)}:8053"}, "control": {"socket": str(self.socket)},
+            "state": {"directory": str(self.state)}, "zones": {"gtm.example.com": {"nameservers": {"ns1": [address(NAME_SERVER)]}}},
             "datacenters": {site: {"region": site} for site in setup.sites}, "self_doubt": {"references": [f"tcp://{ROUTER}:{POWER_SWITCH_PORT}"]},
             "checks": {"web": {"type": "http", "port": application.PORT}, "db": dict(self.store.check(), max_lag=f"{timing.max_lag:g}s")},
             "services": {SERVICE: service}}
@@ -49,12 +77,17 @@ class NameServer:
         return configuration
 
     def start(self) -> None:
-        processes.spawn(NAME_SERVER, self.store.logs / "fairwayd.log", self.programs / "fairwayd", "--config", self.config, user=None,
-                        **SANITIZERS, **{f"FAIRWAY_{self.store.runbook.upper()}": str(self.sites_conf)})
+        if not self.config.exists():
+            self.configure()
+        processes.spawn(self.place, self.store.logs / f"{self.prefix}fairwayd.log", self.programs / "fairwayd", "--config", self.config, user=None,
+                        CHAOS_NODE=self.node, **SANITIZERS, **{f"FAIRWAY_{self.store.runbook.upper()}": str(self.sites_conf)})
 
     def kill(self) -> None:
         """The daemon alone: the process that runs its hooks has to notice."""
-        processes.send(processes.find(NAME_SERVER, "fairwayd"), signal.SIGKILL)
+        processes.send(processes.find(self.place, "fairwayd"), signal.SIGKILL)
+
+    def addresses(self) -> list[str]:
+        return [address(self.place)]
 
     def status(self) -> dict[str, Any]:
         """Empty while the daemon does not answer."""
@@ -69,15 +102,19 @@ class NameServer:
             connection.close()
 
     def promises_failover(self) -> bool:
-        return any((service.get("automatic_failover") or {}).get("ready") for service in self.status().get("services", []))
+        services = self.status().get("services", [])
+        return any(service["name"].startswith(SERVICE) and (service.get("automatic_failover") or {}).get("ready") for service in services)
+
+    def save_status(self) -> None:
+        (self.store.logs / f"{self.prefix}status.txt").write_text(self.fairwayctl("status", "shop").stdout)
 
     def command(self, *words: str, offered: bool = False) -> Command:
-        command = Command(words, time.time(), offered=offered)
+        command = Command(tuple(map(site_of, words)), time.time(), offered=offered, node=self.node)
         self.commands.append(command)
         result = self.fairwayctl(*words)
         command.last_line, command.status, command.end = "".join(result.stdout.strip().splitlines()[-1:]), result.returncode, time.time()
         with open(self.store.logs / "operator.log", "a") as log:
-            log.write(f"{time.strftime('%T', time.gmtime(command.start))} $ fairwayctl {' '.join(words)}\n{result.stdout}exit status {result.returncode}\n\n")
+            log.write(f"{time.strftime('%T', time.gmtime(command.start))} {self.node}$ fairwayctl {' '.join(words)}\n{result.stdout}exit status {result.returncode}\n\n")
         return command
 
     def fairwayctl(self, *words: str) -> subprocess.CompletedProcess[str]:

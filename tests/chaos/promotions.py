@@ -89,6 +89,11 @@ def primary_at(history: History, promotions: list[Promotion], at: float) -> str:
     return next((p.new for p in reversed(promotions) if p.run.start <= at), history.sites[0])
 
 
+def rejoined_at(history: History, promotion: Promotion) -> float:
+    return min((h.end for h in history.hooks if h.step in ("rejoin", "failback") and h.source == promotion.old and h.status == 0
+                and h.start >= promotion.run.start), default=math.inf)
+
+
 def is_rightful(history: History, promotions: list[Promotion], write: Write) -> bool:
     """Whether the write may have been committed while its site was the primary."""
     sites = [history.sites[0], *(p.new for p in promotions)]

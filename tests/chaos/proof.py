@@ -1,25 +1,23 @@
 #!/usr/bin/python3
-"""Proves that the chaos test finds real faults: those of release f05b147, and a Fairway that never fails over.
+"""Proves that the chaos test finds real faults: those of release f05b147, alone and in a cluster, and a Fairway that never fails over.
 
     tests/chaos/proof.py [BUILD]    BUILD has the programs of f05b147; without it they are built from git
 
 A seed does not fix the timing, so each guarantee has several seeds, of which one must show the violation.
 """
 
-import dataclasses
 import pathlib
 import shlex
 import shutil
-import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[0] = str(ROOT / "tests")
 from chaos.campaign import find_program, run_campaign  # noqa: E402
-from chaos.schedule import Event, Schedule, Setup, draw  # noqa: E402
-from lab import Lab, check, needs_namespaces, needs_root, story, tell  # noqa: E402
+from chaos.release import RELEASE, Release, obtain  # noqa: E402
+from chaos.schedule import ClusterSetup, Event, Schedule, Setup, draw  # noqa: E402
+from lab import check, story, tell  # noqa: E402
 
-RELEASE = "f05b147"
 SEEDS = {"G1": ("postgresql", (34, 2683)), "G3": ("postgresql", (12, 24, 36)), "G4": ("patroni", (21, 40))}
 # Its probes have to fail 100 times, so it promises a failover and does not notice the loss of a site.
 NEVER_FAILS_OVER = """#!/bin/sh
@@ -27,30 +25,10 @@ sed -i 's/"rise": 2/"fall": 100, &/' "$2" && exec {fairwayd} "$@"
 """
 
 
-@dataclasses.dataclass
-class Release:
-    programs: pathlib.Path
-    hooks: pathlib.Path
-    directory: pathlib.Path
-
-
-def prepare(lab: Lab) -> Release:
-    needs_root()
-    needs_namespaces()
-    source = lab.directory / RELEASE
-    source.mkdir()
-    archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE], check=True, stdout=subprocess.PIPE).stdout
-    subprocess.run(["tar", "-x", "-C", source], input=archive, check=True)
-    build = pathlib.Path(sys.argv[1]).resolve() if sys.argv[1:] else source / "build"
-    if not sys.argv[1:]:
-        subprocess.run(["meson", "setup", build, source, "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=16"], check=True)
-        subprocess.run(["meson", "compile", "-C", build, "fairwayd:executable", "fairwayctl:executable"], check=True)
-    return Release(build, source / "packaging/examples/runbook", lab.directory)
-
-
-def finds(guarantee: str, store: str, schedules: list[Schedule], programs: pathlib.Path, hooks: pathlib.Path) -> None:
+def finds(guarantee: str, store: str, schedules: list[Schedule], programs: pathlib.Path, hooks: pathlib.Path, saying: str = "") -> None:
     outcomes = run_campaign(store, schedules, programs, hooks, len(schedules))
-    check(any(guarantee in outcome.guarantees for outcome in outcomes), f"no schedule violates {guarantee}")
+    violations = [v for outcome in outcomes if outcome.verdict for v in outcome.verdict.violations]
+    check(any(v.guarantee == guarantee and saying in v.text for v in violations), f"no schedule violates {guarantee} {saying}")
     for directory in {outcome.logs.parent for outcome in outcomes}:
         shutil.rmtree(directory)
 
@@ -73,6 +51,24 @@ def _(release: Release) -> None:
     finds("G2", "postgresql", schedules, release.programs, release.hooks)
 
 
+def add_cluster_story(fault: str, guarantee: str, saying: str, cluster: ClusterSetup, *events: Event) -> None:
+    """`saying`: words that the violation must have."""
+    @story(f"a cluster of {RELEASE} violates {guarantee}: {fault}")
+    def _(release: Release) -> None:
+        schedules = [Schedule(f"{fault.replace(' ', '-')}-{attempt}", Setup(cluster=cluster), events) for attempt in (1, 2)]
+        finds(guarantee, "postgresql", schedules, release.programs, release.hooks, saying)
+
+
+LOSS = Event("site_loss", "primary", 10, 30)
+add_cluster_story("a switch is replayed", "G8", "nobody had asked", ClusterSetup(),
+                  Event("switchover", "standby"), Event("node_power", "", 0, 90, "prepare", "hook", "back"), Event("switchover", "standby", 2, anchor="rejoined"))
+add_cluster_story("one vote fences", "G5", "", ClusterSetup(), Event("change_check", lasts=40, node="ns2"), Event("blind", "primary", 3, 17, node="ns2"))
+add_cluster_story("ready without a node", "G6", "", ClusterSetup(), Event("node_power", lasts=30, node="ns3", until="moved"), LOSS)
+add_cluster_story("ready without etcd", "G6", "", ClusterSetup(), Event("etcd_cut", lasts=30, node="ns2", until="moved"), LOSS)
+add_cluster_story("two hooks at once", "G3", "began while", ClusterSetup(prepare=12),
+                  Event("add_service", lasts=40, node="ns2"), Event("switchover", "standby", 4), Event("isolate", "", 0, 14, "prepare", "hook"))
+
+
 @story("a Fairway that never fails over violates G6")
 def _(release: Release) -> None:
     programs = release.directory / "never"
@@ -83,4 +79,4 @@ def _(release: Release) -> None:
     finds("G6", "postgresql", [Schedule("never-fails-over", Setup(), (Event("power", "primary", 0, 25),))], programs, release.hooks)
 
 
-tell(prepare)
+tell(lambda lab: obtain(lab, pathlib.Path(sys.argv[1]) if sys.argv[1:] else None))

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from .history import History
 from .judge import Verdict, seconds_of
 from .schedule import Schedule
+from .violation import NODE_DOWN
 
 
 @dataclass
@@ -38,7 +39,7 @@ def describe(store: str, outcome: Outcome) -> str:
         return f"{head} | ERROR\nFAILED the test itself; logs: {outcome.logs}\n  " + "\n  ".join((outcome.logs / "test.log").read_text().splitlines()[-8:])
     promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
     result = f"VIOLATES {' '.join(outcome.guarantees)}" if verdict.violations else "waits for --accept-*" if verdict.waits else "ok"
-    line = (f"{head} | {promotions} | {verdict.acknowledged} acknowledged, {verdict.lost} lost, {verdict.stray} on a replaced primary, "
+    line = (f"{head} | {promotions}{', G6 applied' if verdict.promises else ''} | {verdict.acknowledged} acknowledged, {verdict.lost} lost, {verdict.stray} on a replaced primary, "
             f"longest gap {verdict.longest_gap:.1f} s | {outcome.seconds:.0f} s, {outcome.cpu:.1f} s CPU | {'; '.join([result, *verdict.notes])}")
     if not verdict.violations:
         return line
@@ -53,15 +54,20 @@ def timeline(history: History, verdict: Verdict) -> str:
 
 def _entries(history: History, verdict: Verdict) -> Iterator[tuple[float, str]]:
     for f in history.faults:
-        yield f.start, f"fault begins: {f.kind} {f.site}"
-        yield f.end, f"fault ends: {f.kind} {f.site}"
+        yield f.start, f"fault begins: {f.kind} {f'{f.machine} {f.site}'.strip()}"
+        yield f.end, f"fault ends: {f.kind} {f'{f.machine} {f.site}'.strip()}"
     for h in history.hooks:
-        yield h.start, f"hook {h.step} {h.source}>{h.target} begins ({h.switch}{', no loss' if h.no_loss else ''})"
-        yield h.end, f"hook {h.step} {'was killed' if h.status is None else f'exits with {h.status}'} {h.last_line}"
+        yield h.start, f"hook {h.name} {h.source}>{h.target} begins ({h.switch}{', no loss' if h.no_loss else ''}{f', token {h.token}' if h.token else ''})"
+        yield h.end, f"hook {h.name} {'was killed' if h.status is None else f'exits with {h.status}'} {h.last_line}"
     for c in history.commands:
-        yield c.start, f"fairwayctl {' '.join(c.words)}{' (offered)' if c.offered else ''}"
+        yield c.start, f"fairwayctl {' '.join(c.words)}{f' on {c.node}' if c.node else ''}{' (offered)' if c.offered else ''}"
         yield c.end, f"fairwayctl {c.words[0]} exits with {c.status}: {c.last_line}"
-    for sites, answers in itertools.groupby(history.answers, lambda a: a.sites):
+    for (node, service), samples in itertools.groupby(sorted(history.samples, key=lambda s: (s.node, s.service, s.asked)), lambda s: (s.node, s.service)):
+        for site, run in itertools.groupby(samples, lambda s: s.site):
+            if (at := next(run).asked) > history.start:
+                yield at, f"{node} answers {service} with {site or 'nothing'}"
+    yield from history.work
+    for sites, answers in itertools.groupby([] if history.samples else history.answers, lambda a: a.sites):
         yield next(answers).at, f"DNS answers {' '.join(sites) or 'nothing'}"
     for writer, site in {(w.writer, w.site) for w in history.writes}:
         times = [-math.inf, *(w.acknowledged for w in history.writes if (w.writer, w.site) == (writer, site)), math.inf]
@@ -72,10 +78,19 @@ def _entries(history: History, verdict: Verdict) -> Iterator[tuple[float, str]]:
                 yield last, f"{name} writes to {site} for the last time"
     for p in verdict.promotions:
         yield p.handover, f"{p.cause} promotion of {p.new}: {len(p.lost)} writes ({seconds_of(p.lost):.1f} s) are lost"
-    yield from ((p.at, f"status: automatic failover is {'ready' if p.ready else 'not ready'}") for p in history.promises)
+    yield from ((p.at, f"status: automatic failover is {'ready' if p.ready else 'not ready'} {' '.join(p.nodes)}") for p in history.promises)
     yield from ((a, f"the machine stalls for {b - a:.1f} s") for a, b in history.stalls if b - a > 1)
     yield from ((v.at, f"VIOLATION of {v.guarantee}: {v.text}") for v in verdict.violations)
     yield history.end, "the end" + "".join(f"; status offers `{command}`" for command in history.withheld)
+
+
+def _cluster_summary(outcomes: list[Outcome]) -> Iterator[str]:
+    clusters = [(o.history, o.verdict) for o in outcomes if o.history and o.verdict and o.history.machines]
+    if clusters:
+        struck = collections.Counter(h.step for history, _ in clusters for h in history.hooks
+                                     if h.step != "preflight" and history.faults_during(h.start, min(h.end, history.end) + 1, NODE_DOWN, h.node))
+        yield (f"{sum(v.overrides for _, v in clusters)} drains and freezes had to hold, and answers had to stay for {sum(v.calm for _, v in clusters):.0f} s; "
+               f"a node went down during: {', '.join(f'{count} {step}' for step, count in sorted(struck.items())) or 'no hook'}")
 
 
 def summary(store: str, outcomes: list[Outcome]) -> str:
@@ -87,6 +102,7 @@ def summary(store: str, outcomes: list[Outcome]) -> str:
         f"{store}: {len(outcomes)} schedules, {sum(bool(v.promotions) for v in verdicts)} with a promotion "
         f"({causes['automatic']} automatic, {causes['approved']} approved, {causes['planned']} planned); G6 applied {sum(v.promises for v in verdicts)} times",
         f"{sum(v.acknowledged for v in verdicts)} writes acknowledged, {sum(v.lost for v in verdicts)} lost, {sum(v.stray for v in verdicts)} on a replaced primary",
+        *_cluster_summary(outcomes),
         f"{sum(v.waits for v in verdicts)} wait for an --accept-* flag, {sum(bool(v.notes) for v in verdicts)} leave something to repair, "
         f"{len(outcomes) - len(verdicts)} could not be run",
         "violations: " + (", ".join(f"{guarantee} in {count}" for guarantee, count in sorted(violated.items())) or "none")

@@ -10,6 +10,24 @@ STORES = ("postgresql", "patroni", "mariadb")
 # partition: between the name server and a site. firewall: the same for the database's port alone. kill: kill -9 of fairwayd.
 FAULTS = ("power", "crash", "hang", "restart", "read_only", "cut", "stall", "slow", "partition", "firewall", "kill")
 ROUTINE = ("switchover", "failback", "drain", "freeze", "reload", "upgrade")
+# Of one node. node_wipe: it loses its power and returns with an empty disk. stop: an orderly one. It cannot reach etcd (etcd_cut), the other
+# nodes (isolate), or a site (blind). etcd_restore: all members are restored from a snapshot of the start.
+CLUSTER_FAULTS = ("node_power", "node_wipe", "stop", "kill", "etcd_cut", "isolate", "blind", "etcd_restore")
+
+
+@dataclass(frozen=True)
+class ClusterSetup:
+    """ns1 is in east, ns2 in west, and ns3 in a third datacenter that has no database."""
+
+    witness: bool = False   # ns3 is one
+    etcd_auth: bool = False
+    etcd_members: int = 1   # one beside ns3, or one beside each node
+    restarts: bool = False  # a rollout restarts each node instead of reloading it
+    prepare: float = 0.3    # seconds that this hook takes
+    old: bool = False       # the nodes begin with an older release
+
+    def __str__(self) -> str:
+        return ",".join(["3-nodes", f"{self.etcd_members}-etcd", *(name for name in ("witness", "etcd_auth", "restarts", "old") if getattr(self, name))])
 
 
 @dataclass(frozen=True)
@@ -22,27 +40,33 @@ class Setup:
     automatic: bool = True
     deep_check: bool = False     # the application's health page fails while its database does not answer
     hidden_switch: bool = False  # a partition also hides the site's power switch, so cut_off fails
+    autostart: bool = True       # a database starts when its machine boots
     reaction: float = 2          # seconds until the operator runs an offered command
     timing: Timing = SHORT
+    cluster: ClusterSetup | None = None
 
     def __str__(self) -> str:
         options = [name for name in ("cascade", "slots", "pgbouncer", "deep_check", "hidden_switch") if getattr(self, name)]
+        options += [str(self.cluster)] if self.cluster else []
         return ",".join([f"{len(self.sites)}-sites", "sync" if self.synchronous else "async", "automatic" if self.automatic else "approval", *options])
 
 
 @dataclass(frozen=True)
 class Event:
-    """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot."""
+    """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot. A cluster has more: see anchors.py."""
 
     kind: str
     role: str = ""    # primary, standby or last (the last standby), resolved when the event begins
     at: float = 0
     lasts: float = 0  # at most: a fault of the primary also ends shortly after the failover that it caused
     anchor: str = ""
+    node: str = ""    # its name, or `hook` for the one that began the latest hook; a rollout begins with it
+    until: str = ""   # an anchor that ends the event before `lasts` has passed
 
     def __str__(self) -> str:
         when = f"{self.anchor}+" if self.anchor else ""
-        return f"{self.kind}{f'({self.role})' if self.role else ''}@{when}{self.at:g}{f'/{self.lasts:g}' if self.lasts else ''}"
+        where, lasts = ",".join(filter(None, (self.node, self.role))), f"/{self.until or f'{self.lasts:g}'}" if self.lasts else ""
+        return f"{self.kind}{f'({where})' if where else ''}@{when}{self.at:g}{lasts}"
 
 
 @dataclass(frozen=True)
@@ -55,22 +79,22 @@ class Schedule:
 def draw(store: str, seed: int) -> Schedule:
     """One event that can move the primary, and one to three that overlap it or its consequences. proof.py names seeds: run it after a change here."""
     rng = random.Random(f"{store}/{seed}")
-    setup = _draw_setup(store, rng)
-    kind = _weighted(rng, power=32, switchover=24, crash=12, hang=8, partition=10, firewall=6, restart=3, read_only=5)
+    setup = draw_setup(store, rng)
+    kind = weighted(rng, power=32, switchover=24, crash=12, hang=8, partition=10, firewall=6, restart=3, read_only=5)
     main = _draw_event(rng, kind, "standby" if kind == "switchover" else "primary", rng.uniform(1, 10))
     if main.lasts and kind != "restart" and rng.random() < 0.8:
         main = dataclasses.replace(main, lasts=25 if kind in ("power", "crash", "hang") else 16)
-    events = [main, *(_draw_companion(rng, setup, main) for _ in range(rng.choice((1, 1, 2, 2, 3))))]
+    events = [main, *(draw_companion(rng, setup, main) for _ in range(rng.choice((1, 1, 2, 2, 3))))]
     first = min(e.at for e in events if not e.anchor)
     events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
     return Schedule(str(seed), setup, tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
 
 
-def _weighted(rng: random.Random, **weights: int) -> str:
+def weighted(rng: random.Random, **weights: int) -> str:
     return rng.choices(list(weights), list(weights.values()))[0]
 
 
-def _draw_setup(store: str, rng: random.Random) -> Setup:
+def draw_setup(store: str, rng: random.Random) -> Setup:
     # A Patroni standby cluster is asynchronous, and its hooks know two clusters.
     three = store != "patroni" and rng.random() < 0.35
     return Setup(sites=("east", "west", "north")[:2 + three], synchronous=store != "patroni" and rng.random() < 0.35, cascade=three and rng.random() < 0.45,
@@ -84,9 +108,9 @@ def _draw_event(rng: random.Random, kind: str, role: str, at: float, anchor: str
     return Event(kind, "" if kind in ("failback", "freeze", "reload", "upgrade", "kill") else role, round(at, 1), round(lasts, 1), anchor)
 
 
-def _draw_companion(rng: random.Random, setup: Setup, main: Event) -> Event:
-    kind = _weighted(rng, cut=7, stall=11, slow=7, power=7, crash=7, hang=4, restart=5, read_only=3, partition=6, firewall=3, kill=10,
-                     switchover=5, failback=5, drain=5, freeze=4, reload=5, upgrade=6)
+def draw_companion(rng: random.Random, setup: Setup, main: Event) -> Event:
+    kind = weighted(rng, cut=7, stall=11, slow=7, power=7, crash=7, hang=4, restart=5, read_only=3, partition=6, firewall=3, kill=10,
+                    switchover=5, failback=5, drain=5, freeze=4, reload=5, upgrade=6)
     standby = rng.choice(("standby", "standby", "last"))
     if kind in ("cut", "stall", "slow"):  # it begins first, so that the standby is behind when it is needed
         lead = rng.uniform(0.3, 12)
@@ -94,7 +118,7 @@ def _draw_companion(rng: random.Random, setup: Setup, main: Event) -> Event:
             lead = 0.15 + lead / 25
         return Event(kind, standby, round(main.at - lead, 1), round(lead + rng.uniform(4, 14), 1))
     role = standby if kind == "switchover" or rng.random() < 0.55 else "primary"
-    anchor = _weighted(rng, none=5, fence=2, promote=2, boot=4 if main.kind == "power" else 0)
+    anchor = weighted(rng, none=5, fence=2, promote=2, boot=4 if main.kind == "power" else 0)
     if kind == "failback":
         anchor = "boot" if main.kind == "power" else "promote"
     if anchor == "boot":

@@ -1,15 +1,15 @@
-"""An operator who runs exactly the commands that status offers, except those with an --accept-* flag."""
+"""An operator who runs exactly the commands that status offers, except those with an --accept-* flag or --without-cluster."""
 
 import collections
 import re
 import time
 from collections.abc import Callable, Iterator
 
-from .name_server import NameServer
+from .name_server import Fairway
 
 # A command ends with its line or sentence, or at a comma. A period inside a word belongs to a host name.
 COMMAND = re.compile(r"fairwayctl((?: +(?:[\w=/@+-]|[.:](?=\w))+)+)")
-READ_ONLY = ("status", "history", "explain", "what-if", "check-config")
+READ_ONLY = ("status", "history", "explain", "what-if", "check-config", "cluster")
 RETRY = 4  # seconds until a command that is still offered is run again
 TRIES = 3  # after the last fault has healed
 
@@ -18,7 +18,7 @@ def offers_in(value: object) -> Iterator[tuple[str, ...]]:
     if isinstance(value, str):
         for found in COMMAND.findall(value):
             words = tuple(found.split())
-            if words[0] not in READ_ONLY and "--dry-run" not in words:
+            if words[0] not in READ_ONLY and not {"--dry-run", "--without-cluster"} & set(words):
                 yield words
     elif isinstance(value, (dict, list)):
         for part in value.values() if isinstance(value, dict) else value:
@@ -30,7 +30,7 @@ def accepts_risk(words: tuple[str, ...]) -> bool:
 
 
 class Operator:
-    def __init__(self, server: NameServer, reaction: float, background: Callable[..., object]) -> None:
+    def __init__(self, server: Fairway, reaction: float, background: Callable[..., object]) -> None:
         self.server, self.reaction, self.background = server, reaction, background
         self.due: dict[tuple[str, ...], float] = {}
         self.tries: collections.Counter[tuple[str, ...]] = collections.Counter()

@@ -41,6 +41,7 @@ class Store(abc.ABC):
     user: str                  # who runs the server
     port: int
     programs: tuple[str, ...]  # the names of its processes
+    slowness = 1               # a factor for the timeouts of its hooks in a cluster
 
     def __init__(self, setup: Setup, machines: pathlib.Path, logs: pathlib.Path) -> None:
         self.setup, self.machines, self.logs = setup, machines, logs
@@ -127,6 +128,6 @@ class Store(abc.ABC):
         wait_for("all databases answer", lambda: all(self.ask(site, "SELECT 1") for site in self.setup.sites))
         self.begin_replication()
 
-    def remote(self, unreachable: pathlib.Path) -> str:
+    def remote(self, unreachable: object) -> str:
         account = pwd.getpwnam(self.user)
         return f"remote=({pathlib.Path(__file__).with_name('ssh')} {unreachable} {self.user} {account.pw_uid} {account.pw_gid})"

@@ -16,26 +16,34 @@ from .events import Events
 from .history import CLIENT, History
 from .hook_log import HookLog
 from .judge import FINAL
-from .name_server import NameServer
-from .network import Network
+from .name_server import Fairway, NameServer
+from .network import NAME_SERVER, Network
 from .power import Power
 from .schedule import Schedule
 from .scripted_operator import Operator
 from .store import Store, wait_for
 
-PATIENCE = 30  # for writes to resume, once all has healed and no hook runs
-LIMIT = 420    # for a whole schedule, which hooks that hang can prolong
+LIMIT = 420  # for a whole schedule, which hooks that hang can prolong
 
 
 class Trial:
+    patience = 30  # for writes to resume, once all has healed and no hook runs
+
     def __init__(self, store: Store, schedule: Schedule, programs: pathlib.Path, hooks: pathlib.Path) -> None:
         setup = schedule.setup
         self.store, self.schedule, self.errors = store, schedule, list[str]()
         self.history = History(setup.sites, setup.timing, setup.synchronous, setup.cascade, passes={site: [] for site in setup.sites})
-        self.power = Power(store, Network(setup.sites, store.port, (int(str(store.check()["port"])),)), self.history)
-        self.server = NameServer(store, programs, hooks, self.history.commands)
-        self.clients, self.hook_log = Clients(store, self.history), HookLog(store.logs, self.history.hooks)
-        self.events, self.operator = Events(store, self.power, self.server, self.history), Operator(self.server, setup.reaction, self.background)
+        self.power = Power(store, Network(setup.sites, self._machines(), store.port, (int(str(store.check()["port"])),)), self.history)
+        self.server, self.events = self._fairway(programs, hooks)
+        self.clients, self.hook_log = Clients(store, self.history, self.server.addresses), HookLog(store.logs, self.history.hooks)
+        self.operator = Operator(self.server, setup.reaction, self.background)
+
+    def _machines(self) -> dict[str, str]:
+        return {NAME_SERVER: ""}
+
+    def _fairway(self, programs: pathlib.Path, hooks: pathlib.Path) -> tuple[Fairway, Events]:
+        server = NameServer(self.store, programs, hooks, self.history.commands)
+        return server, Events(self.store, self.power, server, self.history)
 
     def background(self, work: Callable[..., object], *arguments: object) -> threading.Thread:
         def guarded() -> None:
@@ -69,7 +77,7 @@ class Trial:
                 history.final[site] = frozenset(row for row, in rows)
             if (log := self.store.data(site) / "startup.log").exists():  # of a server that a hook has started
                 shutil.copy(log, self.store.logs / f"{site}-startup.log")
-        (self.store.logs / "status.txt").write_text(self.server.fairwayctl("status", "shop").stdout)
+        self.server.save_status()
         return history.snapshot()
 
     def _start(self, template: pathlib.Path) -> list[threading.Thread]:
@@ -79,7 +87,8 @@ class Trial:
         self.background(self.power.serve_switch, lambda fault: self.background(self.events.restore_power, fault))
         writers = [self.background(self.clients.write_locally, site) for site in setup.sites]
         for site in setup.sites:
-            self.background(application.serve, site, lambda s=site: not setup.deep_check or time.time() - self.clients.responded[s] < 2, history.passes[site])
+            self.background(application.serve, site, lambda s=site: not setup.deep_check or time.time() - self.clients.responded[s] < 2,
+                            history.passes[site], history.failures)
         wait_for("the primary accepts writes", lambda: history.writes)
         self.server.start()
         writers.append(self.background(self.clients.write_by_name))
@@ -108,6 +117,6 @@ class Trial:
             return False
         recent = [w for w in history.writes[-200:] if w.sent > now - FINAL]
         if not any(w.writer == CLIENT for w in recent) or len({w.site for w in recent}) > 1:
-            return quiet > history.timing.no_primary_hold + (PATIENCE / 2 if self.operator.withheld else PATIENCE)
+            return quiet > history.timing.no_primary_hold + (self.patience - 15 if self.operator.withheld else self.patience)
         replicated = all(self.store.ask(site, f"SELECT 1 FROM orders WHERE id = {recent[0].row}") for site in history.sites)
         return (replicated and not self.operator.due) or quiet > history.timing.ttl + 12

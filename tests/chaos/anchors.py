@@ -1,0 +1,29 @@
+"""The moments in a cluster's history that an event can wait for."""
+
+import math
+import time
+
+from .history import History
+
+HOOK_STEPS = {"prepare": ("prepare",), "fence": ("fence", "failback"), "promote": ("promote", "failback"), "rejoin": ("rejoin",), "unfence": ("unfence",)}
+IDLE = 12  # an anchor is given up after so many seconds in which nothing has happened
+
+
+def has_occurred(history: History, anchor: str) -> bool:
+    """Besides the start of a hook: the first promotion (`moved`), its `rejoined`, a promotion of the first primary (`back`), and a rollback."""
+    succeeded = [h for h in history.hooks if h.status == 0]
+    if anchor in HOOK_STEPS:
+        return any(h.step in HOOK_STEPS[anchor] for h in history.hooks)
+    if anchor == "boot":
+        return any(f.kind == "power" and f.end < math.inf for f in history.faults)
+    if anchor == "back":
+        return any(h.step in ("rejoin", "failback") and h.target == history.sites[0] for h in succeeded)
+    return any(h.step in {"moved": ("promote", "failback"), "rejoined": ("rejoin", "failback"), "unfenced": ("unfence",)}[anchor] for h in succeeded)
+
+
+def is_idle(history: History) -> bool:
+    """No site is down, and nothing has happened for a while. The takeover of a hook that was interrupted is worth waiting for."""
+    hooks = [h for h in history.hooks if h.step != "preflight"]
+    ends = [history.start + 10, *(f.start if f.machine else f.end for f in history.faults), *(c.end for c in history.commands), *(h.end for h in hooks)]
+    interrupted = any(f.machine == h.node and f.overlaps(h.start, h.end + 1) for h in hooks[-1:] for f in history.faults)
+    return time.time() > max(ends) + IDLE + (30 if interrupted else 0)

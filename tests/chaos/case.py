@@ -1,0 +1,56 @@
+"""Hand-made histories for the tests of the judge."""
+
+from typing import TypeVar
+
+from lab import equal
+
+from .history import CLIENT, SHORT, Answer, Command, Fault, History, HookRun, Promise, Read, Write
+from .judge import Verdict, judge
+
+Self = TypeVar("Self", bound="Case")
+END = 60
+
+
+class Case:
+    """A history from 0 to END s with the short timing: G2 allows 6 s, and G6 13 s plus the hooks."""
+
+    def __init__(self, *sites: str, synchronous: bool = False) -> None:
+        self.history = History(sites or ("east", "west"), SHORT, synchronous, end=END)
+
+    def writes(self: Self, site: str, start: float, end: float, writer: str = CLIENT) -> Self:
+        """Ten a second. The client was given that site by DNS."""
+        for tenth in range(round(start * 10), round(end * 10)):
+            self.history.writes.append(Write(len(self.history.writes), writer, site, tenth / 10, tenth / 10 + 0.01))
+            if writer == CLIENT:
+                self.history.answers.append(Answer(tenth / 10, (site,)))
+        return self
+
+    def hook(self: Self, step: str, start: float, end: float, status: int | None = 0, source: str = "east", target: str = "west", no_loss: bool = False) -> Self:
+        self.history.hooks.append(HookRun(step, f"to-{target}", source, target, start, end, status, no_loss))
+        return self
+
+    def fault(self: Self, kind: str, site: str, start: float, end: float) -> Self:
+        self.history.faults.append(Fault(kind, site, start, end))
+        return self
+
+    def command(self: Self, line: str, start: float, end: float, status: int = 0) -> Self:
+        self.history.commands.append(Command(tuple(line.split()), start, end, status, offered=line.startswith("approve")))
+        return self
+
+    def takes_over(self: Self, at: float, has_until: float = END, until: float = END) -> Self:
+        """West begins to accept writes. Of the earlier ones it has those sent before `has_until`."""
+        rows = frozenset(w.row for w in self.history.writes if w.sent < min(at, has_until))
+        self.history.reads.append(Read("west", at + 0.05, rows))
+        self.writes("west", at, until)
+        self.history.final["west"] = rows | {w.row for w in self.history.writes if w.site == "west"}
+        return self
+
+    def promised(self: Self, at: float, ready: bool = True) -> Self:
+        self.history.promises.append(Promise(at, ready))
+        return self
+
+    def is_found(self, expected: str, what: str) -> Verdict:
+        self.history.answers.sort(key=lambda answer: answer.at)
+        verdict = judge(self.history)
+        equal(" ".join(sorted({v.guarantee for v in verdict.violations})), expected, what)
+        return verdict

@@ -1,0 +1,196 @@
+#!/usr/bin/python3
+"""The judge's rules for a cluster on hand-made histories: for each rule, what violates it and what does not."""
+
+import dataclasses
+import pathlib
+import sys
+
+sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+from chaos.anchors import HOOK_STEPS  # noqa: E402
+from chaos.case import END, Case  # noqa: E402
+from chaos.cluster_schedule import NODES, ROLLOUTS, draw_cluster  # noqa: E402
+from chaos.history import SERVICES, Fault, Sample  # noqa: E402
+from chaos.schedule import CLUSTER_FAULTS, FAULTS  # noqa: E402
+from chaos.scripted_operator import offers_in  # noqa: E402
+from lab import Lab, check, equal, story, tell  # noqa: E402
+
+
+class ClusterCase(Case):
+    """ns1 is in east, ns2 in west and ns3 in cloud. At first all of them answer every service with east."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.history.machines = {"ns1": "east", "ns2": "west", "ns3": "cloud", "etcd1": "cloud"}
+        self.history.samples = [Sample(node, service, "east", half / 2, half / 2 + 0.01) for half in range(2 * END) for node in NODES for service in SERVICES]
+
+    def answers(self, service: str, site: str, start: float, end: float = END, nodes: tuple[str, ...] = NODES) -> "ClusterCase":
+        self.history.samples = [dataclasses.replace(s, site=site) if s.service == service and s.node in nodes and start <= s.asked < end else s
+                                for s in self.history.samples]
+        return self
+
+    def runs(self, node: str, step: str, start: float, end: float, status: int | None = 0, source: str = "east", token: int | None = 0) -> "ClusterCase":
+        """By default it has the next token."""
+        run = self.hook(step, start, end, status, source, "west" if source == "east" else "east").history.hooks[-1]
+        run.node, run.token = node, len(self.history.hooks) if token == 0 else token
+        return self
+
+    def suffers(self, machine: str, kind: str, start: float, end: float, site: str = "") -> "ClusterCase":
+        self.history.faults.append(Fault(kind, site, start, end, machine))
+        return self
+
+    def given(self, node: str, line: str, at: float, status: int = 0, lasts: float = 0.1) -> "ClusterCase":
+        self.command(line, at, at + lasts, status).history.commands[-1].node = node
+        return self
+
+
+def healthy() -> ClusterCase:
+    return ClusterCase().writes("east", 0, END)
+
+
+def switched(until: float = END) -> ClusterCase:
+    """To west, at 10 s."""
+    case = ClusterCase().writes("east", 0, 11).given("ns1", "switch shop --to west", 10, lasts=4)
+    return case.runs("ns2", "fence", 10.5, 11.5).runs("ns2", "promote", 12, 13).takes_over(13, until=until).answers("shop", "west", 13)
+
+
+def site_lost(resumes: float = 28, node: str = "ns2") -> ClusterCase:
+    """East, with its node, at 20 s. Status has promised a failover."""
+    case = ClusterCase().writes("east", 0, 20).promised(19.9).fault("power", "east", 20, 45).suffers("ns1", "node_power", 20, 45)
+    return case.runs(node, "fence", 24, 26).runs(node, "promote", 26, 27).takes_over(resumes).answers("shop", "west", 27)
+
+
+@story("G3: two nodes never run hooks at once, and tokens grow")
+def _(lab: Lab) -> None:
+    switched().runs("ns3", "rejoin", 13, 15).is_found("", "one after the other")
+    switched().runs("ns3", "rejoin", 12.9, 15).is_found("G3", "on two nodes at once")
+    switched().runs("ns3", "rejoin", 14, 15, token=2).is_found("G3", "a token is used twice")
+    switched().runs("ns3", "rejoin", 14, 15, token=1).is_found("G3", "a restored etcd counts from the start")
+    switched().runs("ns3", "rejoin", 14, 15, token=None).is_found("G3", "a hook has no token")
+    switched().runs("ns3", "preflight", 12, 15, token=None).is_found("", "preflight needs none")
+
+
+@story("G4: no node sends clients to a replaced primary")
+def _(lab: Lab) -> None:
+    def east(start: float, end: float, node: str = "ns3") -> ClusterCase:
+        return site_lost().answers("shop", "east", start, end, (node,))
+    east(27, 30).is_found("", "a node moves 3 s after the others")
+    east(27, 35).is_found("G4", "8 s after the others")
+    east(29, 29.5).is_found("G4", "a node moves back for a moment")
+    east(45, 45.5, "ns1").is_found("G4", "a node returns with its old answer")
+    east(27, 35).suffers("ns3", "isolate", 22, 34).is_found("", "it does not reach the other nodes")
+    east(27, 40).given("ns3", "freeze", 26.9).given("ns2", "unfreeze", 39).is_found("", "a freeze has met the move")
+
+
+@story("G5: one node that does not reach the primary's site is no reason to fence")
+def _(lab: Lab) -> None:
+    def fenced() -> ClusterCase:
+        case = ClusterCase().writes("east", 0, 20).runs("ns2", "fence", 20, 21).runs("ns2", "promote", 21, 22).takes_over(23).answers("shop", "west", 22)
+        case.history.passes["east"] = list(map(float, range(END)))
+        return case.fault("stall", "west", 10, 30)  # so the standby sees nothing
+    fenced().suffers("ns2", "blind", 10, 30, "east").is_found("G5", "two nodes see it")
+    fenced().fault("firewall", "east", 10, 30).is_found("G5", "the node beside it sees it")
+    fenced().fault("firewall", "east", 10, 30).suffers("ns1", "node_power", 12, 30).is_found("", "that node is down")
+
+
+@story("G6: the promise holds although the site takes its node with it, and allows for faults of the cluster")
+def _(lab: Lab) -> None:
+    equal(site_lost().is_found("", "in time").promises, 1, "promises")
+    site_lost(40).is_found("G6", "too late")
+    site_lost(40).suffers("ns1", "stop", 19.95, 45).is_found("G6", "its node has stopped in order")
+    site_lost(40).suffers("ns3", "node_power", 10, 50).is_found("G6", "another node has been down for 10 s")
+    site_lost(40, "ns3").suffers("ns2", "etcd_cut", 10, 50).is_found("G6", "a node has not reached etcd for 10 s")
+    site_lost(40).suffers("etcd1", "etcd_restore", 14, 15).is_found("G6", "etcd has been restored")
+    site_lost(40).given("ns2", "freeze mail", 21).is_found("G6", "another service is frozen")
+    site_lost(40).suffers("ns3", "node_power", 18, 50).is_found("", "status cannot know yet that another node is down")
+    site_lost(40).suffers("ns3", "stop", 22, 23).is_found("", "a second fault")
+
+
+@story("G8: no hook begins a switch without a cause")
+def _(lab: Lab) -> None:
+    def back() -> ClusterCase:
+        case = switched(until=31).runs("ns2", "rejoin", 14, 15).given("ns1", "switch shop --to east", 30, lasts=4)
+        return case.runs("ns1", "fence", 30.5, 31.5, source="west").runs("ns1", "promote", 32, 33, source="west").writes("east", 33, END).answers("shop", "east", 33)
+    back().is_found("", "there and back")
+    back().runs("ns2", "prepare", 45, 46).is_found("G8", "the first switch is replayed")
+    back().given("ns2", "approve to-west", 44).runs("ns2", "prepare", 45, 46).is_found("G8", "status has offered the replay")
+    back().runs("ns2", "rejoin", 45, 46).is_found("G8", "the primary is to rejoin")
+    back().fault("crash", "east", 40, 41).runs("ns2", "prepare", 45, 46).is_found("", "the primary has failed since")
+    healthy().suffers("ns3", "node_wipe", 10, 12).runs("ns3", "prepare", 13, 14).is_found("G8", "a node was replaced")
+    healthy().given("ns1", "drain www east", 10, 1).runs("ns3", "prepare", 10.5, 11).is_found("G8", "another service was drained")
+    healthy().given("ns1", "switch shop --to west", 10, 3).runs("ns2", "prepare", 25, 26).is_found("", "the command has lost its node")
+    healthy().given("ns1", "switch shop --to west", 10, 1).runs("ns2", "prepare", 25, 26).is_found("G8", "the command has reported that nothing moves")
+    healthy().runs("ns2", "unfence", 25, 26).is_found("G8", "unfence without a fence")
+    healthy().runs("ns2", "rejoin", 25, 26, source="west").is_found("G8", "rejoin without a promotion")
+
+
+@story("G8: a hook that has succeeded runs again only if its node could not tell the others")
+def _(lab: Lab) -> None:
+    switched().runs("ns3", "promote", 40, 41).is_found("G8", "promote")
+    switched().suffers("ns2", "node_power", 13, 50).runs("ns3", "promote", 40, 41).is_found("", "its node lost its power")
+    switched().runs("ns2", "rejoin", 14, 15).suffers("ns2", "node_wipe", 30, 31).runs("ns2", "rejoin", 40, 41).is_found("G8", "rejoin")
+    switched().runs("ns2", "rejoin", 14, 15, 113).runs("ns2", "rejoin", 40, 41).is_found("", "rejoin had refused")
+
+
+@story("G8: no answer changes without a cause")
+def _(lab: Lab) -> None:
+    check(healthy().is_found("", "nothing happens").calm >= END, "the whole history is calm")
+    healthy().suffers("ns3", "node_wipe", 10, 12).answers("www", "west", 12, 12.5, ("ns3",)).is_found("G8", "a replaced node answers otherwise for a moment")
+    healthy().answers("shop", "", 12, 12.5, ("ns2",)).is_found("G8", "a response has no address")
+    healthy().answers("mail", "west", 30).is_found("G8", "all nodes move")
+    healthy().fault("partition", "east", 25, 28).answers("mail", "west", 30).is_found("", "after a fault")
+    healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14, 29).is_found("", "it returns after the fault")
+    healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14).answers("mail", "east", 50, 51, ("ns1",)).is_found("G8", "a node returns much later")
+    healthy().given("ns1", "drain www west", 28).answers("mail", "west", 30).is_found("G8", "another service was drained")
+    dropped = healthy()
+    dropped.history.dropped.append((30, "ns1 lost queries"))
+    dropped.is_found("G8", "an upgrade loses queries")
+
+
+@story("G8: a drain holds on every node")
+def _(lab: Lab) -> None:
+    def drained(status: int = 0) -> ClusterCase:
+        """A fault of the standby keeps the history from being calm, so that only this rule applies."""
+        return healthy().fault("stall", "west", 0, END).given("ns1", "drain www east", 10, status).answers("www", "west", 11)
+
+    def forgotten(status: int = 0) -> ClusterCase:
+        return drained(status).answers("www", "east", 30, 30.5, ("ns3",))
+    equal(drained().is_found("", "it holds").overrides, 1, "overrides")
+    drained().answers("www", "east", 10, 15, ("ns2",)).is_found("G8", "it reaches a node after 5 s")
+    forgotten().suffers("ns3", "node_wipe", 25, 30).is_found("G8", "a replaced node does not know it")
+    forgotten().given("ns2", "freeze mail", 10.5).is_found("G8", "a freeze of another service does not contradict it")
+    forgotten().given("ns2", "undrain www east", 29).is_found("", "it was ended")
+    forgotten(status=1).is_found("", "it was refused")
+    forgotten().suffers("ns1", "node_wipe", 10.2, 20).is_found("", "its node was lost at once")
+    forgotten().suffers("ns3", "isolate", 5, 31).is_found("", "a node cannot know of it")
+
+
+@story("G8: a freeze holds on every node")
+def _(lab: Lab) -> None:
+    def frozen(scope: str = "mail") -> ClusterCase:
+        return site_lost().given("ns3", f"freeze {scope}", 5).answers("www", "west", 24)
+    equal(frozen().is_found("", "it holds through the loss of the site").overrides, 1, "overrides")
+    frozen().answers("mail", "west", 45, 46, ("ns1",)).is_found("G8", "a node starts with another answer")
+    frozen().given("ns2", "unfreeze mail", 40).answers("mail", "west", 41).is_found("", "it was ended")
+    frozen("shop").is_found("G8", "a frozen service fails over")
+
+
+@story("the operator does not run a switch without the cluster")
+def _(lab: Lab) -> None:
+    equal(list(offers_in(["fairwayctl approve shop:e1:west --without-cluster", "See fairwayctl cluster."])), [], "offers")
+
+
+@story("100 seeds draw every kind of event and setup, and a power loss during each hook")
+def _(lab: Lab) -> None:
+    schedules = [draw_cluster("postgresql", seed) for seed in range(1, 101)]
+    events = [event for schedule in schedules for event in schedule.events]
+    wanted = {*CLUSTER_FAULTS, *ROLLOUTS, "site_loss", "site_shutdown", "drain", "freeze", "drain_www", "freeze_mail", "switchover", "upgrade"}
+    equal(wanted - {e.kind for e in events}, set(), "kinds that are missing")
+    check(len({e.kind for e in events} & set(FAULTS)) >= 8, "few faults of databases")
+    equal({e.anchor for e in events if e.node == "hook" and e.kind in ("node_power", "node_wipe")}, set(HOOK_STEPS), "hooks")
+    equal(len({(c.witness, c.etcd_auth, c.etcd_members) for s in schedules if (c := s.setup.cluster)}), 8, "setups")
+    chosen = [draw_cluster("postgresql", seed, witness=True, etcd_auth=False) for seed in range(1, 101)]
+    equal({(c.witness, c.etcd_auth) for s in chosen if (c := s.setup.cluster)}, {(True, False)}, "setups by options")
+    equal([s.events for s in chosen], [s.events for s in schedules], "events with options")
+
+
+tell()

@@ -1,0 +1,29 @@
+"""What the judge's rules have in common."""
+
+from dataclasses import dataclass
+
+from .history import SERVICES, Command, History
+from .promotions import OUTAGES
+
+SLACK = 3.0  # for process starts and scheduling
+REPLICATION = ("cut", "stall", "slow")
+NODE_DOWN = ("node_power", "node_wipe", "stop", "kill")
+VISIBLE = (*OUTAGES, *REPLICATION, "read_only", "blind")  # faults that probes can find
+
+
+@dataclass(frozen=True)
+class Violation:
+    guarantee: str  # G1 to G8, or END for the final state
+    at: float
+    text: str
+
+
+def concerns(command: Command, service: str) -> bool:
+    """It names this service, or none."""
+    named = {word.partition(".")[0] for word in command.words} & set(SERVICES)
+    return not named or service in named
+
+
+def long_stalls(history: History) -> list[tuple[float, float]]:
+    """The test serves the health pages, so probes can time out while it gets no CPU."""
+    return [(start, end) for start, end in history.stalls if end - start > history.timing.timeout / 2]
