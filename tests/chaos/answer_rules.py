@@ -71,16 +71,22 @@ def calm_periods(history: History, service: str) -> list[tuple[float, float]]:
 
 
 def answers_stay(history: History) -> Iterator[Violation]:
-    """In a calm period every node gives an answer that some node gave in its first second. At first www and mail may also return to their preferred site."""
+    """In a calm period every node gives an answer that some node gave in its first second. At first a site that has recovered may also return."""
     for service in SERVICES:
         for start, end in calm_periods(history, service):
             samples = _informed(history, service, start, end)
             before = {s.site for s in samples if s.asked < samples[0].asked + 1}
             returning = start + DAMPING if service != "shop" and start > history.start else -math.inf
-            returned = {s.site for s in samples if s.site == history.sites[0] and s.asked < returning}
+            returned = {s.site for s in samples if s.asked < returning and _is_return(history, s, before)}
             for s in _first_of_each_node(s for s in samples if s.site not in before | returned):
                 yield Violation("G8", s.asked, f"{s.node} answered {service} with {s.site or 'nothing'} instead of {' or '.join(sorted(before))} for no reason")
     yield from (Violation("G8", at, text) for at, text in history.dropped)
+
+
+def _is_return(history: History, sample: Sample, before: set[str]) -> bool:
+    if sample.service == "www":
+        return any(set(answer.split("+")) < set(sample.site.split("+")) for answer in before)
+    return sample.site in history.sites and any(earlier in history.sites[history.sites.index(sample.site):] for earlier in before)
 
 
 def find_overrides(history: History) -> list[Override]:
@@ -102,7 +108,7 @@ def overrides_hold(history: History, overrides: list[Override]) -> Iterator[Viol
     for o in overrides:
         given = f"`{' '.join(itertools.takewhile(lambda word: not word.startswith('--'), o.command.words))}`"
         if o.command.words[0] == "drain":
-            wrong = [s for s in _informed(history, "www", o.start, o.end) if s.site in o.command.words]
+            wrong = [s for s in _informed(history, "www", o.start, o.end) if set(s.site.split("+")) & set(o.command.words)]
         else:
             wrong = [s for service in SERVICES if concerns(o.command, service) for s in _thawed(history, o, service)]
         for s in _first_of_each_node(wrong):

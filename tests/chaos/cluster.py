@@ -53,10 +53,11 @@ class Cluster:
         return {node.node for node in self.running() if node.answers_queries} <= set(self.promising())
 
     def is_formed(self) -> bool:
-        """Every node hears every other one, and the nodes answer with the first site."""
+        """Every node hears every other one, and all sites are in rotation."""
         statuses, recent = self.status().values(), [s for s in self.history.samples[-100:] if s.asked > time.time() - 1.5]
         hear = len(statuses) == len(self.running()) and all(node["heard"] for status in statuses for node in status["cluster"]["nodes"])
-        return hear and {(s.node, s.site) for s in recent} == {(node.node, self.history.sites[0]) for node in self.running() if node.answers_queries}
+        usual = {"shop": self.history.sites[0], "www": "+".join(self.history.sites), "mail": self.history.sites[0]}
+        return hear and {(s.node, s.service, s.site) for s in recent} == {(node.node, *answer) for node in self.running() if node.answers_queries for answer in usual.items()}
 
     def command(self, *words: str, offered: bool = False, node: str = "") -> Command:
         """An offered command goes to a node that has offered it, and has that node's names for the datacenters."""

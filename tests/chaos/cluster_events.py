@@ -9,6 +9,7 @@ from collections.abc import Callable
 from lab import Failure
 from lab.load import Load
 
+from . import processes
 from .anchors import HOOK_STEPS, has_occurred, is_idle
 from .clients import SERVICE
 from .cluster import Cluster
@@ -94,6 +95,8 @@ class ClusterEvents(Events):
                 node.kill()
         if kind == "stop":
             node.stop()
+            with self.power.lock:
+                processes.kill(node.place)  # what is left, as systemd does
         return fault
 
     def _bring_up(self, fault: Fault) -> None:

@@ -140,6 +140,8 @@ def _(lab: Lab) -> None:
     healthy().fault("partition", "east", 25, 28).answers("mail", "west", 30).is_found("", "after a fault")
     healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14, 29).is_found("", "it returns after the fault")
     healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14).answers("mail", "east", 50, 51, ("ns1",)).is_found("G8", "a node returns much later")
+    healthy().fault("partition", "west", 10, 18).answers("www", "east+west", 29).is_found("", "a site returns into rotation")
+    healthy().fault("partition", "west", 10, 18).answers("www", "west", 29).is_found("G8", "another one leaves it")
     healthy().given("ns1", "drain www west", 28).answers("mail", "west", 30).is_found("G8", "another service was drained")
     dropped = healthy()
     dropped.history.dropped.append((30, "ns1 lost queries"))
@@ -153,7 +155,7 @@ def _(lab: Lab) -> None:
         return healthy().fault("stall", "west", 0, END).given("ns1", "drain www east", 10, status).answers("www", "west", 11)
 
     def forgotten(status: int = 0) -> ClusterCase:
-        return drained(status).answers("www", "east", 30, 30.5, ("ns3",))
+        return drained(status).answers("www", "east+west", 30, 30.5, ("ns3",))
     equal(drained().is_found("", "it holds").overrides, 1, "overrides")
     drained().answers("www", "east", 10, 15, ("ns2",)).is_found("G8", "it reaches a node after 5 s")
     forgotten().suffers("ns3", "node_wipe", 25, 30).is_found("G8", "a replaced node does not know it")

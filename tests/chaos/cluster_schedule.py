@@ -54,7 +54,7 @@ def _override(rng: random.Random, at: float, lasts: float) -> Event:
 def _site_loss(rng: random.Random, setup: Setup) -> list[Event]:
     """For G6: the primary's site dies during routine work, or when status has had time to notice a fault of the cluster."""
     loss = Event(weighted(rng, site_loss=2, site_shutdown=1), "primary", 0, SITE_LOSS)
-    kind = weighted(rng, work=11, standing=5, restored=2, second=2)
+    kind = weighted(rng, work=11, standing=5, restored=3, second=2)
     if kind == "work":
         events = [_work(rng, -rng.uniform(0, 8))]
     elif kind == "standing":

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 CLIENT = "client"     # the writer that resolves the service by DNS; a local writer has the name of its site
 CLIENT_TIMEOUT = 2.0  # after which a writer gives up a connection
-SERVICES = ("shop", "www", "mail")  # shop follows the primary; only a cluster has the others, which have no database
+SERVICES = ("shop", "www", "mail")  # shop follows the primary. Only a cluster has www (all healthy sites) and mail (active/passive).
 RENAMED = "2"         # a rollout renames the datacenter east to east2
 
 
@@ -63,7 +63,7 @@ class Answer:
 
 @dataclass(frozen=True)
 class Sample:
-    """The answer of one node of a cluster. `site` is empty if the response had no address."""
+    """The answer of one node of a cluster. `site` is empty if the response had no address, and joins several with +."""
 
     node: str
     service: str

@@ -80,9 +80,9 @@ class Node(NameServer):
         shop["policy"]["order"] = order = list(map(self.name_of, sites))
         shop["endpoints"] = {self.name_of(site): endpoint for site, endpoint in shop["endpoints"].items()}
         shop["hooks"] = self._hooks(list(shop["hooks"]))
-        for name in ("www", "mail"):
-            configuration["services"][f"{name}.{ZONE}"] = {"policy": {"type": "active_passive", "order": order}, "failback": "auto", "application": "web",
-                                                           "endpoints": shop["endpoints"]}
+        stateless = {"application": "web", "endpoints": shop["endpoints"]}
+        configuration["services"][f"www.{ZONE}"] = {"policy": "all", **stateless}  # it has no memory, so a drain that is lost shows at once
+        configuration["services"][f"mail.{ZONE}"] = {"policy": {"type": "active_passive", "order": order}, "failback": "auto", **stateless}
         if self.edition.billing:
             configuration["services"][f"billing.{ZONE}"] = shop
         configuration["checks"]["web"]["path"] = self.edition.path
@@ -113,10 +113,9 @@ class Node(NameServer):
         self.running = True
 
     def stop(self) -> None:
-        """As systemd does: what is left after the daemon has ended is killed."""
+        """Waits until the daemon has ended."""
         processes.send(daemons := processes.find(self.place, "fairwayd"), signal.SIGTERM)
         sleep_until(lambda: not any(map(processes.is_alive, daemons)), 30)
-        processes.kill(self.place)
 
     def wipe(self) -> None:
         shutil.rmtree(self.state, ignore_errors=True)

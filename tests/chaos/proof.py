@@ -65,6 +65,8 @@ add_cluster_story("a switch is replayed", "G8", "nobody had asked", ClusterSetup
 add_cluster_story("one vote fences", "G5", "", ClusterSetup(), Event("change_check", lasts=40, node="ns2"), Event("blind", "primary", 3, 17, node="ns2"))
 add_cluster_story("ready without a node", "G6", "", ClusterSetup(), Event("node_power", lasts=30, node="ns3", until="moved"), LOSS)
 add_cluster_story("ready without etcd", "G6", "", ClusterSetup(), Event("etcd_cut", lasts=30, node="ns2", until="moved"), LOSS)
+add_cluster_story("a drain is lost", "G8", "in spite of", ClusterSetup(),
+                  Event("drain_www", "primary"), Event("rename", "primary", 4, 2, "previous", "ns2"), Event("node_wipe", "", 0, 0.5, "previous", "ns3"))
 add_cluster_story("two hooks at once", "G3", "began while", ClusterSetup(prepare=12),
                   Event("add_service", lasts=40, node="ns2"), Event("switchover", "standby", 4), Event("isolate", "", 0, 14, "prepare", "hook"))
 
