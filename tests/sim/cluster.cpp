@@ -27,88 +27,28 @@ std::string cluster_text(const std::vector<Stands>& nodes, const std::string& mo
     return text;
 }
 
+std::string node_text(const Stands& s) {
+    return "node: {name: " + s.node + (s.runbook ? ", runbook: true" : "") + "}\n";
+}
+
+/// Empty if the model has renamed no datacenter.
+std::optional<Model> with_first_names(const Model& model, const World& world) {
+    const auto is_first = [&](const Datacenter& d) { return world.first_name(d.name) == d.name; };
+    if (std::ranges::all_of(model.datacenters, is_first)) return std::nullopt;
+    Model renamed = model;
+    for (Datacenter& d : renamed.datacenters) d.name = world.first_name(d.name);
+    return renamed;
+}
+
 } // namespace
 
 struct ClusterStory::Node {
-    struct Process {
-        Process(ClusterStory& story, Node& n)
-            : loop(story.time_, story_begins + n.stepped, Instant(story.random_.between(0s, 24h))),
-              prober(
-                  loop, *story.world_, n.eye, story.random_.fork(),
-                  [this](auto batch) { controller->observe(batch); },
-                  [this](const auto& seen) { controller->resolved(seen); }),
-              reports(loop, prober, [this](auto batch) { controller->observe(batch); }),
-              store(loop, n.disk),
-              hooks(*story.runbook_),
-              streams(*story.net_, loop, n.model->cluster.self, n.model->cluster.nodes.size()),
-              cluster(n.model->cluster),
-              peers(loop, streams, cluster,
-                    {[this](NodeIndex from, const VoteMessage& m) { controller->told(from, m); },
-                     [this](NodeIndex node, const PeerState& is) { controller->peer(node, is); },
-                     [this]() -> const Engine& { return controller->engine(); },
-                     [this](const std::string& id, const std::string& text) {
-                         controller->alarm(id, Severity::warning, text);
-                     },
-                     "simulated", [this](const Command& c) { return controller->command(c); },
-                     [this] { return right.token(); },
-                     [this](std::uint64_t token) { right.hear_of(token); }}),
-              shared(*story.etcd_, loop, n.eye.home->name),
-              records(loop, shared,
-                      {[this]() -> const Engine& { return controller->engine(); },
-                       [this, &n](const VoteMessage& m) { controller->told(n.model->cluster.self, m); },
-                       [this](const std::string& problem) { controller->records_answer(problem.empty()); }}),
-              right(
-                  loop, hooks, n.name + std::to_string(++n.starts), n.disk.restored().token,
-                  {[this, &n]() -> daemon::SharedStore* { return n.model->cluster.etcd ? &shared : nullptr; },
-                   [&n] { return n.name; },
-                   [this](const std::string& s) { return controller->engine().locks_of(s, loop.now()); },
-                   [this](auto done) { records.refresh(std::move(done)); },
-                   [this](const HookRequest& r) { return controller->engine().wants(r, loop.now()); },
-                   [this](std::uint64_t token) { controller->keep_token(token); },
-                   [this](const std::string& why) { records.not_written(why); }}) {
-            daemon::Outlets out;
-            out.publish = [&](auto changed, const Engine& engine, std::uint64_t generation) {
-                for (const ServiceIndex s : changed) {
-                    const Service& service = engine.model().services[s];
-                    const AnswerPlan& plan = engine.plan(s);
-                    if (auto wrong = malformed(plan, service, engine.model()); !wrong.empty())
-                        story.problems_ += n.name + " " + service.title() + ": " + wrong + "\n";
-                    n.answers[service.title()].add(story.now(), plan, service, engine.model(), generation);
-                }
-            };
-            out.happened = [&](const auto& what) { n.journal.push_back({story.now(), what}); };
-            out.votes = [this, &n](VoteMessage m) {
-                if (m.has_records() && n.model->cluster.etcd) records.changed();
-                peers.tell(std::move(m));
-            };
-            out.members = [this](auto all) {
-                if (cluster) peers.members(all);
-            };
-            controller.emplace(loop, reports, store, right, std::move(out), n.model, n.disk.restored());
-            shared.cut = n.no_etcd;
-            hooks.begins = [&](const Service& service, const HookRequest& request) {
-                if (story.invariants_)
-                    story.invariants_->hook_begins(story.views(), n.model->cluster.self, service, request);
-            };
-            controller->start();
-            if (cluster) peers.start();
-            if (n.model->cluster.etcd) records.start();
-        }
-        SimLoop loop;
-        SimProber prober;
-        probes::PushDesk reports;
-        SimStore store;
-        SimHooks hooks;
-        SimStreams streams;
-        fairway::Cluster cluster;
-        daemon::Peers peers;
-        SimSharedStore shared;
-        daemon::SharedRecords records;
-        daemon::RunbookRight right;
-        std::optional<daemon::Controller> controller;
-    };
+    struct Process;
 
     std::string name;
+    NodeIndex machine = 0; ///< its number in the story and in the net
+    std::vector<Stands> listed;
+    std::string yaml, file; ///< without and with `cluster`
     ModelPtr model;
     Eye eye;
     Disk disk;
@@ -117,19 +57,154 @@ struct ClusterStory::Node {
     std::vector<Entry> journal;
     std::unique_ptr<Process> process;
     bool down = false; ///< by hand
-    bool no_etcd = false;
+    bool powered = true, no_etcd = false;
     int starts = 0, disks = 0;
-    std::string yaml;
-    Moment awake_since{};
+    Moment started{}, awake_since{};
+};
+
+struct ClusterStory::Node::Process {
+    /// As Neighbours::Parts in the daemon: a reload that changes `cluster` replaces all of it.
+    struct Links {
+        Links(Process& p, const fairway::Cluster& c)
+            : cluster(c),
+              streams(*p.story.net_, p.loop, c.self, p.machines(c)),
+              peers(p.loop, streams, cluster, p.peer_callbacks()),
+              shared(*p.story.etcd_, p.loop, p.n.eye.home->name),
+              records(p.loop, shared,
+                      {[&p]() -> const Engine& { return p.controller->engine(); },
+                       [&p, self = c.self](const VoteMessage& m) { p.controller->told(self, m); },
+                       [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); }}) {
+            shared.cut = p.n.no_etcd || !p.n.eye.uplink;
+        }
+        void start() {
+            peers.start();
+            if (cluster.etcd) records.start();
+        }
+        const fairway::Cluster cluster;
+        SimStreams streams;
+        daemon::Peers peers;
+        SimSharedStore shared;
+        daemon::SharedRecords records;
+    };
+
+    Process(ClusterStory& s, Node& node)
+        : story(s),
+          n(node),
+          loop(story.time_, story_begins + n.stepped, Instant(story.random_.between(0s, 24h))),
+          prober(
+              loop, *story.world_, n.eye, story.random_.fork(),
+              [this](auto batch) { controller->observe(batch); },
+              [this](const auto& seen) { controller->resolved(seen); }),
+          reports(loop, prober, [this](auto batch) { controller->observe(batch); }),
+          store(loop, n.disk),
+          hooks(*story.runbook_,
+                {n.name, [&s, &node](const std::string& site) { return hook_reaches(s, node, site); }}),
+          right(loop, hooks, n.name + std::to_string(++n.starts), n.disk.restored().token,
+                right_callbacks()) {
+        if (n.model->cluster) links.emplace(*this, n.model->cluster);
+        controller.emplace(loop, reports, store, right, outlets(), n.model, n.disk.restored());
+        hooks.begins = [this](const Service& service, const HookRequest& request) {
+            if (story.invariants_) story.invariants_->hook_begins(story.views(), n.machine, service, request);
+        };
+        controller->start();
+        if (links) links->start();
+    }
+
+    /// In the order of Adoption::reload().
+    void reload() {
+        if (links && links->cluster != n.model->cluster) {
+            const Moment written = links->shared.written;
+            links.emplace(*this, n.model->cluster);
+            links->shared.written = written;
+            links->peers.members(controller->engine().members());
+            links->start();
+        }
+        controller->reload(n.model);
+    }
+
+    static bool hook_reaches(const ClusterStory& story, const Node& n, const std::string& site) {
+        if (site == n.eye.home->name) return true;
+        return !site.empty() && n.eye.uplink && story.world_->connected(n.eye.home->name, site);
+    }
+
+    std::vector<NodeIndex> machines(const fairway::Cluster& cluster) const {
+        std::vector<NodeIndex> all;
+        for (const ClusterNode& listed : cluster.nodes) all.push_back(story.node(listed.name).machine);
+        return all;
+    }
+
+    daemon::Peers::Callbacks peer_callbacks() {
+        return {[this](NodeIndex from, const VoteMessage& m) { controller->told(from, m); },
+                [this](NodeIndex node, const PeerState& is) { controller->peer(node, is); },
+                [this]() -> const Engine& { return controller->engine(); },
+                [this](const std::string& id, const std::string& text) {
+                    controller->alarm(id, Severity::warning, text);
+                },
+                "simulated",
+                [this](const Command& c) { return controller->command(c); },
+                [this] { return right.token(); },
+                [this](std::uint64_t token) { right.hear_of(token); }};
+    }
+
+    daemon::RunbookRight::Callbacks right_callbacks() {
+        return {[this]() -> daemon::SharedStore* {
+                    return links && links->cluster.etcd ? &links->shared : nullptr;
+                },
+                [this] { return n.name; },
+                [this](const std::string& s) { return controller->engine().locks_of(s, loop.now()); },
+                [this](auto done) { links->records.refresh(std::move(done)); },
+                [this](const HookRequest& r) { return controller->engine().wants(r, loop.now()); },
+                [this](std::uint64_t token) { controller->keep_token(token); },
+                [this](const std::string& why) { links->records.not_written(why); }};
+    }
+
+    daemon::Outlets outlets() {
+        daemon::Outlets out;
+        out.publish = [this](auto changed, const Engine& engine, std::uint64_t generation) {
+            const std::optional<Model> renamed = with_first_names(engine.model(), *story.world_);
+            for (const ServiceIndex s : changed)
+                publish(engine.plan(s), engine.model().services[s], renamed ? *renamed : engine.model(),
+                        generation);
+        };
+        out.happened = [this](const auto& what) { n.journal.push_back({story.now(), what}); };
+        out.votes = [this](VoteMessage m) {
+            if (!links) return;
+            if (m.has_records() && links->cluster.etcd) links->records.changed();
+            links->peers.tell(std::move(m));
+        };
+        out.members = [this](auto all) {
+            if (links) links->peers.members(all);
+        };
+        return out;
+    }
+
+    void publish(const AnswerPlan& plan, const Service& service, const Model& model,
+                 std::uint64_t generation) {
+        const std::string title = service.title();
+        if (auto wrong = malformed(plan, service, model); !wrong.empty())
+            story.problems_ += n.name + " " + title + ": " + wrong + "\n";
+        n.answers[title].add(story.now(), plan, service, model, generation);
+        if (story.answered) story.answered(n.name, title, n.answers[title].now().text);
+    }
+
+    ClusterStory& story;
+    Node& n;
+    SimLoop loop;
+    SimProber prober;
+    probes::PushDesk reports;
+    SimStore store;
+    SimHooks hooks;
+    std::optional<Links> links;
+    daemon::RunbookRight right;
+    std::optional<daemon::Controller> controller;
 };
 
 ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, const std::string& more,
                            std::uint64_t seed)
-    : stands_(std::move(nodes)), random_(seed) {
-    std::ranges::sort(stands_, {}, &Stands::node);
-    cluster_yaml_ = cluster_text(stands_, more);
-    yaml_ = yaml + cluster_yaml_;
-    auto outside = std::make_shared<Model>(*model_of(stands_.front(), yaml));
+    : random_(seed), more_(more) {
+    std::ranges::sort(nodes, {}, &Stands::node);
+    yaml_ = yaml + cluster_text(nodes, more);
+    auto outside = std::make_shared<Model>(*load_story(node_text(nodes.front()) + yaml_));
     outside->node.datacenter.reset();
     model_ = outside;
     world_ = std::make_unique<World>(time_, model_);
@@ -137,17 +212,12 @@ ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, c
     net_ = std::make_unique<Net>(
         time_, [this](NodeIndex a, NodeIndex b) { return reaches(a, b); }, seed);
     std::vector<std::string> members;
-    for (const Datacenter& d : model_->datacenters)
-        if (members.size() < 3) members.push_back(d.name);
+    for (const Datacenter& d : model_->datacenters) members.push_back(d.name);
+    for (const Stands& s : nodes)
+        if (!std::ranges::count(members, s.datacenter)) members.push_back(s.datacenter);
+    members.resize(std::min<std::size_t>(members.size(), 3));
     etcd_ = std::make_unique<SimEtcd>(*world_, members, seed);
-    for (const Stands& s : stands_) {
-        auto n = std::make_unique<Node>();
-        n->name = s.node;
-        n->model = model_of(s, yaml);
-        n->yaml = yaml;
-        n->eye = {.home = &world_->add_site(s.datacenter), .by_lines = true};
-        nodes_.push_back(std::move(n));
-    }
+    for (const Stands& s : nodes) add(s.node, yaml, nodes);
     invariants_.emplace(time_, *world_, *runbook_);
 }
 
@@ -158,29 +228,48 @@ ClusterStory::~ClusterStory() {
 
 void ClusterStory::without_cluster() {
     without_invariants();
-    cluster_yaml_.clear();
-    for (std::size_t n = 0; n < nodes_.size(); ++n) nodes_[n]->model = model_of(stands_[n], nodes_[n]->yaml);
+    clustered_ = false;
+    for (auto& n : nodes_) configure(*n, n->yaml, n->listed);
 }
 
-ModelPtr ClusterStory::model_of(const Stands& s, const std::string& yaml) const {
-    return load_story("node: {name: " + s.node + (s.runbook ? ", runbook: true" : "") + "}\n" + yaml +
-                      cluster_yaml_);
+ClusterStory::Node& ClusterStory::add(const std::string& name, const std::string& yaml,
+                                      std::vector<Stands> listed) {
+    stands_.push_back(*std::ranges::find(listed, name, &Stands::node));
+    Node& n = *nodes_.emplace_back(std::make_unique<Node>());
+    n.name = name;
+    n.machine = static_cast<NodeIndex>(nodes_.size() - 1);
+    n.eye = {.home = &world_->add_site(world_->first_name(stands_.back().datacenter)), .by_lines = true};
+    configure(n, yaml, std::move(listed));
+    return n;
+}
+
+void ClusterStory::configure(Node& n, const std::string& yaml, std::vector<Stands> listed) {
+    n.yaml = yaml;
+    n.listed = std::move(listed);
+    n.file = yaml + (clustered_ ? cluster_text(n.listed, more_) : "");
+    n.model = load_story(node_text(*std::ranges::find(n.listed, n.name, &Stands::node)) + n.file);
+    world_->build(*n.model);
+}
+
+void ClusterStory::end_process(Node& n) {
+    if (n.process && (hooks_end_with_process || !n.powered)) runbook_->interrupt(n.name, random_.chance(0.5));
+    n.process.reset();
 }
 
 std::vector<NodeView> ClusterStory::views() const {
     std::vector<NodeView> all;
     all.reserve(nodes_.size());
     for (const auto& n : nodes_) {
-        all.push_back({n->name, n->yaml, n->answers, n->journal, n->disks, n->awake_since});
+        all.push_back({n->name, n->file, n->answers, n->journal, n->disks, n->awake_since});
         if (!n->process || now() < n->awake_since) continue;
         NodeView& view = all.back();
         view.controller = &*n->process->controller;
         view.clock = n->process->loop.now();
-        view.wrote_to_etcd = n->process->shared.written;
+        view.wrote_to_etcd = n->process->links->shared.written;
         for (std::size_t other = 0; other < nodes_.size(); ++other)
             view.hears[other] =
-                nodes_[other] == n || (n->process->peers.hears(nodes_[other]->name) &&
-                                       net_->stands(static_cast<NodeIndex>(other), n->model->cluster.self));
+                nodes_[other] == n || (n->process->links->peers.hears(nodes_[other]->name) &&
+                                       net_->stands(static_cast<NodeIndex>(other), n->machine));
     }
     return all;
 }
@@ -193,7 +282,7 @@ bool ClusterStory::lives(const Node& n) const { return !n.down && n.eye.home->al
 
 bool ClusterStory::reaches(NodeIndex from, NodeIndex to) const {
     const Eye &a = nodes_[from]->eye, &b = nodes_[to]->eye;
-    if (now() < nodes_[to]->awake_since) return false;
+    if (now() < nodes_[to]->awake_since || !nodes_[from]->powered || !nodes_[to]->powered) return false;
     if (net_->private_link) return a.home->alive && b.home->alive;
     return a.uplink && b.uplink && world_->connected(a.home->name, b.home->name);
 }
@@ -201,7 +290,7 @@ bool ClusterStory::reaches(NodeIndex from, NodeIndex to) const {
 void ClusterStory::runs(Duration d) {
     for (auto& n : nodes_) {
         if (n->process || !lives(*n)) continue;
-        n->awake_since = now();
+        n->started = n->awake_since = now();
         n->process = std::make_unique<Node::Process>(*this, *n);
     }
     const Moment end = now() + d;
@@ -219,8 +308,9 @@ ClusterStory::Node& ClusterStory::node(const std::string& name) const {
 }
 
 const Service& ClusterStory::service(const std::string& label) const {
-    for (const Service& s : model_->services)
-        if (s.title().starts_with(label + ".")) return s;
+    for (const auto& n : nodes_)
+        for (const Service& s : n->model->services)
+            if (s.title().starts_with(label + ".")) return s;
     throw std::out_of_range("no service " + label);
 }
 
@@ -230,7 +320,7 @@ Moment ClusterStory::kill(const std::string& site) {
     world_->site(site).alive = false;
     world_->settle();
     for (auto& n : nodes_)
-        if (n->eye.home->name == site) n->process.reset();
+        if (n->eye.home->name == site) end_process(*n);
     return now();
 }
 
@@ -266,17 +356,39 @@ Moment ClusterStory::mend_streams() { return net_->cut.clear(), now(); }
 
 Moment ClusterStory::kill_node(const std::string& name) {
     node(name).down = true;
-    node(name).process.reset();
+    end_process(node(name));
     return now();
 }
 
 Moment ClusterStory::stop_node(const std::string& name) {
-    if (auto& p = node(name).process) p->peers.say_goodbye();
+    if (auto& p = node(name).process; p && p->links) p->links->peers.say_goodbye();
     time_.run_until(now() + 50ms);
     return kill_node(name);
 }
 
-Moment ClusterStory::start_node(const std::string& name) { return node(name).down = false, now(); }
+Moment ClusterStory::start_node(const std::string& name) {
+    node(name).down = false;
+    node(name).powered = true;
+    return now();
+}
+
+Moment ClusterStory::power_off(const std::string& name) {
+    node(name).powered = false;
+    return kill_node(name);
+}
+
+Moment ClusterStory::cut_off(const std::string& name, bool cut) {
+    node(name).eye.uplink = !cut;
+    return cut_from_etcd(name, node(name).no_etcd);
+}
+
+Moment ClusterStory::cut_streams_of(const std::string& name, bool cut) {
+    const NodeIndex own = node(name).machine;
+    for (NodeIndex other = 0; other < fairway::Cluster::most_nodes; ++other)
+        for (const auto& way : {std::pair(own, other), std::pair(other, own)})
+            cut ? void(net_->cut.insert(way)) : void(net_->cut.erase(way));
+    return now();
+}
 
 Moment ClusterStory::stall_node(const std::string& name, Duration d) {
     Node& n = node(name);
@@ -295,11 +407,18 @@ void ClusterStory::failed_upgrade(const std::string& name, const std::function<v
 }
 
 Moment ClusterStory::reload(const std::string& name, const std::string& yaml) {
+    return reload(name, yaml, node(name).listed);
+}
+
+Moment ClusterStory::reload(const std::string& name, const std::string& yaml, std::vector<Stands> nodes) {
     Node& n = node(name);
-    n.model = model_of(stands_[n.model->cluster.self], yaml);
-    n.yaml = yaml;
-    if (n.process) n.process->controller->reload(n.model);
+    configure(n, yaml, std::move(nodes));
+    if (n.process) n.process->reload();
     return now();
+}
+
+void ClusterStory::add_node(const std::string& name, const std::string& yaml, std::vector<Stands> nodes) {
+    add(name, yaml, std::move(nodes)).down = true;
 }
 
 Moment ClusterStory::target(const std::string& name, const Sight& says) {
@@ -316,6 +435,10 @@ Moment ClusterStory::target_works(const std::string& name) {
     return now();
 }
 
+Moment ClusterStory::target_works_for(const std::string& who, const std::string& name) {
+    return node(who).eye.says.erase(name), now();
+}
+
 Moment ClusterStory::references(const Sight& says) {
     for (Target* t : world_->targets("")) t->says = says;
     return now();
@@ -328,7 +451,7 @@ void ClusterStory::lose_disk(const std::string& name) {
 
 Moment ClusterStory::cut_from_etcd(const std::string& name, bool cut) {
     node(name).no_etcd = cut;
-    if (auto& p = node(name).process) p->shared.cut = cut;
+    if (auto& p = node(name).process; p && p->links) p->links->shared.cut = cut || !node(name).eye.uplink;
     return now();
 }
 
@@ -348,11 +471,11 @@ CommandResult ClusterStory::command(const std::string& who, decltype(Command::wh
         const std::vector<Override> before(p.controller->engine().overrides().begin(),
                                            p.controller->engine().overrides().end());
         CommandResult result = p.controller->command(c);
-        if (invariants_) invariants_->commanded(views()[p.cluster.self], before);
+        if (invariants_) invariants_->commanded(views()[p.n.machine], before);
         return result;
     }
     std::optional<CommandResult> came;
-    p.peers.order(*in_charge, c, [&](CommandResult r) { came = std::move(r); });
+    p.links->peers.order(*in_charge, c, [&](CommandResult r) { came = std::move(r); });
     while (!came) time_.run_until(now() + 10ms);
     return *came;
 }
@@ -394,6 +517,24 @@ std::vector<std::string> ClusterStory::running() const {
         if (n->process) all.push_back(n->name);
     return all;
 }
+
+std::optional<Moment> ClusterStory::running_since(const std::string& name) const {
+    const Node& n = node(name);
+    return n.process ? std::optional(n.started) : std::nullopt;
+}
+
+bool ClusterStory::linked(const std::string& one, const std::string& other) const {
+    const Node &a = node(one), &b = node(other);
+    return a.process && b.process && a.model->cluster.find(other) && b.model->cluster.find(one) &&
+           net_->stands(a.machine, b.machine) && net_->stands(b.machine, a.machine);
+}
+
+bool ClusterStory::reaches_etcd(const std::string& name) const {
+    const Node& n = node(name);
+    return n.model->cluster.etcd && !n.no_etcd && n.eye.uplink && etcd_->answers(n.eye.home->name);
+}
+
+const Model& ClusterStory::model(const std::string& name) const { return *node(name).model; }
 
 std::string ClusterStory::answers(const std::string& who, const std::string& label) const {
     const auto found = node(who).answers.find(service(label).title());

@@ -27,7 +27,7 @@ struct Stands {
     bool witness = false, runbook = false;
 };
 
-/// One more line of the cluster's mapping: it has an etcd, with a member in each of the first three sites.
+/// One more line of the cluster's mapping: it has an etcd, with a member in each of the first three places.
 inline const std::string with_etcd =
     "etcd: {endpoints: [\"http://10.1.0.9:2379\", \"http://10.2.0.9:2379\", \"http://10.3.0.9:2379\"]}";
 
@@ -44,6 +44,11 @@ class ClusterStory {
     /// Takes `cluster:` out of the configurations before the nodes start. A benchmark compares with that.
     void without_cluster();
     Moment now() const { return time_.now(); }
+    /// As with the real daemon. Otherwise a hook outlives a process that is stopped or killed.
+    bool hooks_end_with_process = false;
+    /// It is called whenever a node publishes an answer.
+    std::function<void(const std::string& node, const std::string& service, const std::string& answer)>
+        answered;
 
     // ---- what happens; each returns the moment
     Moment kill(const std::string& site); ///< all that is in it, name servers included
@@ -57,16 +62,29 @@ class ClusterStory {
     Moment kill_node(const std::string& node); ///< its process
     Moment stop_node(const std::string& node); ///< in order: it says goodbye
     Moment start_node(const std::string& node);
+    /// Unlike kill_node(), it closes no connection, and the node's hooks end. start_node() switches it on.
+    Moment power_off(const std::string& node);
+    /// The node reaches nothing but the targets in its own site.
+    Moment cut_off(const std::string& node, bool cut = true);
+    /// Between this node and all others, and nothing else.
+    Moment cut_streams_of(const std::string& node, bool cut = true);
     /// The process gets no processor for so long, like one in a suspended virtual machine.
     Moment stall_node(const std::string& node, Duration d);
     /// The node holds still for a new process, which fails after `meanwhile`.
     void failed_upgrade(const std::string& node, const std::function<void()>& meanwhile);
     /// `yaml` is as in the constructor.
     Moment reload(const std::string& node, const std::string& yaml);
+    /// The same with another list of nodes. Each of them must have been in the constructor or in add_node().
+    Moment reload(const std::string& node, const std::string& yaml, std::vector<Stands> nodes);
+    /// A machine with an empty disk and its own list of nodes. It is off until start_node().
+    void add_node(const std::string& node, const std::string& yaml, std::vector<Stands> nodes);
+    /// Configurations may call the site `name` from now on. Answers and hooks are told with its first name.
+    void rename(const std::string& site, const std::string& name) { world_->rename(site, name); }
     Moment target(const std::string& name, const Sight& says); ///< to everybody
     Moment target_for(const std::string& node, const std::string& name,
                       const Sight& says);         ///< to one node alone
     Moment target_works(const std::string& name); ///< for everybody again
+    Moment target_works_for(const std::string& node, const std::string& name);
     Moment references(const Sight& says);
     void step_clock(const std::string& node, Duration by);
     void lose_disk(const std::string& node); ///< while it does not run
@@ -103,6 +121,12 @@ class ClusterStory {
     std::string alarm(const std::string& node, const std::string& id) const; ///< its text; empty: none
     std::string journal() const;
     std::vector<std::string> running() const;
+    /// When the node's process began; empty: it does not run.
+    std::optional<Moment> running_since(const std::string& node) const;
+    /// Both run, each lists the other, and the line between them stands.
+    bool linked(const std::string& a, const std::string& b) const;
+    bool reaches_etcd(const std::string& node) const;
+    const Model& model(const std::string& node) const; ///< its own configuration
     const std::vector<Stands>& stands() const { return stands_; }
     /// Returns what has broken an invariant so far. The end of the story does not report it again.
     std::string take_problems();
@@ -110,13 +134,15 @@ class ClusterStory {
   private:
     struct Node;
     Node& node(const std::string& name) const;
-    ModelPtr model_of(const Stands& node, const std::string& yaml) const;
+    Node& add(const std::string& name, const std::string& yaml, std::vector<Stands> listed);
+    void configure(Node& n, const std::string& yaml, std::vector<Stands> listed);
+    void end_process(Node& n);
     std::vector<NodeView> views() const;
     const Service& service(const std::string& label) const;
     bool lives(const Node& n) const;
     bool reaches(NodeIndex from, NodeIndex to) const;
 
-    std::vector<Stands> stands_; ///< by NodeIndex
+    std::vector<Stands> stands_; ///< by the net's numbers
     Timeline time_;
     ModelPtr model_;
     std::unique_ptr<World> world_;
@@ -126,7 +152,8 @@ class ClusterStory {
     Random random_;
     std::vector<std::unique_ptr<Node>> nodes_;
     std::optional<ClusterInvariants> invariants_;
-    std::string problems_, yaml_, cluster_yaml_;
+    std::string problems_, yaml_, more_;
+    bool clustered_ = true;
 };
 
 } // namespace fairway::sim

@@ -16,12 +16,12 @@ constexpr Duration right_lasts = 2s;
 /// A hook begins up to 3 s after its reason was judged, and the invariants look once a second.
 constexpr Duration news_arrive = 4s;
 
-bool hears_most_places(const NodeView& node) {
-    const auto& nodes = node.controller->engine().model().cluster.nodes;
+bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {
     std::set<std::string_view> all, heard;
-    for (std::size_t n = 0; n < nodes.size(); ++n) {
-        all.insert(nodes[n].datacenter);
-        if (node.hears[n]) heard.insert(nodes[n].datacenter);
+    for (const ClusterNode& listed : node.controller->engine().model().cluster.nodes) {
+        all.insert(listed.datacenter);
+        const auto n = std::ranges::find_if(nodes, [&](const NodeView& v) { return v.name == listed.name; });
+        if (node.hears[static_cast<std::size_t>(n - nodes.begin())]) heard.insert(listed.datacenter);
     }
     return all.size() >= 3 && 2 * heard.size() > all.size();
 }
@@ -34,10 +34,10 @@ bool may_differ(const NodeView& node) {
 }
 
 /// The node has found the application and a primary in this site three times in a row, so the others know it.
-bool sees_primary_well(const NodeView& node, const std::string& site) {
+bool sees_primary_well(const NodeView& node, const World& world, const std::string& site) {
     bool primary = false;
     for (const MemberReport& m : node.controller->report().members) {
-        if (m.datacenter != site) continue;
+        if (world.first_name(m.datacenter) != site) continue;
         if (!m.last || m.passes < 3 || m.last->outcome != Outcome::pass) return false;
         primary |= m.last->facts.role == Role::primary;
     }
@@ -70,7 +70,7 @@ void ClusterInvariants::check(Nodes nodes) {
         if (past.entries != node.journal.size()) check_terms(node, past);
         check_journal(node, past);
         check_overrides(node, past);
-        check_answers(node);
+        check_answers(node, nodes);
         for (const NodeView& other : nodes.subspan(n + 1))
             if (other.controller && other.hears == node.hears) check_equal(node, other);
     }
@@ -128,7 +128,7 @@ void ClusterInvariants::check_overrides(const NodeView& node, Past& past) {
     }
 }
 
-void ClusterInvariants::check_answers(const NodeView& node) {
+void ClusterInvariants::check_answers(const NodeView& node, Nodes nodes) {
     const Engine& engine = node.controller->engine();
     const auto any_dead = std::ranges::any_of(world_.sites(), [](auto& site) { return !site.second.alive; });
     for (const auto& [title, answers] : node.answers) {
@@ -136,7 +136,7 @@ void ClusterInvariants::check_answers(const NodeView& node) {
         if (answer.plan.undecided) must_end(3, 2s, node.name + " lets the queries for " + title + " wait");
         else if (answer.text == "SERVFAIL" || answer.text == "NODATA")
             broken(3, node.name + " answers " + answer.text + " for " + title);
-        if (!any_dead || !engine.overrides().empty() || !hears_most_places(node)) continue;
+        if (!any_dead || !engine.overrides().empty() || !hears_most_places(node, nodes)) continue;
         const Service& service = engine.model().services[*engine.model().find_titled(title)];
         if (service.stateful || !service.hooks.empty()) continue; // It may wait for a person.
         for (const auto& [name, site] : world_.sites())
@@ -169,10 +169,11 @@ void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& se
     const auto running = node.controller->report().services[*model.find_titled(service.title())].running;
     const bool by_itself = !running || running->operator_name.empty();
     if (!by_itself || (request.step != Hook::Step::fence && request.step != Hook::Step::promote)) return;
-    if (!world_.database(request.from).takes_writes()) return;
+    const std::string& from = world_.first_name(request.from);
+    if (!world_.database(from).takes_writes()) return;
     for (std::size_t n = 0; n < nodes.size(); ++n)
         if (time_.now() - pasts_[node.name].not_heard[n] > news_arrive && nodes[n].controller &&
-            sees_primary_well(nodes[n], request.from))
+            sees_primary_well(nodes[n], world_, from))
             broken(13, what + " begins although " + nodes[n].name + " sees the primary well");
 }
 

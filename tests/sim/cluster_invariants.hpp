@@ -24,7 +24,8 @@ struct NodeView {
     const daemon::Controller* controller = nullptr;
     Now clock{};
     Moment wrote_to_etcd{};
-    /// The set includes the node itself, and nobody whose line has just been cut.
+    /// By the story's numbers of the nodes. It includes the node itself, and nobody whose line has just been
+    /// cut.
     std::bitset<fairway::Cluster::most_nodes> hears{};
 };
 
@@ -62,7 +63,7 @@ class ClusterInvariants {
     void check_journal(const NodeView& node, Past& past);
     void check_terms(const NodeView& node, Past& past);
     void check_overrides(const NodeView& node, Past& past);
-    void check_answers(const NodeView& node);
+    void check_answers(const NodeView& node, Nodes nodes);
     void check_equal(const NodeView& a, const NodeView& b);
     /// The invariant is broken if every check finds this for longer than `allowed`.
     void must_end(int invariant, Duration allowed, const std::string& what);

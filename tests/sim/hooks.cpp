@@ -48,38 +48,69 @@ std::string Runbook::collisions() const {
 }
 
 void Runbook::start(const Hook& hook, const Service& service, const policies::HookRequest& request,
-                    std::function<void(policies::HookResult)> told) {
+                    std::function<void(policies::HookResult)> told, Origin origin) {
     runs_.push_back({.begun = time_.now(),
                      .step = request.step,
                      .service = service.name.to_string(),
                      .id = request.switch_id,
-                     .from = request.from,
-                     .to = request.to,
+                     .from = world_.first_name(request.from),
+                     .to = world_.first_name(request.to),
                      .reason = request.reason,
                      .token = request.token,
                      .lag = request.lag,
                      .no_loss = request.no_loss,
-                     .superseded = request.superseded});
+                     .superseded = request.superseded,
+                     .node = origin.node});
     auto program = programs[request.step];
     auto which = runs_.size() - 1;
     bool late = program.hangs || program.takes > hook.timeout;
     if (request.step == Hook::Step::failback && !verifies && !late && program.failure.empty())
-        step_down(world_.cluster_of(service), request.from);
-    auto end = [this, which, late, program, service, timeout = hook.timeout, told = std::move(told)] {
-        std::string wrong = late ? "timed out after " + fairway::to_string(timeout) : program.failure;
-        if (wrong.empty()) wrong = carry_out(service, runs_[which]);
-        auto& run = runs_[which];
-        run.ended = time_.now();
-        run.ok = wrong.empty();
-        told({.service = run.service,
+        step_down(world_.cluster_of(service), runs_[which].from);
+    jobs_.emplace(which, Job{service, program, std::move(origin), std::move(told)});
+    time_.at(time_.now() + (late ? hook.timeout : program.takes),
+             [this, which, wrong = late ? "timed out after " + fairway::to_string(hook.timeout) : ""] {
+                 if (jobs_.contains(which)) finish(which, wrong);
+             });
+    if (begun) begun(runs_[which]);
+}
+
+void Runbook::finish(std::size_t which, std::string wrong) {
+    const Job job = std::move(jobs_.extract(which).mapped());
+    Run& run = runs_[which];
+    if (wrong.empty()) wrong = job.program.failure;
+    if (wrong.empty()) wrong = unreached(job, run);
+    if (wrong.empty() && !job.program.lies) wrong = carry_out(job.service, run);
+    run.ended = time_.now();
+    run.ok = wrong.empty();
+    if (ended) ended(run);
+    if (run.interrupted) return;
+    job.told({.service = run.service,
               .switch_id = run.id,
               .step = run.step,
               .ok = run.ok,
               .detail = wrong,
               .refused = wrong.starts_with("exit status 113"),
-              .warning = program.warning});
-    };
-    time_.at(time_.now() + (late ? hook.timeout : program.takes), std::move(end));
+              .warning = job.program.warning});
+}
+
+void Runbook::interrupt(const std::string& node, bool takes_effect) {
+    for (std::size_t which = 0; which < runs_.size(); ++which) {
+        if (!jobs_.contains(which) || runs_[which].node != node) continue;
+        runs_[which].interrupted = true;
+        finish(which, takes_effect && !jobs_.at(which).program.hangs ? "" : "killed");
+    }
+}
+
+/// A fence that reaches the new site can switch the old one off from there.
+std::string Runbook::unreached(const Job& job, const Run& run) const {
+    if (!verifies || !job.origin.reaches) return {};
+    const bool from = job.origin.reaches(run.from), to = job.origin.reaches(run.to);
+    switch (run.step) {
+    case Hook::Step::fence: return from || (to && !run.no_loss) ? "" : "exit status 1: no route to host";
+    case Hook::Step::rejoin: return from && to ? "" : "exit status 113: no route to host";
+    case Hook::Step::unfence: return from ? "" : "exit status 1: no route to host";
+    default: return to ? "" : "exit status 1: no route to host";
+    }
 }
 
 bool Runbook::reaches(const std::string& site) const {
@@ -157,10 +188,12 @@ std::string Runbook::carry_out(const Service& service, const Run& run) {
 
 void SimHooks::run(const Hook& hook, const Service& service, const policies::HookRequest& request,
                    Done done) {
-    runbook_.start(hook, service, request,
-                   [alive = std::weak_ptr(alive_), done = std::move(done)](auto result) {
-                       if (alive.lock()) done(std::move(result));
-                   });
+    runbook_.start(
+        hook, service, request,
+        [alive = std::weak_ptr(alive_), done = std::move(done)](auto result) {
+            if (alive.lock()) done(std::move(result));
+        },
+        origin_);
     if (begins) begins(service, request);
 }
 

@@ -20,6 +20,13 @@ struct Program {
     std::string failure; ///< not empty: it ends with this instead of doing anything
     std::string warning; ///< printed when it succeeds
     bool hangs = false;  ///< until it is killed at its timeout
+    bool lies = false;   ///< it reports success and does nothing
+};
+
+/// The name server that runs a program.
+struct Origin {
+    std::string node;
+    std::function<bool(const std::string& site)> reaches; ///< null: all sites
 };
 
 /// One run of a program, for asserts.
@@ -32,6 +39,8 @@ struct Run {
     std::optional<Moment> ended;
     bool ok = false;
     bool no_loss = false, superseded = false;
+    std::string node;
+    bool interrupted = false; ///< it ended with its node
 };
 
 /// What a promotion by a hook did to the data, as the world knows it.
@@ -61,9 +70,21 @@ class Runbook {
     std::string collisions() const;
 
     void start(const Hook& hook, const Service& service, const policies::HookRequest& request,
-               std::function<void(policies::HookResult)> told);
+               std::function<void(policies::HookResult)> told, Origin origin = {});
+    /// Ends the node's programs now. `takes_effect`: they had already given their command to the database.
+    void interrupt(const std::string& node, bool takes_effect);
+    /// They are called when a program has begun, and when it has ended.
+    std::function<void(const Run&)> begun, ended;
 
   private:
+    struct Job {
+        Service service;
+        Program program;
+        Origin origin;
+        std::function<void(policies::HookResult)> told;
+    };
+    void finish(std::size_t which, std::string wrong);
+    std::string unreached(const Job& job, const Run& run) const;
     std::string carry_out(const Service& service, const Run& run); ///< what went wrong, or nothing
     std::string promote(Cluster& cluster, const Run& run);
     std::string fence(Cluster& cluster, const Run& run);
@@ -74,6 +95,7 @@ class Runbook {
     Timeline& time_;
     World& world_;
     std::vector<Run> runs_;
+    std::map<std::size_t, Job> jobs_; ///< of the runs that have not ended
     std::vector<Promotion> promotions_;
 };
 
@@ -82,7 +104,7 @@ std::string_view to_string(Hook::Step step);
 /// The daemon's end of it: hears how a program ended while its process lives.
 class SimHooks : public daemon::HookRunner {
   public:
-    explicit SimHooks(Runbook& runbook) : runbook_(runbook) {}
+    explicit SimHooks(Runbook& runbook, Origin origin = {}) : runbook_(runbook), origin_(std::move(origin)) {}
     void run(const Hook& hook, const Service& service, const policies::HookRequest& request,
              Done done) override;
     /// It is called for each program that this process has started.
@@ -90,6 +112,7 @@ class SimHooks : public daemon::HookRunner {
 
   private:
     Runbook& runbook_;
+    const Origin origin_;
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -10,6 +10,12 @@ sim_cluster_lib = static_library('sim_cluster', 'drill.cpp', 'net.cpp', 'cluster
   dependencies: [sim_dep, doctest_dep])
 sim_cluster_dep = declare_dependency(link_with: sim_cluster_lib, dependencies: sim_dep)
 
+# Schedules of a cluster's maintenance, and their judges.
+sim_schedules_dep = declare_dependency(dependencies: sim_cluster_dep, link_with: static_library('sim_schedules',
+  'schedules/answer_judge.cpp', 'schedules/configuration.cpp', 'schedules/faults.cpp', 'schedules/hook_judge.cpp', 'schedules/ledger.cpp',
+  'schedules/operator.cpp', 'schedules/recovery_judge.cpp', 'schedules/routine.cpp', 'schedules/schedule.cpp', 'schedules/trial.cpp',
+  dependencies: [sim_cluster_dep, doctest_dep]))
+
 # One scenario a file, named by the rule or the situation that it shows.
 scenarios = files(
   'drills/clock_step.cpp', 'drills/clock_steps.cpp', 'drills/degraded.cpp', 'drills/drill.cpp', 'drills/eventual.cpp',
@@ -33,10 +39,15 @@ scenarios = files(
   'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/votes.cpp',
   'swarm/shrink_test.cpp')
+schedule_scenarios = files('cluster/maintenance_judges.cpp', 'cluster/random_maintenance.cpp')
+scenarios += schedule_scenarios
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)
 endif
-test('sim', executable('sim', scenarios, dependencies: [sim_cluster_dep, unit_dep]), args: '-sfe=*shrink*', suite: 'sim', timeout: 1200)
+test('sim', executable('sim', scenarios, dependencies: [sim_schedules_dep, unit_dep]), args: '-sfe=*shrink*', suite: 'sim', timeout: 1200)
+
+# The schedules alone, for optimized builds in which all scenarios would take minutes to compile.
+executable('schedules', schedule_scenarios, dependencies: [sim_schedules_dep, unit_dep], build_by_default: false)
 
 test('swarm', executable('swarm', 'swarm/main.cpp', dependencies: sim_dep), suite: 'sim', timeout: 1200)
 

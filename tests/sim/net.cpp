@@ -1,5 +1,6 @@
 #include "tests/sim/net.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace fairway::sim {
@@ -7,8 +8,11 @@ namespace fairway::sim {
 void Net::connect(NodeIndex a, NodeIndex b) {
     if (!processes_.contains(a) || !processes_.contains(b) || connections_.contains(pair(a, b))) return;
     if (!stands(a, b) || !stands(b, a)) return;
+    SimStreams &caller = *processes_.at(a), &called = *processes_.at(b);
+    if (!called.listed_as(a)) return;
     connections_[pair(a, b)] = std::make_shared<Connection>();
-    for (const auto& [me, other] : {std::pair(a, b), std::pair(b, a)}) processes_.at(me)->sink_.opened(other);
+    caller.sink_.opened(*caller.listed_as(b));
+    called.sink_.opened(*called.listed_as(a));
 }
 
 void Net::carry(NodeIndex from, NodeIndex to, std::string message) {
@@ -26,7 +30,8 @@ void Net::carry(NodeIndex from, NodeIndex to, std::string message) {
     pipe.last = std::max(pipe.last, timeline_.now() + latency());
     timeline_.at(pipe.last, [this, from, to, weak = std::weak_ptr(c), m = std::move(message)] {
         const auto there = processes_.find(to);
-        if (weak.lock() && there != processes_.end()) there->second->sink_.received(from, m);
+        if (weak.lock() && there != processes_.end())
+            there->second->sink_.received(*there->second->listed_as(from), m);
     });
 }
 
@@ -47,34 +52,44 @@ void Net::close(NodeIndex by, NodeIndex other) {
     if (!stands(by, other)) return; // the other side finds out by itself
     timeline_.at(timeline_.now() + latency(), [this, by, other] {
         const auto there = processes_.find(other);
-        if (there != processes_.end() && !connections_.contains(pair(by, other)))
-            there->second->sink_.ended(by, "the connection was closed");
+        if (there == processes_.end() || connections_.contains(pair(by, other))) return;
+        if (const auto n = there->second->listed_as(by))
+            there->second->sink_.ended(*n, "the connection was closed");
     });
 }
 
-SimStreams::SimStreams(Net& net, Loop& loop, NodeIndex self, std::size_t nodes)
-    : net_(net), loop_(loop), self_(self), nodes_(nodes) {}
+SimStreams::SimStreams(Net& net, Loop& loop, NodeIndex self, std::vector<NodeIndex> machines)
+    : net_(net), loop_(loop), self_(self), machines_(std::move(machines)) {}
 
 SimStreams::~SimStreams() {
-    net_.processes_.erase(self_);
-    for (std::size_t n = 0; n < nodes_; ++n) net_.close(self_, static_cast<NodeIndex>(n));
+    net_.processes_.erase(machines_[self_]);
+    for (const NodeIndex other : machines_) net_.close(machines_[self_], other);
+}
+
+std::optional<NodeIndex> SimStreams::listed_as(NodeIndex machine) const {
+    const auto found = std::ranges::find(machines_, machine);
+    if (found == machines_.end()) return std::nullopt;
+    return static_cast<NodeIndex>(found - machines_.begin());
 }
 
 void SimStreams::open(Sink sink) {
     sink_ = std::move(sink);
-    net_.processes_[self_] = this;
+    net_.processes_[machines_[self_]] = this;
     try_all();
 }
 
 void SimStreams::try_all() {
     trying_ = loop_.after(500ms, [this] {
         const auto spent = std::move(trying_); // alive until we are done: it is what called us
-        for (std::size_t n = self_ + 1u; n < nodes_; ++n) net_.connect(self_, static_cast<NodeIndex>(n));
+        for (std::size_t n = self_ + 1u; n < machines_.size(); ++n)
+            net_.connect(machines_[self_], machines_[n]);
         try_all();
     });
 }
 
-void SimStreams::send(NodeIndex to, std::string message) { net_.carry(self_, to, std::move(message)); }
-void SimStreams::end(NodeIndex with) { net_.close(self_, with); }
+void SimStreams::send(NodeIndex to, std::string message) {
+    net_.carry(machines_[self_], machines_[to], std::move(message));
+}
+void SimStreams::end(NodeIndex with) { net_.close(machines_[self_], machines_[with]); }
 
 } // namespace fairway::sim

@@ -1,5 +1,7 @@
 // The simulated network between name servers: streams that can be cut, one way too, and that deliver late
 // what was held up, as TCP does.
+//
+// The net numbers the machines itself, because the nodes' own lists differ while one is added or removed.
 #pragma once
 
 #include "daemon/cluster/streams.hpp"
@@ -9,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -62,7 +65,8 @@ class Net {
 /// The streams of one process.
 class SimStreams : public daemon::PeerStreams {
   public:
-    SimStreams(Net& net, Loop& loop, NodeIndex self, std::size_t nodes);
+    /// `machines` has the net's number of each node in this process's list, and `self` is an index into it.
+    SimStreams(Net& net, Loop& loop, NodeIndex self, std::vector<NodeIndex> machines);
     ~SimStreams() override;
     void open(Sink sink) override;
     void send(NodeIndex to, std::string message) override;
@@ -71,11 +75,12 @@ class SimStreams : public daemon::PeerStreams {
   private:
     friend class Net;
     void try_all();
+    std::optional<NodeIndex> listed_as(NodeIndex machine) const;
 
     Net& net_;
     Loop& loop_;
     NodeIndex self_;
-    std::size_t nodes_;
+    std::vector<NodeIndex> machines_;
     Sink sink_;
     Loop::HandlePtr trying_;
 };

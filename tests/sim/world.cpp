@@ -39,7 +39,7 @@ World::World(const Timeline& timeline, ModelPtr model) : time_(timeline), model_
         own.home = &sites_.at(model_->datacenters[*home].name);
         own.home->rtt = 1ms;
     }
-    build();
+    build(*model_);
 }
 
 namespace {
@@ -70,18 +70,18 @@ std::vector<std::string> looks_at(const Check& check, CheckIndex index, const En
 
 // What the services' checks look at. PostgreSQL servers of one service are one replicated system, unless they
 // are those of a service before it.
-void World::build() {
-    for (const auto& reference : model_->self_doubt.references) add(reference.to_string(), "");
-    for (const auto& service : model_->services) {
+void World::build(const Model& model) {
+    for (const auto& reference : model.self_doubt.references) add(reference.to_string(), "");
+    for (const auto& service : model.services) {
         Cluster* cluster = nullptr;
         std::set<CheckIndex> checks;
         if (service.application) checks_of(*service.application, checks);
         if (service.stateful) checks_of(*service.stateful, checks);
         for (EndpointIndex e = 0; e < service.endpoints.size(); ++e)
             for (auto index : checks)
-                for (const auto& name : looks_at(*model_->checks[index], index, service.endpoints[e])) {
-                    auto& target = add(name, model_->datacenter_of(service, e).name);
-                    if (std::holds_alternative<PostgresCheck>(model_->checks[index]->kind))
+                for (const auto& name : looks_at(*model.checks[index], index, service.endpoints[e])) {
+                    auto& target = add(name, model.datacenter_of(service, e).name);
+                    if (std::holds_alternative<PostgresCheck>(model.checks[index]->kind))
                         serve(target, cluster);
                 }
         if (cluster) cluster_by_service_[service.name.to_string()] = cluster;
@@ -90,7 +90,7 @@ void World::build() {
 
 Target& World::add(const std::string& name, const std::string& site) {
     auto [at, fresh] = targets_.try_emplace(name);
-    if (fresh) at->second = {.name = name, .site = site.empty() ? nullptr : &sites_.at(site)};
+    if (fresh) at->second = {.name = name, .site = site.empty() ? nullptr : &sites_.at(first_name(site))};
     return at->second;
 }
 
@@ -107,6 +107,11 @@ void World::serve(Target& target, Cluster*& cluster) {
 }
 
 Target& World::aim(const ProbeSpec& spec) { return add(spec.target_text(), spec.datacenter); }
+
+const std::string& World::first_name(const std::string& name) const {
+    const auto found = first_names_.find(name);
+    return found == first_names_.end() ? name : found->second;
+}
 
 Site& World::site(const std::string& name) { return sites_.at(name); }
 Target& World::target(const std::string& name) { return targets_.at(name); }

@@ -86,6 +86,11 @@ class World {
     std::map<std::string, ForeignName> names; ///< others do not exist
     Eye own;                                  ///< of the story's only name server
     Site& add_site(const std::string& name);  ///< a place without services
+    /// Configurations may call the site `name` from now on. The world keeps its first name.
+    void rename(const std::string& site, const std::string& name) { first_names_[name] = site; }
+    const std::string& first_name(const std::string& name) const;
+    /// Adds the targets and databases of a later configuration.
+    void build(const Model& model);
 
     // ---- what probers see
     Target& aim(const ProbeSpec& spec); ///< stable for the life of the world
@@ -98,13 +103,13 @@ class World {
     bool works(const Target& target, Moment when) const; ///< for a client that is nowhere near us
 
   private:
-    void build();
     Target& add(const std::string& name, const std::string& site);
     void serve(Target& target, Cluster*& cluster);
 
     const Timeline& time_;
     ModelPtr model_;
     std::map<std::string, Site> sites_;
+    std::map<std::string, std::string> first_names_;
     std::map<std::string, Target> targets_;
     std::deque<Cluster> clusters_;
     std::map<std::string, Cluster*> cluster_by_service_;
