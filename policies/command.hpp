@@ -130,6 +130,7 @@ struct Rejoin {
     WallTime since{};                      ///< the end of the switch
     std::string failure;                   ///< of the hook, which is not repeated; empty: it has not run
     bool superseded = false;               ///< the switch has promoted `to` itself
+    std::string instance{};                ///< of that switch
 };
 
 struct MemberRecord {

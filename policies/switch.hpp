@@ -97,6 +97,7 @@ struct SwitchEnd {
     bool done = false;
     std::string reason;
     bool aborted = false; ///< by an operator
+    bool of_rejoin = false; ///< it is the rejoin hook after the switch that has ended
     std::string instance{}, from{}, began_for{};
     bool fence_begun = false, promotion_begun = false;
     WallTime started{}, at{};

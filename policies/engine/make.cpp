@@ -11,6 +11,8 @@ namespace {
 
 /// For this long after it was known health is a truth; later it is a hint (L20).
 constexpr Duration health_is_true_for = 60s;
+/// An upgrade hands over within this time.
+constexpr Duration unnoticed_absence = 2s;
 
 MemberId next_id(std::vector<std::int32_t>& slot_of) {
     slot_of.push_back(-1);
@@ -198,6 +200,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
     // A clock that was set back a little is none the worse; one that starts in the past proves nothing.
     auto age = restored.alive ? std::optional(now.wall - *restored.alive) : std::nullopt;
     warm = age && *age > -health_is_true_for && *age < health_is_true_for;
+    votes.was_away = !age || *age > unnoticed_absence;
     if (age) await_clock(*age, now);
     recall_names(restored);
     std::unordered_map<std::string, const StoredService*> written;

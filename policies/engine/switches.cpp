@@ -83,10 +83,11 @@ void Engine::State::take_ends(ServiceIndex index, const SharedDocument& document
     ServiceState& s = services[index];
     const std::string title = model->services[index].title();
     const std::size_t told = out.transitions.size();
+    const std::uint64_t latest = s.ends.empty() ? 0 : s.ends.back().serial;
     for (SwitchEnd& end : ends_in(document.body)) {
         rename(end.from, other_names), rename(end.to, other_names);
         if (!keep_end(s.ends, end)) continue;
-        if (end.serial == s.ends.back().serial) s.last_switch = end;
+        if (!end.of_rejoin && end.serial >= latest) s.last_switch = end;
         out.transitions.push_back({.change = Change::switch_recorded,
                                    .service = title,
                                    .datacenter = end.to,
@@ -193,7 +194,11 @@ void Engine::State::tell_switches(VoteMessage& all, Now now) const {
 void Engine::State::report_switches(Report& r, Now now) const {
     for (const auto& [service, elsewhere] : votes.switches) {
         const auto index = model->find_titled(service);
-        if (!index || !votes.hears(elsewhere.node) || r.services[*index].running) continue;
+        if (!index || r.services[*index].running) continue;
+        // With an etcd a switch outlives its node, because another one takes it over.
+        const bool open =
+            votes.cluster.etcd && void_reason(elsewhere.is, services[*index], context(*index, now)).empty();
+        if (!votes.hears(elsewhere.node) && !open) continue;
         const std::string& node = votes.cluster.nodes[elsewhere.node].name;
         r.services[*index].running = elsewhere.is;
         r.services[*index].running_on = node;
@@ -236,7 +241,7 @@ bool Engine::wants(const HookRequest& request, Now now) const {
         return w.id == request.switch_id && !foremost(blockers(GateStep::lock, w, {s, c, {}}));
     };
     if (request.step != Hook::Step::rejoin) return s.running && passes(*s.running);
-    return s.rejoin && seat(s, c) != c.endpoint_in(s.rejoin->datacenter) &&
+    return s.rejoin && !has_ended(*s.rejoin, s) && seat(s, c) != c.endpoint_in(s.rejoin->datacenter) &&
            passes({.id = s.rejoin->switch_id});
 }
 

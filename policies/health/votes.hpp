@@ -129,6 +129,7 @@ struct Assembly {
     Instant asks_until{};
     /// Another node or the etcd has answered since the start.
     bool informed = false;
+    bool was_away = false; ///< long enough before this start to have missed a move or a drain
 
     /// This node has just started, and not every other node and the etcd have told their records yet.
     bool asks(Instant now) const;

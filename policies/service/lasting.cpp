@@ -65,6 +65,7 @@ template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
     a("began_for", s.began_for);
     a("done", s.done);
     a("aborted", s.aborted);
+    a("of_rejoin", s.of_rejoin);
     a("reason", s.reason);
     a("fence_begun", s.fence_begun);
     a("promotion_begun", s.promotion_begun);
@@ -88,6 +89,7 @@ template<class A, Is<Rejoin> S> void describe(A& a, S& s) {
     a("since", s.since);
     a("failure", s.failure);
     a("superseded", s.superseded);
+    a("instance", s.instance);
 }
 
 template<class A, Is<FaultRecord> S> void describe(A& a, S& s) {

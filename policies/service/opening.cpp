@@ -76,6 +76,14 @@ bool was_answered(const Turn& t, EndpointIndex e) {
 /// Whether it goes on from something that was answered a moment ago.
 bool goes_on(const ServiceState& s) { return s.keeps_plan || (s.warm && s.was_served); }
 
+/// The other name servers may know of a move or a drain (L27). After a short absence one of them is enough.
+bool awaits_others(const Turn& t) {
+    const Assembly* votes = t.c.votes;
+    if (!votes || t.s.keeps_plan || t.c.now.mono >= votes->asks_until) return false;
+    if (votes->claims.contains(t.c.service.title())) return true;
+    return goes_on(t.s) ? votes->was_away && !votes->informed : votes->asks(t.c.now.mono);
+}
+
 /// The place that an active/passive service has comes first.
 std::vector<EndpointIndex> ranking(const Turn& t) {
     std::vector<EndpointIndex> order;
@@ -288,8 +296,7 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
 
 void open_service(Turn& t, bool claim_confirmed) {
     if (t.s.served) return;
-    // The other name servers may know of a move or a drain (L27).
-    if (t.c.votes && !goes_on(t.s) && t.c.votes->asks(t.c.now.mono)) return t.due(t.c.votes->asks_until);
+    if (awaits_others(t)) return t.due(t.c.votes->asks_until);
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it
     // either.
     const bool known_before = t.c.now.mono == t.s.born && !t.s.kept;
@@ -336,7 +343,7 @@ AnswerPlan opening_plan(Turn& t) {
         plan = plan_of(t, chosen.empty() ? remembered(t) : chosen);
     }
     const Instant until = t.s.born + waits_for;
-    plan.undecided = !goes_on(t.s) && t.c.now.mono < until;
+    plan.undecided = (!goes_on(t.s) || awaits_others(t)) && t.c.now.mono < until;
     if (plan.undecided) t.due(until);
     return plan;
 }

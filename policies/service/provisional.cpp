@@ -32,21 +32,13 @@ bool is_backed(const ServiceState& s, const ServiceContext& c, EndpointIndex to)
 bool review_provisional(LatchDecision& d, const ServiceState& s, const ServiceContext& c) {
     if (!s.provisional) return false;
     const EndpointIndex agreed = s.provisional->agreed;
-    const EndpointState& there = s.endpoints[agreed];
-    if (!c.votes) {
-        d.confirmed = true;
-    } else if (s.provisional->refuted && movable_here(there)) {
+    if (c.votes && s.provisional->refuted && movable_here(s.endpoints[agreed]))
         d.move = {agreed, Change::failback,
                   "the other name servers have kept it in " + c.datacenter(agreed) + ", which is healthy",
                   false};
-    } else {
-        // A site that only waits out its hold-down here is not down for the others.
-        const bool out =
-            there.excluded || (!s.provisional->refuted && there.readiness == Readiness::unready &&
-                               c.now.mono >= first_votes_due(c, agreed));
-        d.confirmed = (out && is_left_by_all(s, c, agreed)) ||
-                      c.votes->are_majority(s.backers | only(c.votes->self())) || hears_older_node(*c.votes);
-    }
+    else // Nodes that find the agreed place down move the service themselves.
+        d.confirmed = !c.votes || c.votes->are_majority(s.backers | only(c.votes->self())) ||
+                      hears_older_node(*c.votes);
     return d.move.has_value();
 }
 

@@ -5,6 +5,7 @@
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/standbys.hpp"
+#include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 
 #include <algorithm>
@@ -46,6 +47,14 @@ void end(Turn& t, std::string reason) {
     t.noted = true;
 }
 
+/// The latest switch has left this site and was completed by another node, which brings the site back.
+bool is_owed_by_another(const Turn& t, EndpointIndex e) {
+    const auto last =
+        std::find_if(t.s.ends.rbegin(), t.s.ends.rend(), [](auto& end) { return !end.of_rejoin; });
+    return last != t.s.ends.rend() && last->done && last->from == t.datacenter(e) &&
+           last->node != t.c.model.node.name;
+}
+
 /// One site is waited for at a time. One that an earlier switch left takes the place if it is back first.
 void take_owed_rejoin(Turn& t) {
     if (!t.s.followed || !t.c.service.hooks.contains(Hook::Step::rejoin)) return;
@@ -53,10 +62,13 @@ void take_owed_rejoin(Turn& t) {
     if (t.s.running && t.s.running->promotion_begun &&
         t.datacenter(t.s.followed->endpoint) == t.s.running->from)
         t.noted |= !std::exchange(t.s.endpoints[t.s.followed->endpoint].owes_rejoin, true);
-    if (t.s.running || std::ranges::any_of(t.s.endpoints, &EndpointState::promoted)) return;
+    if (t.s.running || switch_elsewhere(t.s, t.c) ||
+        std::ranges::any_of(t.s.endpoints, &EndpointState::promoted))
+        return;
+    if (t.c.votes && t.c.votes->asks(t.c.now.mono)) return t.due(t.c.votes->asks_until);
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
-        t.noted |= !state.superseded && std::exchange(state.owes_rejoin, false);
+        t.noted |= (!state.superseded || is_owed_by_another(t, e)) && std::exchange(state.owes_rejoin, false);
         if (!state.owes_rejoin || t.s.rejoin_running) continue;
         t.due(t.c.now.mono + looks_again_after);
         const auto awaited = t.s.rejoin ? t.c.endpoint_in(t.s.rejoin->datacenter) : std::nullopt;
@@ -119,20 +131,22 @@ void await_rejoin(Turn& t, const Switch& done) {
     if (!t.c.service.hooks.contains(Hook::Step::rejoin) || done.from.empty()) return;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
         t.s.endpoints[e].owes_rejoin = t.s.endpoints[e].superseded && t.datacenter(e) != done.from;
-    t.s.rejoin = Rejoin{done.id, done.from, done.to, t.c.now.wall, "", done.promotion_begun};
+    t.s.rejoin = Rejoin{done.id, done.from, done.to, t.c.now.wall, "", done.promotion_begun, done.instance};
     t.s.rejoin_running = false;
     t.noted = true;
 }
 
 void run_rejoin(Turn& t) {
     review_relaxed(t);
-    if (const Rejoin* left = t.s.rejoin || t.s.running ? nullptr : rejoin_left_behind(t.s, t.c)) {
+    if (const Rejoin* left = t.s.rejoin || t.s.running ? nullptr : rejoin_left_behind(t.s, t.c);
+        left && !has_ended(*left, t.s)) {
         t.s.rejoin = *left;
         t.noted = true;
     }
     take_owed_rejoin(t);
     if (!t.s.rejoin || t.s.rejoin_running) return;
-    if (rejoined_elsewhere(t.c, *t.s.rejoin)) { // two have it after one of them was away
+    if (rejoined_elsewhere(t.c, *t.s.rejoin) ||
+        has_ended(*t.s.rejoin, t.s)) { // two have it after one of them was away
         t.s.rejoin.reset();
         t.noted = true;
         return;
@@ -186,6 +200,15 @@ Transition rejoin_ended(ServiceState& s, const Service& service, const HookResul
                                         : as_sentence("the rejoin hook failed: " + result.detail) +
                                               " It is not repeated",
                     .decided = now.mono};
+    if (result.ok)
+        s.ends_untold.push_back({.id = s.rejoin->switch_id,
+                                 .to = s.rejoin->to,
+                                 .done = true,
+                                 .reason = said.reason,
+                                 .of_rejoin = true,
+                                 .instance = s.rejoin->instance,
+                                 .from = s.rejoin->datacenter,
+                                 .at = now.wall});
     if (result.ok) s.rejoin.reset();
     else s.rejoin->failure = result.detail.empty() ? "it failed" : result.detail;
     return said;

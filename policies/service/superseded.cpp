@@ -13,7 +13,10 @@ bool has_rejoined(const MemberState& m, const Followed& followed, Instant since)
     const Observation& last = m.health.last;
     const Facts& f = last.facts;
     const bool passes = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
-    if (!passes || last.begun < since || f.role != Role::standby || f.receives == false) return false;
+    // Patroni reports no connection for a standby that follows an archive, whose position grows all the same.
+    const bool follows =
+        f.receives != false || (m.replication.testimony && m.replication.testimony->after >= since);
+    if (!passes || last.begun < since || f.role != Role::standby || !follows) return false;
     if (!f.system.empty() && !followed.system.empty() && f.system != followed.system) return false;
     if (!reports_position(m.spec, f)) return true;
     if (f.epoch && followed.epoch && *f.epoch < *followed.epoch) return false;

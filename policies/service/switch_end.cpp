@@ -86,9 +86,16 @@ const SwitchEnd* ended_by(const Switch& w, const ServiceState& s) {
         // primary.
         const bool further =
             (w.fence_begun && !end.fence_begun) || (w.promotion_begun && !end.promotion_begun);
-        return !w.instance.empty() && end.instance == w.instance && (end.done || end.aborted || !further);
+        return !end.of_rejoin && !w.instance.empty() && end.instance == w.instance &&
+               (end.done || end.aborted || !further);
     });
     return found == s.ends.end() ? nullptr : &*found;
+}
+
+bool has_ended(const Rejoin& rejoin, const ServiceState& s) {
+    return !rejoin.instance.empty() && std::ranges::any_of(s.ends, [&](const SwitchEnd& end) {
+        return end.of_rejoin && end.instance == rejoin.instance;
+    });
 }
 
 std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c) {
@@ -115,6 +122,9 @@ void drop_void_switch(Turn& t) {
 }
 
 std::string account_of(const SwitchEnd& end) {
+    if (end.of_rejoin)
+        return "after switch " + end.id + ", " + fairway::to_string(end.at) + " " + end.node + ": " +
+               end.reason;
     std::string text = "switch " + end.id + " began at " + fairway::to_string(end.started) + ": " +
                        as_sentence(end.began_for);
     for (const std::string& line : end.trail) text += " " + line + (line.ends_with('.') ? "" : ".");

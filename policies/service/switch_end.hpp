@@ -25,6 +25,9 @@ bool keep_end(std::vector<SwitchEnd>& ends, SwitchEnd end);
 /// The shared end that makes this copy of a switch void; null: there is none.
 const SwitchEnd* ended_by(const Switch& w, const ServiceState& s);
 
+/// Some node has run the rejoin hook with success.
+bool has_ended(const Rejoin& rejoin, const ServiceState& s);
+
 /// Why the switch must not continue on any node; empty: it may.
 std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c);
 

@@ -50,7 +50,7 @@ def _(world):
     equal([r["step"] for r in world.hooks.runs()], ["prepare", "after_failover"], "the hooks")
     equal(world.hooks.runs()[0]["left"], "6", "FAIRWAY_SECONDS_LEFT")
     world.hooks.check_one_at_a_time()
-    check("hook" not in world.nodes["ns1"].ctl("history", "--kind", "hook"), "ns1 in east has run none")
+    check("prepare" not in world.nodes["ns1"].ctl("history", "--kind", "hook"), "ns1 in east has run none")
     world.web["east"].start()
 
 

@@ -32,7 +32,7 @@ scenarios = files(
   'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/votes.cpp',
-  'swarm/shrink_test.cpp')
+  'swarm/shrink_test.cpp', 'cluster/maintenance.cpp')
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)
 endif

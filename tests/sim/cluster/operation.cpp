@@ -365,6 +365,6 @@ TEST_CASE("L28: a person is asked about an interrupted fence whose reason cannot
     CHECK(s.runbook().text() == "fence east");
     CHECK(s.alarm("ns3", "approval").find("was interrupted") != std::string::npos);
     REQUIRE(s.approve("ns1", s.runbook().runs().front().id).accepted);
-    s.runs(20s);
+    s.runs(22s); // the interrupted fence keeps its lock for 17 s
     CHECK(all_answer(s, "shop") == "west");
 }

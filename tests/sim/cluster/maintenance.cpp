@@ -1,0 +1,432 @@
+// Routine work on a cluster, alone and together with a failure (G3 to G6 and G8).
+#include "tests/sim/cluster.hpp"
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace maintenance {
+namespace {
+
+using fairway::Hook;
+using fairway::policies::Abort;
+using fairway::policies::EndOverride;
+using fairway::policies::Move;
+using fairway::policies::Override;
+using fairway::policies::SetOverride;
+
+const std::vector<Stands> nodes{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
+const std::string shop = "shop.gtm.example.com", web_east = "10.1.0.1:8080";
+const std::string manual = ordered("east, west, eu") + "failback: manual\n";
+const std::string all_hooks =
+    follow +
+    "failover: automatic\n"
+    "hooks: {prepare: {exec: [/srv/prepare], timeout: 10s}, fence: {exec: [/srv/fence], timeout: 10s}, "
+    "promote: {exec: [/srv/promote], timeout: 10s}, rejoin: {exec: [/srv/rejoin], timeout: 10s}}\n";
+
+std::string with(std::string text, const std::string& old, const std::string& by) {
+    for (auto at = text.find(old); at != std::string::npos; at = text.find(old, at + by.size()))
+        text.replace(at, old.size(), by);
+    return text;
+}
+
+/// The answer of all nodes that run, or each node's if they differ.
+std::string served(const ClusterStory& s, const std::string& service) {
+    if (s.equal(service)) return s.answers(s.running().front(), service);
+    std::string each;
+    for (const std::string& n : s.running()) each += n + ": " + s.answers(n, service) + " ";
+    return each;
+}
+
+void run_until_hooks(ClusterStory& s, std::size_t begun) {
+    const auto limit = s.now() + 2min;
+    while (s.runbook().runs().size() < begun && s.now() < limit) s.runs(100ms);
+    REQUIRE(s.runbook().runs().size() == begun);
+    s.runs(200ms);
+}
+
+std::string off(const ClusterStory& s, const std::string& node) {
+    return s.report(node).services.front().automatic_off;
+}
+
+/// The lines of the journal that have all these words.
+std::size_t lines_with(const ClusterStory& s, std::initializer_list<std::string_view> words) {
+    std::istringstream journal(s.journal());
+    std::size_t found = 0;
+    for (std::string line; std::getline(journal, line);)
+        found +=
+            std::ranges::all_of(words, [&](std::string_view w) { return line.find(w) != std::string::npos; });
+    return found;
+}
+
+void freeze(ClusterStory& s, const std::string& node) {
+    REQUIRE(s.command(node, SetOverride{.reason = "audit", .kind = Override::Kind::freeze}).accepted);
+    s.runs(2s);
+}
+
+} // namespace
+
+TEST_CASE("L28: a node that returns does not replay a switch that has ended") {
+    ClusterStory s{sites(3, {{"shop", all_hooks}}), nodes, with_etcd};
+    s.runs(30s);
+    REQUIRE(s.command("ns1", Move{shop, "west"}).accepted);
+    run_until_hooks(s, 1);
+    s.kill_node("ns2");
+    s.runs(1s);
+    CHECK(s.report("ns1").services[0].running.has_value());
+    SUBCASE("it was completed, and the service was moved back") {
+        s.runs(2min);
+        REQUIRE(served(s, "shop") == "west");
+        REQUIRE(s.command("ns1", Move{shop, "east"}).accepted);
+        s.runs(2min);
+    }
+    SUBCASE("it was aborted") {
+        s.runbook().programs[Hook::Step::prepare].failure = "exit status 1";
+        s.runs(30s);
+        REQUIRE(s.command("ns1", Abort{shop}).accepted);
+        s.runbook().programs[Hook::Step::prepare].failure.clear();
+        s.runs(5s);
+        SUBCASE("the other nodes know it") {}
+        SUBCASE("only etcd knows it") { s.cut_streams(); }
+        SUBCASE("etcd has forgotten it") { s.etcd().restore({}); }
+    }
+    const auto back = s.start_node("ns2");
+    s.runs(1min);
+    INFO(s.journal());
+    CHECK(s.runbook().text(back) == "");
+    CHECK(served(s, "shop") == "east");
+    CHECK_FALSE(s.report("ns2").services[0].running.has_value());
+}
+
+TEST_CASE("L28: a switch is void after the primary has left and returned, although nobody knows its end") {
+    const std::vector<Stands> sole{{"ns1", "east"}, {"ns2", "west", false, true}, {"ns3", "eu"}};
+    ClusterStory s{sites(3, {{"shop", all_hooks}}), sole};
+    s.runs(30s);
+    REQUIRE(s.command("ns1", Move{shop, "west"}).accepted);
+    run_until_hooks(s, 1);
+    s.kill_node("ns2");
+    bool overtaken = true;
+    SUBCASE("an operator has moved it twice") {
+        for (const auto& [from, to] : {std::pair("east", "west"), std::pair("west", "east")}) {
+            s.world().database(from).steps_down();
+            s.world().database(to).promote();
+            s.runs(15s);
+        }
+    }
+    SUBCASE("nothing has happened, so the sole runbook node resumes") { overtaken = false, s.runs(20s); }
+    const auto back = s.start_node("ns2");
+    s.runs(1min);
+    INFO(s.journal());
+    CHECK(s.runbook().text(back) == (overtaken ? "" : "prepare west, fence east, promote west, rejoin east"));
+}
+
+TEST_CASE("L28: a node that returns does not repeat a rejoin that another one has completed") {
+    ClusterStory s{sites(3, {{"shop", all_hooks}}), nodes, with_etcd};
+    s.runs(30s);
+    REQUIRE(s.command("ns1", Move{shop, "west"}).accepted);
+    run_until_hooks(s, 4);
+    s.kill_node("ns2");
+    s.runs(25s);
+    const auto back = s.start_node("ns2");
+    s.runs(1min);
+    INFO(s.journal());
+    CHECK(s.runbook().text(back) == "");
+}
+
+TEST_CASE("L28: one vote on a changed check fences nothing and moves nobody else") {
+    const std::string before = sites(3, {{"shop", automatic}, {"mail", manual}});
+    ClusterStory s{before, nodes, with_etcd};
+    s.runs(30s);
+    s.reload("ns2", with(before, "/healthz", "/ready"));
+    s.runs(10s);
+    s.target_for("ns2", web_east, saying::refused());
+    s.runs(3min);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "");
+    CHECK(served(s, "mail") == "ns1: east ns2: west ns3: east ");
+    s.target_works(web_east);
+    s.runs(2min);
+    CHECK(served(s, "mail") == "east");
+    CHECK(s.alarm("ns2", "approval") == "");
+}
+
+TEST_CASE("L28: a site that is shut down in order fails over as fast as one that dies") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(30s);
+    s.stop_node("ns1");
+    s.runs(1s);
+    s.kill("east");
+    s.runs(15s);
+    INFO(s.journal());
+    CHECK(served(s, "shop") == "west");
+}
+
+TEST_CASE("L28: the restart of the only node that reaches the primary fences nothing") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(30s);
+    for (const char* n : {"ns2", "ns3"}) s.target_for(n, db_east, saying::refused());
+    s.runs(90s);
+    s.stop_node("ns1");
+    s.runs(20s);
+    s.start_node("ns1");
+    s.runs(2min);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "");
+}
+
+TEST_CASE("L28: the next able node runs the hooks") {
+    const std::string yaml = sites(3, {{"shop", automatic}});
+    ClusterStory s{yaml, nodes, with_etcd};
+    s.runs(30s);
+    SUBCASE("the first in line does not reach etcd") { s.cut_from_etcd("ns2"), s.runs(10s); }
+    SUBCASE("it loses etcd with the site") { s.cut_from_etcd("ns2"); }
+    SUBCASE("it has a freeze of its own") {
+        REQUIRE(
+            s.command("ns2", SetOverride{.reason = "x", .kind = Override::Kind::freeze, .this_node = true})
+                .accepted);
+    }
+    SUBCASE("its configuration has no hooks yet") {
+        s.reload("ns2", sites(3, {{"shop", follow}})), s.runs(5s);
+    }
+    s.kill("east");
+    s.runs(30s);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "fence east, promote west");
+    CHECK(s.answers("ns3", "shop") == "west");
+}
+
+TEST_CASE("L28: a waiting switch is handed to a node that reaches etcd") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(30s);
+    for (const char* n : {"ns2", "ns3"}) s.cut_from_etcd(n);
+    s.kill("east");
+    s.runs(1min);
+    REQUIRE(s.runbook().text() == "");
+    s.cut_from_etcd("ns3", false);
+    s.runs(20s);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "fence east, promote west");
+    CHECK(s.alarm("ns2", "approval") == "");
+}
+
+TEST_CASE("L28: a witness runs no hook, and a node in the site that is left runs an approved switch") {
+    ClusterStory s{sites(2, {{"shop", automatic}}),
+                   {{"eye", "cloud", true}, {"ns1", "east"}, {"ns2", "west"}},
+                   "etcd: {endpoints: [\"http://10.9.0.9:2379\"]}"};
+    s.runs(30s);
+    s.kill_node("ns2");
+    s.world().database("east").crash();
+    s.runs(2min);
+    INFO(s.journal());
+    REQUIRE(s.runbook().text() == "");
+    const auto waiting = s.report("eye").services[0];
+    REQUIRE(waiting.running.has_value());
+    CHECK(waiting.running_on == "ns1");
+    bool approved = true;
+    SUBCASE("that node runs") {}
+    SUBCASE("only the witness is left") { approved = false, s.kill_node("ns1"), s.runs(20s); }
+    CHECK(s.approve("eye", waiting.running->id).accepted == approved);
+    s.runs(20s);
+    CHECK(s.runbook().text() == (approved ? "fence east, promote west" : ""));
+}
+
+TEST_CASE("L28: without an etcd another node than the runbook's needs --without-cluster") {
+    const std::vector<Stands> sole{{"ns1", "east"}, {"ns2", "west", false, true}, {"ns3", "eu"}};
+    ClusterStory s{sites(3, {{"shop", automatic}}), sole};
+    s.runs(30s);
+    s.kill_node("ns2");
+    s.world().database("east").crash();
+    s.runs(2min);
+    INFO(s.journal());
+    const auto waiting = s.report("ns3").services[0].running;
+    REQUIRE(waiting.has_value());
+    CHECK_FALSE(s.approve("ns3", waiting->id).accepted);
+    CHECK(s.approve("ns3", waiting->id, true).accepted);
+    s.runs(20s);
+    CHECK(s.runbook().text() == "fence east, promote west");
+}
+
+TEST_CASE("G6: the status promises a failover only if the surviving nodes could run it") {
+    const std::string yaml = sites(3, {{"shop", automatic}});
+    ClusterStory s{yaml, nodes, with_etcd};
+    s.runs(30s);
+    std::string why;
+    SUBCASE("all is well") {}
+    SUBCASE("the node in the primary's site is off") { s.kill_node("ns1"); }
+    SUBCASE("this node does not reach etcd") { s.cut_from_etcd("ns2"); }
+    SUBCASE("another node is off") { s.kill_node("ns3"), why = "Without ns3"; }
+    SUBCASE("another node has just been stopped") { s.stop_node("ns3"), why = "Without ns3"; }
+    SUBCASE("no survivor reaches etcd") { s.cut_from_etcd("ns2"), s.cut_from_etcd("ns3"), why = "etcd"; }
+    SUBCASE("a check differs") {
+        s.reload("ns3", with(yaml, "/healthz", "/ready")), why = "no vote from ns3";
+    }
+    s.runs(10s);
+    INFO(s.journal());
+    CHECK(off(s, "ns2").empty() == why.empty());
+    CHECK(off(s, "ns2").find(why) != std::string::npos);
+    CHECK(s.report("ns2").cluster->runners.front().node.empty() == !why.empty());
+    s.kill("east");
+    s.runs(30s);
+    CHECK(s.runbook().text() == (why.empty() ? "fence east, promote west" : ""));
+}
+
+TEST_CASE("L28: nodes with different services of one database take the same lock") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(30s);
+    s.reload("ns3", sites(3, {{"app", automatic}, {"shop", automatic}}));
+    s.runs(10s);
+    s.cut_streams();
+    s.runs(10s);
+    s.runbook().programs[Hook::Step::fence].takes = 5s;
+    REQUIRE(s.failover("ns2", "shop", "west").accepted);
+    REQUIRE(s.command("ns3", fairway::policies::Failover{"app.gtm.example.com", "west"}).accepted);
+    s.runs(1min);
+    INFO(s.journal());
+    const auto& runs = s.runbook().runs();
+    REQUIRE(runs.size() >= 2);
+    for (std::size_t i = 1; i < runs.size(); ++i) CHECK(runs[i].begun >= runs[i - 1].ended.value());
+    CHECK(s.etcd().value("runbook/" + shop) != ""); // as release f05b147 takes it
+}
+
+TEST_CASE("L27: what a node moves while it is cut off does not move the majority") {
+    for (const bool refuses : {false, true}) {
+        CAPTURE(refuses);
+        ClusterStory s{sites(3, {{"mail", manual}}, with_references), nodes, with_etcd};
+        s.runs(30s);
+        const auto begin = s.now();
+        for (const auto other : std::array<fairway::NodeIndex, 2>{0, 2})
+            s.net().cut.insert({1, other}), s.net().cut.insert({other, 1});
+        s.runs(4s);
+        s.target_for("ns2", web_east, refuses ? saying::refused() : saying::nothing());
+        s.runs(20s);
+        INFO(s.journal());
+        REQUIRE(served(s, "mail") == "ns1: east ns2: west ns3: east ");
+        s.target_works(web_east);
+        s.mend_streams();
+        s.runs(5s);
+        CHECK(served(s, "mail") == "east");
+        CHECK(s.count("ns1", Change::plan_changed, begin) + s.count("ns3", Change::plan_changed, begin) == 0);
+    }
+}
+
+TEST_CASE("L27: a move counts for all if no majority was running") {
+    ClusterStory s{sites(3, {{"mail", manual}}, with_references), nodes};
+    s.runs(30s);
+    s.kill_node("ns3");
+    s.kill("east");
+    s.runs(2min);
+    REQUIRE(served(s, "mail") == "west");
+    s.revive("east");
+    s.start_node("ns3");
+    s.runs(2min);
+    INFO(s.journal());
+    CHECK(served(s, "mail") == "west");
+    s.kill_node("ns2");
+    s.kill_node("ns3"), s.lose_disk("ns3"), s.start_node("ns3");
+    s.runs(20s);
+    CHECK(served(s, "mail") == "west");
+}
+
+TEST_CASE("L27: a drain with --this-node moves no other node, and ends without a trace") {
+    ClusterStory s{sites(3, {{"mail", manual}}), nodes, with_etcd};
+    s.runs(30s);
+    REQUIRE(s.drain("ns2", "", "east", true).accepted);
+    s.runs(10s);
+    CHECK(served(s, "mail") == "ns1: east ns2: west ns3: east ");
+    REQUIRE(s.undrain("ns2", "", "east").accepted);
+    s.runs(5s);
+    CHECK(served(s, "mail") == "east");
+}
+
+TEST_CASE("L27: a node that starts under a freeze serves the frozen answers") {
+    ClusterStory s{sites(3, {{"all", weighted}, {"mail", manual}}), nodes, with_etcd};
+    s.runs(30s);
+    bool others_run = true;
+    SUBCASE("it has an empty disk") { s.kill_node("ns3"), s.lose_disk("ns3"); }
+    SUBCASE("it was stopped before the freeze") { s.stop_node("ns3"); }
+    SUBCASE("only etcd is there") { s.kill_node("ns3"), s.lose_disk("ns3"), others_run = false; }
+    s.runs(5s);
+    freeze(s, "ns1");
+    REQUIRE(s.command("ns1", SetOverride{.scope = {"", "eu"}, .reason = "fire"}, true).accepted);
+    s.target(web_east, saying::refused());
+    s.runs(20s);
+    if (!others_run) s.kill_node("ns1"), s.kill_node("ns2");
+    s.start_node("ns3");
+    s.runs(20s);
+    INFO(s.journal());
+    CHECK(served(s, "all") == "east+west");
+    CHECK(served(s, "mail") == "east");
+    REQUIRE(s.command("ns3", EndOverride{.kind = Override::Kind::freeze}).accepted);
+    s.runs(5s);
+    CHECK(served(s, "all") == "west");
+}
+
+TEST_CASE(
+    "L27: a drain and a place hold while a datacenter is renamed node by node, and on a replaced node") {
+    for (const bool by_restart : {false, true}) {
+        CAPTURE(by_restart);
+        const std::string before = sites(3, {{"all", weighted}, {"mail", manual}});
+        const std::string after = with(with(before, "eu", "frankfurt"), "west", "denver");
+        ClusterStory s{before, nodes, with_etcd};
+        const auto roll_out = [&](const std::string& node) {
+            if (by_restart) s.stop_node(node);
+            s.reload(node, after);
+            s.start_node(node);
+            s.runs(10s);
+        };
+        s.runs(30s);
+        REQUIRE(s.failover("ns1", "mail", "west").accepted);
+        s.runs(5s);
+        roll_out("ns1");
+        SUBCASE("it is given under the old name") { REQUIRE(s.drain("ns2", "", "eu").accepted); }
+        SUBCASE("it is given under the new name") { REQUIRE(s.drain("ns1", "", "frankfurt").accepted); }
+        s.runs(2s);
+        INFO(s.journal());
+        CHECK(served(s, "all") == "ns1: denver+east ns2: east+west ns3: east+west ");
+        roll_out("ns2"), roll_out("ns3");
+        for (const char* n : {"ns1", "ns2", "ns3"}) s.kill_node(n);
+        s.lose_disk("ns3"), s.start_node("ns3");
+        s.runs(10s);
+        CHECK(served(s, "all") == "denver+east");
+        CHECK(served(s, "mail") == "denver");
+    }
+}
+
+TEST_CASE("L13, L27: a replaced node knows which primary was superseded") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(30s);
+    s.kill("east");
+    s.runs(30s);
+    REQUIRE(served(s, "shop") == "west");
+    s.lose_disk("ns1");
+    s.revive("east");
+    s.runs(10s);
+    for (const char* n : {"ns2", "ns3"}) s.kill_node(n);
+    s.runs(5s);
+    CHECK(s.command("ns1", Move{shop, "east", true}).message.find("has not rejoined") != std::string::npos);
+}
+
+TEST_CASE("L28: every node's history has the steps and the approver of a switch, and who ended a drain") {
+    ClusterStory s{sites(3, {{"shop", by_approval}, {"stats", weighted}}), nodes, with_etcd};
+    s.runs(30s);
+    REQUIRE(s.drain("ns2", "stats", "eu").accepted);
+    s.runs(2s);
+    REQUIRE(s.undrain("ns2", "stats", "eu").accepted);
+    s.kill("east");
+    s.runs(1min);
+    REQUIRE(s.approve("ns3", s.report("ns3").services[0].running.value().id).accepted);
+    s.runs(30s);
+    s.kill_node("ns2");
+    s.revive("east");
+    s.runs(1min);
+    INFO(s.journal());
+    for (const char* node : {"ns1 switch-recorded", "ns3 switch-recorded"})
+        CHECK(lines_with(s, {node, "ns2: it was approved by ana", "ns2: the fence hook succeeded",
+                             "ns2: the promote hook succeeded", "2026-11-20T07:01"}) == 1);
+    CHECK(lines_with(s, {"ns3 override-ended", "by ana"}) == 1);
+}
+
+} // namespace maintenance
