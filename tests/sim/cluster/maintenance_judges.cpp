@@ -4,6 +4,7 @@
 using namespace fairway::sim;
 using namespace fairway::sim::schedules;
 using namespace std::chrono_literals;
+using fairway::Duration;
 using fairway::Hook;
 namespace policies = fairway::policies;
 

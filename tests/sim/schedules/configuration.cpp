@@ -39,7 +39,8 @@ std::string Configuration::yaml() const {
         order += (order.empty() ? "" : ", ") + name_of(site);
     }
     for (const std::string step : {"prepare", "fence", "promote", "unfence", "rejoin"})
-        steps += "      " + step + ": {exec: [/srv/" + step + "], timeout: 4s}\n";
+        if (step != "prepare" || setup.prepares)
+            steps += "      " + step + ": {exec: [/srv/" + step + "], timeout: 4s}\n";
     const std::string follows = "    policy: {type: active_passive, follow: primary}\n"
                                 "    application: web\n    stateful: db\n    failover: " +
                                 std::string(setup.automatic ? "automatic" : "approval") + "\n    hooks:\n" +

@@ -53,13 +53,14 @@ void Trial::set_override(const Event& e) {
         return policies::Scope{service, drains ? files_.at(n).name_of(site) : ""};
     };
     const std::string text = std::string(to_string(e.kind)) + " of " + scope_on(*node).to_string();
+    const auto release = [drains, this] { drains ? answers_.undrained() : answers_.thawed(); };
+    drains ? answers_.drained(site) : answers_.frozen();
     if (!command(*node, text,
                  policies::SetOverride{.scope = scope_on(*node), .reason = "work", .kind = kind}))
-        return;
+        return release();
     if (service.empty()) disturb();
-    drains ? answers_.drained(site) : answers_.frozen();
     after(e.lasts, [=, this] {
-        drains ? answers_.undrained() : answers_.thawed();
+        release();
         if (const auto n = console(""))
             command(*n, "end of " + text, policies::EndOverride{scope_on(*n), kind});
     });

@@ -8,7 +8,7 @@ namespace {
 
 /// An older fault is not a second one, because status has had the time to notice it.
 constexpr Duration detection = 9s;
-constexpr Duration probe_interval = 2s;
+constexpr Duration probe_interval = 2s, probe_timeout = 2s;
 
 } // namespace
 
@@ -34,8 +34,11 @@ bool RecoveryJudge::writes_resumed() const {
 void RecoveryJudge::look() {
     if (!promise_) return;
     if (ledger_.disturbed > promise_->loss - detection) return promise_.reset();
-    // docs/guarantees.md, "Time to resume writes", with prepare, fence and promote, and without the TTL.
-    const Duration limit = detection + 2 * probe_interval + 3 * ledger_.setup.hooks_take;
+    // docs/guarantees.md, "Time to resume writes", without the TTL. After prepare the silent site is probed
+    // again: the probe under way times out, and then a new one.
+    const Duration hook = ledger_.setup.hooks_take;
+    const Duration limit =
+        detection + 2 * probe_interval + 2 * hook + (ledger_.setup.prepares ? hook + 2 * probe_timeout : 0s);
     const bool resumed = writes_resumed();
     if (!resumed && ledger_.now() - promise_->loss < limit) return;
     ++ledger_.counts["G6: writes resume in time"];

@@ -43,7 +43,7 @@ class Draw {
         if (!s.etcd) s.nodes[s.nodes.back().witness ? 1 : one_of({0u, 1u, 1u, 2u, 2u})].runbook = true;
         s.automatic = random_.chance(0.85);
         s.lag = one_of<Duration>({2ms, 2ms, 1500ms});
-        s.hooks_take = random_.between(300ms, 2500ms);
+        s.hooks_take = 100ms * static_cast<int>(3 + random_.below(23));
         s.operator_visits = random_.between(4s, 20s);
     }
 
@@ -104,6 +104,7 @@ class Draw {
     /// For G6: during routine work, or when status has had time to notice a fault of the cluster.
     void primary_site_dies() {
         s_.setup.automatic = true;
+        s_.setup.prepares = random_.chance(0.3);
         add(event(one_of({site_loss, site_loss, site_shutdown}), 0s, 0s, 22s, 40s));
         const auto before = random_.below(10);
         if (before < 5) add(work(-15s, 4s));

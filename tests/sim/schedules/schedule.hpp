@@ -9,6 +9,7 @@ struct Setup {
     int sites = 3; ///< with a database: east, which has the primary, west, and eu
     std::vector<Stands> nodes{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
     bool etcd = true, automatic = true;
+    bool prepares = true;          ///< it has a prepare hook
     Duration lag = 2ms;            ///< of the standbys
     Duration hooks_take = 1s;      ///< each of them
     Duration operator_visits = 8s; ///< so often an operator approves what waits
@@ -63,6 +64,8 @@ struct Schedule {
 };
 
 Schedule draw(std::uint64_t seed);
+
+using sim::to_string;
 std::string to_string(const Setup& setup);
 std::string_view to_string(Kind kind);
 

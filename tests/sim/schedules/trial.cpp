@@ -114,8 +114,8 @@ void Trial::happen(const Event& e) {
     case change_check:
     case add_service:
     case rename: return routine(e);
-    case Kind::add_node: return add_node(e);
-    case Kind::remove_node: return remove_node(e);
+    case add_node: return this->add_node(e);
+    case remove_node: return this->remove_node(e);
     case etcd_restore: return restore_etcd(e);
     case planned_switch:
     case abort: return switch_or_abort(e);
