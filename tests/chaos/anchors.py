@@ -18,7 +18,9 @@ def has_occurred(history: History, anchor: str) -> bool:
         return any(f.kind == "power" and f.end < math.inf for f in history.faults)
     if anchor == "back":
         return any(h.step in ("rejoin", "failback") and h.target == history.sites[0] for h in succeeded)
-    return any(h.step in {"moved": ("promote", "failback"), "rejoined": ("rejoin", "failback"), "unfenced": ("unfence",)}[anchor] for h in succeeded)
+    if anchor == "moved":  # a promotion that was interrupted may have succeeded
+        return any(w.site != history.sites[0] for w in history.writes[-10:]) or any(h.step in HOOK_STEPS["promote"] for h in succeeded)
+    return any(h.step in {"rejoined": ("rejoin", "failback"), "unfenced": ("unfence",)}[anchor] for h in succeeded)
 
 
 def is_idle(history: History) -> bool:

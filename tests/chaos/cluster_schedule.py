@@ -74,7 +74,7 @@ def _loss_during_hook(rng: random.Random) -> list[Event]:
     """The node returns soon, after another one has taken over, or only after the service has moved back."""
     step = weighted(rng, prepare=4, fence=4, promote=4, rejoin=3, unfence=3)
     trigger = "switchover" if step == "unfence" else weighted(rng, switchover=5, site_loss=2, power=2, crash=1)
-    events = [Event(trigger, "standby") if trigger == "switchover" else Event(trigger, "primary", 0, SITE_LOSS)]
+    events = [Event(trigger, "standby") if trigger == "switchover" else Event(trigger, "primary", 0, SITE_LOSS + 15)]  # outlasts a takeover
     if step == "unfence":  # the standby misses the end of the log, so promote refuses
         events.append(Event("cut", "standby", 0, 9, "fence"))
     until = rng.choice(("", "unfenced")) if step == "unfence" else rng.choice(("", "rejoined") if step == "rejoin" else ("", "", "moved", "back"))
