@@ -345,9 +345,6 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         if (std::ranges::any_of(overrides, [](const Override& o) { return o.kind == Override::Kind::drill; }))
             return "a drill is under way. End it first: fairwayctl drill abort";
         if (auto why = not_stored(); !why.empty()) return why;
-        StateWrite write; // the next process sees that it has missed nothing
-        write.alive = loop.now().wall;
-        send(std::move(write), [](State&, auto&) {});
         still = true;
         return "";
     }

@@ -70,6 +70,12 @@ Engine first_answers(const Loaded& loaded, const Restored& restored) {
 }
 
 /// What answers were made of when the last process ended.
+/// A process that hands over has been deciding until now, whenever it wrote that down last.
+Restored with_last_alive(Restored restored, const Inherited& given) {
+    if (given.from && restored.alive) restored.alive = clock_now().wall;
+    return restored;
+}
+
 Learned learned(const Loaded& loaded, const Restored& restored) {
     return LatencyBook(loaded.model->learned, restored.learned).used();
 }
@@ -87,7 +93,7 @@ struct Daemon::State {
     State(const Loaded& configured, const Loaded& loaded, Helper helper, OpenedState&& opened,
           Inherited inherited, Program program)
         : given(std::move(inherited)),
-          restored(std::move(opened.restored)),
+          restored(with_last_alive(std::move(opened.restored), given)),
           set_aside(std::move(opened.set_aside)),
           unknown(std::move(opened.unknown)),
           unknown_until(opened.unknown_until),

@@ -24,7 +24,9 @@ constexpr Key name_server_keys[] = {
     {"node.runbook", boolean, "false", "This name server runs the hooks. Set it on one of several only."},
 
     {"cluster", mapping, "", "The name servers that decide together. Each of them has the same text here."},
-    Key{"cluster.name", text, "", "The name of the cluster in messages."}.always(),
+    Key{"cluster.name", text, "",
+        "The name of the cluster. It is part of the prefix of its keys in etcd, /fairway/NAME/."}
+        .always(),
     Key{"cluster.nodes", mapping, "",
         "The name servers of the cluster by their `node.name`. This one is among them."}
         .always(),

@@ -353,7 +353,8 @@ Announcement read_announcement(Reader& r) {
     }
     for (std::size_t n = r.many(3); n > 0 && r.good(); --n) {
         const std::string service = r.text();
-        a.hooks[service] = {.ability = r.word(Ability::able), .automatic = r.number() != 0};
+        const auto ability = std::min(r.number(), static_cast<std::uint64_t>(Ability::able));
+        a.hooks[service] = {.ability = static_cast<Ability>(ability), .automatic = r.number() != 0};
     }
     return a;
 }

@@ -21,7 +21,7 @@ namespace fairway::daemon {
 
 /// The first on each connection, and again when the checks are others.
 struct Hello {
-    static constexpr std::uint32_t newest = 1;
+    static constexpr std::uint32_t newest = 2;
     std::uint32_t protocol = newest;
     std::string cluster, node, version;
     std::vector<std::string> nodes; ///< in the order in which they are numbered below

@@ -120,9 +120,10 @@ void Engine::State::adopt_drill(Now now) {
 
 /// What was played never was: members are again what they truly are, and one of which that is not known yet
 /// is undecided. A claim or a verdict of the drill must start no switch.
-void Engine::State::end_drill(Effects& out, const std::string& why, Severity severity, Now now) {
+void Engine::State::end_drill(Effects& out, const std::string& why, Severity severity, Now now,
+                              const std::optional<std::string>& who) {
     for (const Override& o : overrides)
-        if (o.kind == Override::Kind::drill) share_end(o, out, now);
+        if (o.kind == Override::Kind::drill) share_end(o, out, now, who);
     std::erase_if(overrides, [](auto& o) { return o.kind == Override::Kind::drill; });
     out.overrides = true;
     drill->report.running = false;

@@ -218,7 +218,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
     using enum Override::Kind;
     if (end.kind == Override::Kind::drill) {
         if (!this->drill || this->drill->over) return refused("no drill is under way");
-        end_drill(out, who + " has ended it", Severity::info, now);
+        end_drill(out, who + " has ended it", Severity::info, now, who);
         return {.accepted = true, .message = out.transitions.back().reason};
     }
     Scope scope = end.scope;

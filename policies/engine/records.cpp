@@ -124,18 +124,19 @@ bool Engine::State::take_override(const Override& o, Effects& out, Now now) {
     };
     const std::string what = "the " + std::string(to_string(o.kind)) + " of " + o.scope.to_string();
     if (o.ended) {
+        const std::string ended_there = o.ended_by.empty()
+                                            ? " has ended on another name server"
+                                            : " was ended on another name server by " + o.ended_by;
         const bool recent = mine != overrides.end() || o.since + endings_kept >= now.wall;
         if (past == ended.end() && recent) ended.push_back(o), out.overrides = true;
         if (mine == overrides.end()) return false;
         if (mine->expires <= now.wall + expires_alike) return false; // It is reported as expired in a moment.
         if (o.kind == Override::Kind::drill) {
-            end_drill(out, "it has ended on another name server", Severity::info, now);
+            end_drill(out, "it" + ended_there, Severity::info, now);
             return true;
         }
         overrides.erase(mine);
-        told(Change::override_ended, Severity::info,
-             what + (o.ended_by.empty() ? " has ended on another name server"
-                                        : " was ended on another name server by " + o.ended_by));
+        told(Change::override_ended, Severity::info, what + ended_there);
         return true;
     }
     if (past != ended.end()) { // it was away when this one ended

@@ -243,7 +243,8 @@ struct Engine::State {
     CommandResult start_drill(const SetOverride& set, const std::string& who, Effects& out, Now now);
     std::string begin_drill(const Override& o, Effects& out, Now now);
     void adopt_drill(Now now);
-    void end_drill(Effects& out, const std::string& why, Severity severity, Now now);
+    void end_drill(Effects& out, const std::string& why, Severity severity, Now now,
+                   const std::optional<std::string>& who = {});
     void review_drill(Effects& out,
                       Now now); ///< after each step: its guard, and the mark on what is its doing
     std::string guard_of_drill(const Effects& out) const;

@@ -116,9 +116,16 @@ Announcement Engine::State::announcement(Now now) const {
 
 void Engine::State::take_announcement(NodeIndex from, const VoteMessage& message) {
     if (!message.announcement && !message.whole) return;
-    votes.peers[from].announced = message.announcement;
-    for (const ServiceState& s : services)
-        if (!model->services[s.index].hooks.empty()) mark(s.index);
+    const auto before = std::exchange(votes.peers[from].announced, message.announcement);
+    if (before.has_value() != message.announcement.has_value()) return mark_all();
+    if (!before) return;
+    for (const auto& [a, b] : {std::pair(&before->hooks, &message.announcement->hooks),
+                               std::pair(&message.announcement->hooks, &before->hooks)})
+        for (const auto& [service, hooks] : *a) {
+            const auto other = b->find(service);
+            const bool same = other != b->end() && other->second == hooks;
+            if (const auto index = same ? std::nullopt : model->find_titled(service)) mark(*index);
+        }
 }
 
 void Engine::State::tell_holds(VoteMessage& all, Now now) const {

@@ -178,6 +178,16 @@ Outage with_votes(Outage o, const ServiceContext& c, EndpointIndex e) {
     return o;
 }
 
+/// Hooks that touch no database need no majority to be running. One that runs has to vote on the failure,
+/// though.
+Outage unconfirmed_by_others(const ServiceContext& c, EndpointIndex e, Instant since) {
+    if (!c.votes || c.votes->acts() || !c.votes->are_majority(c.votes->present())) return {};
+    std::string why = lacks_quorum(c, e, Loss::target);
+    if (why.empty()) return {};
+    return {
+        .kind = Outage::Kind::application_down, .person = std::move(why), .asks = since + others_catch_up};
+}
+
 Outage gone(const ServiceContext& c, EndpointIndex e) {
     Outage o{.kind = Outage::Kind::site_gone, .starts = c.now.mono, .asks = c.now.mono};
     o.what = "nothing in " + c.datacenter(e) + " answers any more";
@@ -340,8 +350,8 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
                           " fails in a way that may concern Fairway alone, so no hook starts automatically",
                 .starts = c.now.mono,
                 .asks = c.now.mono};
-    if (!c.service.stateful || (!hooks.contains(Hook::Step::fence) && !hooks.contains(Hook::Step::promote)))
-        return {};
+    if (!hooks.contains(Hook::Step::fence) && !hooks.contains(Hook::Step::promote)) return {};
+    if (!c.service.stateful) return unconfirmed_by_others(c, e, since);
     const auto judged = [&](Outage o) {
         if (std::string why = mistyped(c, e, o.kind); !why.empty()) o.person = std::move(why);
         return o;
@@ -391,7 +401,7 @@ std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
         if (c.votes->places.names.size() - c.votes->places.find(site).has_value() < 2)
             return "only one datacenter besides " + site +
                    " has a name server, and a cut link would look like a dead site";
-        if (c.votes->are_majority(c.votes->present(), site)) return lacks_quorum(c, e, Loss::assumed_site);
+        if (c.votes->are_majority(c.votes->present(), site)) return lacks_quorum(c, e, Loss::site);
         const auto all = static_cast<NodeSet>((std::uint64_t{1} << c.votes->peers.size()) - 1);
         return "too few of the other name servers are heard. Without " +
                c.votes->names(all & ~c.votes->present() & ~c.votes->nodes_in(site)) +

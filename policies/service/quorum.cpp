@@ -34,6 +34,14 @@ bool fails(const MemberState& m) {
     return m.health.verdict() == Readiness::unready || m.health.last.outcome == Outcome::fail;
 }
 
+std::string lacks_votes(const ServiceContext& c, const MemberState& m, std::string_view without) {
+    const Assembly& votes = *c.votes;
+    if (votes.are_majority(voters(c, m), without)) return {};
+    const NodeSet mute = votes.present() & ~voters(c, m) & ~votes.nodes_in(without);
+    return "too few name servers vote on the check " + m.spec.check->name + " of " + m.spec.target_text() +
+           (mute == 0 ? "" : " (no vote from " + votes.names(mute) + ")");
+}
+
 template<class F> void each_voted_target(const ServiceContext& c, EndpointIndex e, F f) {
     const auto if_voted = [&](const MemberState& m) {
         if (!is_told(*m.spec.check)) f(m);
@@ -66,19 +74,24 @@ NodeSet disputing_nodes(const ServiceContext& c, EndpointIndex e) {
 }
 
 std::string lacks_quorum(const ServiceContext& c, EndpointIndex e, Loss loss) {
-    const Assembly& votes = *c.votes;
-    const std::string_view without = loss == Loss::target ? std::string_view() : c.datacenter(e);
     std::string why;
-    const auto judge = [&](const MemberState& m) {
-        if (!why.empty() || is_told(*m.spec.check) || (loss != Loss::assumed_site && !fails(m))) return;
-        if (votes.are_majority(voters(c, m), without)) return;
-        const NodeSet mute = votes.present() & ~voters(c, m) & ~votes.nodes_in(without);
-        why = "too few name servers vote on the check " + m.spec.check->name + " of " + m.spec.target_text();
-        if (mute != 0) why += " (no vote from " + votes.names(mute) + ")";
-    };
-    if (loss == Loss::target) each_voted_target(c, e, judge);
-    else c.each_member(e, judge);
-    return why;
+    if (loss == Loss::target) {
+        each_voted_target(c, e, [&](const MemberState& m) {
+            if (why.empty() && fails(m)) why = lacks_votes(c, m, {});
+        });
+        return why;
+    }
+    // All targets of a lost site fail. One of each tier is enough, so a check that a rollout adds delays
+    // nothing.
+    for (const auto* tier : {&c.bound[e].application, &c.bound[e].stateful}) {
+        std::vector<std::string> reasons;
+        for (const BoundCheck& check : *tier)
+            for (const MemberSlot slot : check.members)
+                if (!is_told(*c.members[slot].spec.check))
+                    reasons.push_back(lacks_votes(c, c.members[slot], c.datacenter(e)));
+        if (!reasons.empty() && std::ranges::count(reasons, "") == 0) return reasons.front();
+    }
+    return {};
 }
 
 Instant first_votes_due(const ServiceContext& c, EndpointIndex e) {

@@ -19,9 +19,8 @@ NodeSet disputing_nodes(const ServiceContext& c, const MemberState& m);
 NodeSet disputing_nodes(const ServiceContext& c, EndpointIndex e);
 
 enum class Loss : std::uint8_t {
-    target,      ///< the datacenter lives, so its own place counts
-    site,        ///< only the places outside of it count
-    assumed_site ///< likewise, and every target there is assumed to fail
+    target, ///< the datacenter lives, so its own place counts
+    site    ///< only the places outside of it count, and all its targets are taken to fail
 };
 
 /// Names a failing target in the datacenter of `e` on which too few places vote; empty: there is none.

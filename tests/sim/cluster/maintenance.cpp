@@ -137,7 +137,7 @@ TEST_CASE("L28: a node that returns does not repeat a rejoin that another one ha
 }
 
 TEST_CASE("L28: one vote on a changed check fences nothing and moves nobody else") {
-    const std::string before = sites(3, {{"shop", automatic}, {"mail", manual}});
+    const std::string before = sites(3, {{"shop", automatic}, {"mail", manual}, {"queue", manual + hooks}});
     ClusterStory s{before, nodes, with_etcd};
     s.runs(30s);
     s.reload("ns2", with(before, "/healthz", "/ready"));
@@ -257,6 +257,10 @@ TEST_CASE("G6: the status promises a failover only if the surviving nodes could 
     SUBCASE("all is well") {}
     SUBCASE("the node in the primary's site is off") { s.kill_node("ns1"); }
     SUBCASE("this node does not reach etcd") { s.cut_from_etcd("ns2"); }
+    SUBCASE("a rollout has added a target") {
+        s.reload("ns2", with(yaml, "application: web",
+                             "application: {all: [web, {name: port, type: tcp, port: 8080}]}"));
+    }
     SUBCASE("another node is off") { s.kill_node("ns3"), why = "Without ns3"; }
     SUBCASE("another node has just been stopped") { s.stop_node("ns3"), why = "Without ns3"; }
     SUBCASE("no survivor reaches etcd") { s.cut_from_etcd("ns2"), s.cut_from_etcd("ns3"), why = "etcd"; }
@@ -310,6 +314,35 @@ TEST_CASE("L27: what a node moves while it is cut off does not move the majority
         CHECK(served(s, "mail") == "east");
         CHECK(s.count("ns1", Change::plan_changed, begin) + s.count("ns3", Change::plan_changed, begin) == 0);
     }
+}
+
+TEST_CASE("L27: a move that a removed node writes to etcd is ignored") {
+    for (const std::string author : {"ns9", "ns2", ""}) {
+        CAPTURE(author);
+        ClusterStory s{sites(3, {{"mail", manual}}), nodes, with_etcd};
+        s.runs(30s);
+        auto past = s.etcd().backup();
+        past.all["record/latch/mail.gtm.example.com"] = {
+            R"({"service": "mail.gtm.example.com", "datacenter": "eu", "moves": 5, "author": ")" + author +
+                "\"}",
+            ++past.revision};
+        s.etcd().restore(past);
+        s.runs(30s);
+        CHECK(served(s, "mail") == (author == "ns9" ? "east" : "eu"));
+    }
+}
+
+TEST_CASE("L27: a node that was stopped for seconds gives no outdated answer") {
+    ClusterStory s{sites(3, {{"all", weighted}}), nodes};
+    s.runs(30s);
+    s.stop_node("ns3");
+    REQUIRE(s.drain("ns1", "", "eu").accepted);
+    s.runs(10s);
+    const auto back = s.start_node("ns3");
+    s.runs(5s);
+    INFO(s.journal());
+    CHECK(served(s, "all") == "east+west");
+    CHECK(s.left("all", "eu", back) == 0s);
 }
 
 TEST_CASE("L27: a move counts for all if no majority was running") {

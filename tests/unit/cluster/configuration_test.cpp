@@ -38,6 +38,17 @@ TEST_CASE("a node finds itself by its name, and stands where the cluster says") 
     CHECK_FALSE(l.model->dns.listen.empty());
 }
 
+TEST_CASE("nodes compare the sections that should be equal, whatever their order and layout") {
+    const auto sections = [](const Loaded& l) { return l.model->sections; };
+    const auto first = sections(with("{name: ns1}", three));
+    const std::string reordered =
+        node("eye", "cloud", ", role: witness") + "# a comment\n" + node("ns1", "east") + node("ns2", "west");
+    CHECK(first == sections(with("{name: ns2}", reordered, "  listen: [\"127.0.0.1:9555\"]\n")));
+    const auto other = sections(with("{name: ns1}", three, "  no_quorum: hold\n"));
+    CHECK(other.at("cluster") != first.at("cluster"));
+    CHECK(other.at("datacenters") == first.at("datacenters"));
+}
+
 TEST_CASE("a witness answers no queries") {
     const Loaded l = with("{name: eye}", three);
     REQUIRE(l.model);

@@ -31,6 +31,10 @@ Observation sight() {
     o.facts.lag = 250ms;
     o.facts.weight = 0.5;
     o.facts.replicates = false;
+    o.facts.log = "0-1";
+    o.facts.upstream = "10.1.0.7:5432";
+    o.facts.receives = false;
+    o.facts.awaits_standby = o.facts.paused = true;
     o.begun = moment - 30ms;
     o.ended = moment - 10ms;
     return o;
@@ -53,9 +57,14 @@ Votes votes() {
     o.instance = "1a";
     o.beside = {"0f"};
     o.forced = true;
+    o.ended_by = "bo";
     v.said.overrides = {o};
     v.said.latches = {{"shop.example.com", "west", 3}};
     v.said.claims = {{"shop.example.com", "west", "7000000000000000001", "timeline", 9, 33}};
+    v.said.latches[0].provisional = {"eu", 4};
+    v.said.claims[0].superseded = {"east"};
+    v.said.documents = {{"ends/shop.example.com", "7f", 2, {std::string("body")}}};
+    v.said.announcement = {{{"shop.example.com", {Ability::asks, true}}}, false, {{"checks", ~0ULL}}};
     Stored::Fields fields{{"service", {std::string("shop.example.com")}}, {"running", {nullptr}}};
     v.said.switches = {{{"shop.example.com", {fields}}, now.wall}};
     return v;
@@ -88,6 +97,14 @@ TEST_CASE("messages arrive as they were sent, and moments as ages") {
     REQUIRE(v.said.claims.size() == 1);
     CHECK(v.said.claims[0].epoch == 9);
     CHECK(v.said.claims[0].term == 33);
+    CHECK(v.said.claims[0].superseded == std::vector<std::string>{"east"});
+    CHECK(v.said.overrides[0].ended_by == "bo");
+    REQUIRE(v.said.documents.size() == 1);
+    CHECK(v.said.documents[0].order == 2);
+    REQUIRE(v.said.announcement);
+    CHECK(v.said.announcement->hooks == votes().said.announcement->hooks);
+    CHECK(v.said.announcement->sections == votes().said.announcement->sections);
+    CHECK(v.said.announcement->etcd == false);
     REQUIRE(v.said.switches.size() == 1);
     CHECK(v.said.switches[0].record.service == "shop.example.com");
     CHECK(v.said.switches[0].clock == now.wall);
@@ -126,7 +143,9 @@ TEST_CASE("what a later version says is passed over: other kinds, and what stand
 TEST_CASE("whatever is cut off or changed is refused or read, and takes no more memory than it is long") {
     std::mt19937 random(3);
     const std::string whole = encode(votes(), now);
-    for (std::size_t n = 0; n < whole.size(); ++n) CHECK_FALSE(decode(whole.substr(0, n), now));
+    std::size_t read = 0;
+    for (std::size_t n = 0; n < whole.size(); ++n) read += decode(whole.substr(0, n), now).has_value();
+    CHECK(read == 1); // where a message of format 1 ends
     for (int i = 0; i < 50000; ++i) {
         std::string broken = whole;
         for (int k = 0; k < 3; ++k) broken[random() % broken.size()] = static_cast<char>(random());
