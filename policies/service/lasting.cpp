@@ -329,7 +329,7 @@ void resume(ServiceState& s, const Model& model, Now now) {
     }
     if (!s.frozen) return;
     s.plan = *s.frozen;
-    s.served = true;
+    s.served = !model.cluster; // the other name servers may know that the freeze has ended
     if (s.reason.empty()) s.reason = "as before the restart";
 }
 

@@ -296,7 +296,19 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
 
 void open_service(Turn& t, bool claim_confirmed) {
     if (t.s.served) return;
+    if (t.s.frozen) {
+        const bool waits = awaits_others(t) && t.c.now.mono < t.s.born + waits_for;
+        if (std::exchange(t.s.plan.undecided, waits) != waits) t.out.plans.push_back(t.s.index);
+        if (waits) t.due(t.s.born + waits_for);
+    }
     if (awaits_others(t)) return t.due(t.c.votes->asks_until);
+    if (t.s.frozen && freezing_override(t.c)) { // it was restored, and still holds
+        t.s.served = t.was_served = true;
+        if (t.s.thawed) t.due(t.c.now.mono);
+        return;
+    }
+    t.s.frozen.reset();
+    t.frozen = t.s.thawed = false;
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it
     // either.
     const bool known_before = t.c.now.mono == t.s.born && !t.s.kept;

@@ -172,7 +172,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     expect_sound(s, c);
     Turn t{.s = s, .c = c};
     bool switching = s.running && s.running->while_frozen && s.running->step != SwitchStep::awaiting_approval;
-    t.frozen = s.frozen && !std::exchange(s.thawed, false) && !switching;
+    t.frozen = s.frozen && (!s.served || (!std::exchange(s.thawed, false) && !switching));
     s.due.reset();
     if (!c.drill) s.drill_held.clear();
     if (const Override* f = freezing_override(c)) t.due(c.now.at(f->expires));
@@ -189,7 +189,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
 
 /// Another name server has told what the freeze holds (L27).
 static void answer_frozen(Turn& t) {
-    if (t.s.plan == *t.s.frozen) return;
+    if (!t.s.served || t.s.plan == *t.s.frozen) return;
     const AnswerPlan before = std::exchange(t.s.plan, *t.s.frozen);
     t.s.reason = "a freeze holds this answer on the other name servers";
     t.noted = true;
