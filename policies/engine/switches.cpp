@@ -38,13 +38,6 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     ServiceState& s = services[index];
     if (!votes) return s.ends_untold.clear();
     if (!s.ends_untold.empty()) share_ends(s, out, now);
-    if (s.running || s.rejoin) { // they are here now
-        const auto is_gone = [&](const auto& entry) {
-            return entry.first == model->services[index].title() && !votes.is_present(entry.second.node);
-        };
-        std::erase_if(votes.rejoins, is_gone);
-        if (s.running) std::erase_if(votes.switches, is_gone);
-    }
     if (!model->services[index].hooks.empty()) {
         const Announcement::Hooks hooks = own_hooks(s, context(index, now));
         votes.owes_announcement |= std::exchange(s.hooks_told, hooks) != hooks;
@@ -56,6 +49,13 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
                 hold_of(s, static_cast<EndpointIndex>(&e - s.endpoints.data()), *model, now));
     if (is == s.switch_told) return;
     s.switch_told = std::move(is);
+    if (s.running || s.rejoin) { // they are here now
+        const auto is_gone = [&](const auto& entry) {
+            return entry.first == model->services[index].title() && !votes.is_present(entry.second.node);
+        };
+        std::erase_if(votes.rejoins, is_gone);
+        if (s.running) std::erase_if(votes.switches, is_gone);
+    }
     out.votes.switches.push_back({stored_switch(s, *model), now.wall});
 }
 
