@@ -65,7 +65,6 @@ Peers::Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks
 Peers::~Peers() = default;
 
 void Peers::start() {
-    callbacks_.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
     // After a reload of `cluster` the engine still hears those that the former connections brought.
     for (NodeIndex n = 0; n < peers_.size(); ++n)
         if (n != cluster_.self)
@@ -327,6 +326,7 @@ void Peers::beat() {
         const auto spent = std::move(beating_); // alive until we are done: it is what called us
         beat();
     });
+    callbacks_.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
     const Now now = loop_.now();
     const Engine& engine = callbacks_.engine();
     answers_.clear();

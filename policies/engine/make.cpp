@@ -95,8 +95,10 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
     auto tells = std::make_shared<std::vector<Member>>();
     std::unordered_map<std::string, MemberState*> known;
     std::unordered_map<std::string, RoleTrack> roles;
+    std::set<std::string> proved;
     for (MemberState& m : old_members) {
         const auto key = m.spec.key();
+        if (m.health.proved || m.health.address_proved) proved.insert(place_in(key));
         if (m.health.claim.known) roles.emplace(place_in(key), grown_old(m.health.claim));
         known.emplace(key, &m);
     }
@@ -126,6 +128,7 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
             m.replication = std::move(it->second->replication);
         } else {
             m.id = next_id(slot_of);
+            m.health.address_proved = proved.contains(place_in(spec.key()));
             const auto role = roles.find(place_in(spec.key()));
             if (role != roles.end() && reports_of(spec.check->kind).role) m.health.claim = role->second;
         }
@@ -218,8 +221,10 @@ void Engine::State::restore(const Restored& restored, Now now) {
 
     std::unordered_map<std::string, const MemberRecord*> known;
     std::unordered_map<std::string, const MemberRecord*> roles;
+    std::set<std::string> proved;
     for (const MemberRecord& r : restored.members) {
         known.emplace(r.key, &r);
+        if (r.proved) proved.insert(place_in(r.key));
         if (r.named) roles.emplace(place_in(r.key), &r);
     }
     const WallTime alive = restored.alive.value_or(now.wall);
@@ -231,6 +236,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
             it = known.find(before.key());
         }
         if (it == known.end()) { // the check is another one than before: the database is not
+            m.health.address_proved = proved.contains(place_in(m.spec.key()));
             const auto role = roles.find(place_in(m.spec.key()));
             if (role != roles.end() && reports_of(m.spec.check->kind).role)
                 remember_role(m.health.claim, *role->second->named, now, alive);

@@ -40,7 +40,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     if (!s.ends_untold.empty()) share_ends(s, out, now);
     if (s.running || s.rejoin) { // they are here now
         const auto is_gone = [&](const auto& entry) {
-            return entry.first == model->services[index].title() && !votes.is_present(entry.second.node);
+            return entry.first == model->services[index].title() && votes.orphaned(entry.second);
         };
         std::erase_if(votes.rejoins, is_gone);
         if (s.running) std::erase_if(votes.switches, is_gone);
@@ -61,7 +61,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
 
 void Engine::State::share_ends(ServiceState& s, Effects& out, Now now) {
     const auto elsewhere = votes.switches.find(model->services[s.index].title());
-    if (elsewhere != votes.switches.end() && !votes.is_present(elsewhere->second.node))
+    if (elsewhere != votes.switches.end() && votes.orphaned(elsewhere->second))
         votes.switches.erase(elsewhere); // it was taken over and has ended in one turn
     for (SwitchEnd& end : std::exchange(s.ends_untold, {})) {
         end.node = model->node.name;
@@ -152,16 +152,20 @@ void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Ef
         mark(*index);
         for (const ServiceIndex other : sharing_database(services[*index], context(*index, now))) mark(other);
     };
-    if (message.whole)
-        for (auto s = votes.switches.begin(); s != votes.switches.end();) {
-            if (s->second.node != from) {
-                ++s;
-                continue;
-            }
-            stir(s->first);
-            s = votes.switches.erase(s);
-        }
-    if (message.whole) std::erase_if(votes.rejoins, [&](const auto& r) { return r.second.node == from; });
+    // What the node still has follows. With an etcd another node continues what it has lost without an end.
+    const auto forget = [&](auto& all, const auto& has_acted) {
+        std::erase_if(all, [&](auto& entry) {
+            if (entry.second.node != from) return false;
+            stir(entry.first);
+            return !votes.cluster.etcd || entry.second.is.instance.empty() || !has_acted(entry.second.is);
+        });
+        for (auto& [service, held] : all)
+            if (held.node == from && !held.forgotten) held.forgotten = now.mono;
+    };
+    if (message.whole) {
+        forget(votes.switches, [](const Switch& w) { return w.requested() || !w.trail.empty(); });
+        forget(votes.rejoins, [](const Rejoin&) { return true; });
+    }
     for (const SharedSwitch& told : message.switches) {
         const std::string& service = told.record.service;
         auto is = switch_in(told.record.fields);
@@ -260,7 +264,7 @@ std::optional<NodeIndex> Engine::in_charge(const Command& command, Now now) cons
         if (std::ranges::any_of(st.services, [&](const ServiceState& s) { return has(s.running); }))
             return std::nullopt;
         for (const auto& [service, elsewhere] : st.votes.switches)
-            if (has(elsewhere.is) && st.votes.is_present(elsewhere.node)) return elsewhere.node;
+            if (has(elsewhere.is) && !st.votes.orphaned(elsewhere)) return elsewhere.node;
         return std::nullopt;
     }
     std::string service, to;

@@ -84,6 +84,7 @@ struct MemberHealth {
     std::optional<Instant> delayed_since; ///< the first of the present row of delayed probes
     std::optional<Instant> last_pass;
     bool proved = false; ///< it has passed once: before that a failure may be a mistyped address (L15)
+    bool address_proved = false;         ///< an earlier check of this kind has passed at its address
     std::optional<Instant> silent_since; ///< begin of the first silent probe of the present failing row
     std::optional<Instant> first_failed; ///< begin of the first probe of the present failing row
     unsigned unanswered = 0;             ///< results in a row in which nothing answered: refusals and silence

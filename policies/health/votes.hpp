@@ -112,11 +112,13 @@ struct Assembly {
     struct Elsewhere {
         NodeIndex node = 0;
         Switch is;
+        std::optional<Instant> forgotten{}; ///< the node is back without it, so it has lost its disk
     };
     std::map<std::string, Elsewhere> switches; ///< by service: those that other nodes have
     struct Returning {
         NodeIndex node = 0;
         Rejoin is;
+        std::optional<Instant> forgotten{};
     };
     std::map<std::string, Returning> rejoins; ///< likewise: old primaries that other nodes will bring back
     bool records_answer = false;              ///< the etcd, to this node
@@ -143,6 +145,11 @@ struct Assembly {
     std::string names(NodeSet nodes) const;               ///< "ns1 and ns3"
     NodeSet present() const { return heard & ~departed; } ///< they can be asked to act
     bool is_present(NodeIndex n) const { return (present() & only(n)) != 0; }
+    /// Since when no node has this switch or rejoin; unset: one that is present has it.
+    template<class Held> std::optional<Instant> orphaned(const Held& held) const {
+        return held.forgotten || is_present(held.node) ? held.forgotten
+                                                       : std::optional(peers[held.node].since);
+    }
     NodeSet nodes_in(std::string_view datacenter) const;
     /// These nodes stand in more than half of the places, of which the datacenter `without` is not counted.
     bool are_majority(NodeSet nodes, std::string_view without = {}) const;

@@ -38,6 +38,17 @@ std::optional<NodeIndex> first_in_line(const ServiceState& s, const ServiceConte
     return first;
 }
 
+/// The node that is first in line may have started since, and never have learned of the switch.
+constexpr Duration any_node_takes_over = 10s;
+
+template<class Held>
+bool is_next(const Held& held, const std::string& from, const ServiceState& s, const ServiceContext& c) {
+    const auto since = c.votes->orphaned(held);
+    const bool overdue = since && c.now.mono >= *since + any_node_takes_over;
+    const NodeSet among = overdue ? only(c.votes->self()) : c.votes->present() & ~only(held.node);
+    return c.endpoint_in(held.is.to) && first_in_line(s, c, among, from, held.is.to) == c.votes->self();
+}
+
 NodeSet absent_nodes(const Assembly& votes, bool witnesses) {
     NodeSet away = 0;
     for (NodeIndex n = 0; n < votes.peers.size(); ++n)
@@ -63,11 +74,11 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || c.votes->switches.empty()) return nullptr;
     const auto own = c.votes->switches.find(c.service.title());
-    if (own != c.votes->switches.end() && c.votes->is_present(own->second.node)) return &own->second;
+    if (own != c.votes->switches.end() && !c.votes->orphaned(own->second)) return &own->second;
     if (!c.service.follows_primary()) return nullptr;
     for (const auto& [service, theirs] : c.votes->switches) {
         const auto other = c.model.find_titled(service);
-        if (other && c.votes->is_present(theirs.node) && share_database(s, c, c.all[*other])) return &theirs;
+        if (other && !c.votes->orphaned(theirs) && share_database(s, c, c.all[*other])) return &theirs;
     }
     return nullptr;
 }
@@ -114,28 +125,40 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
     if (!c.votes || !c.votes->cluster.etcd) return nullptr;
     const auto found = c.votes->switches.find(c.service.title());
     if (found == c.votes->switches.end()) return nullptr;
-    const auto& [holder, w] = found->second;
-    const bool stuck = w.waits() && hooks_of(holder, s, c).ability < Ability::able &&
+    const Assembly::Elsewhere& held = found->second;
+    const Switch& w = held.is;
+    const bool stuck = w.waits() && hooks_of(held.node, s, c).ability < Ability::able &&
                        own_hooks(s, c).ability == Ability::able;
-    if ((c.votes->is_present(holder) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
-    const auto to = c.endpoint_in(w.to);
-    const bool approved = w.requested() || w.approved || w.waits();
-    return to && runs_hooks(s, c, *to, approved) == c.votes->self() ? &found->second : nullptr;
+    if ((!c.votes->orphaned(held) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
+    const bool approved = w.requested() || w.approved || w.waits() || w.promotion_begun;
+    const bool inside = (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
+    return (approved || !inside) && is_next(held, w.from, s, c) ? &held : nullptr;
 }
 
 const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || !c.votes->cluster.etcd || others_may_return(c)) return nullptr;
     const auto found = c.votes->rejoins.find(c.service.title());
-    if (found == c.votes->rejoins.end() || c.votes->is_present(found->second.node)) return nullptr;
-    const auto to = c.endpoint_in(found->second.is.to);
-    return to && runs_hooks(s, c, *to, true) == c.votes->self() ? &found->second.is : nullptr;
+    if (found == c.votes->rejoins.end() || !c.votes->orphaned(found->second)) return nullptr;
+    return is_next(found->second, found->second.is.datacenter, s, c) ? &found->second.is : nullptr;
+}
+
+std::optional<Instant> takeover_due(const ServiceContext& c) {
+    if (!c.votes) return std::nullopt;
+    const auto due = [&](const auto& all) -> std::optional<Instant> {
+        const auto found = all.empty() ? all.end() : all.find(c.service.title());
+        const auto since = found == all.end() ? std::nullopt : c.votes->orphaned(found->second);
+        if (!since || *since + any_node_takes_over <= c.now.mono) return std::nullopt;
+        return *since + any_node_takes_over;
+    };
+    const auto of_switch = due(c.votes->switches);
+    return of_switch ? of_switch : due(c.votes->rejoins);
 }
 
 bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin) {
     if (!c.votes) return false;
     const auto found = c.votes->rejoins.find(c.service.title());
     return found != c.votes->rejoins.end() && found->second.node < c.votes->self() &&
-           c.votes->is_present(found->second.node) && found->second.is.switch_id == rejoin.switch_id;
+           !c.votes->orphaned(found->second) && found->second.is.switch_id == rejoin.switch_id;
 }
 
 std::optional<Instant> others_may_return(const ServiceContext& c) {

@@ -25,6 +25,8 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
 
 /// The old primary that a node was to bring back which is not heard any more, if it is this node's turn.
 const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c);
+/// When it becomes this node's turn to take either over, if the node before it in line does not.
+std::optional<Instant> takeover_due(const ServiceContext& c);
 /// Another node that is heard will bring it back.
 bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin);
 

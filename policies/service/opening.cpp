@@ -81,7 +81,8 @@ bool awaits_others(const Turn& t) {
     const Assembly* votes = t.c.votes;
     if (!votes || t.s.keeps_plan || t.c.now.mono >= votes->asks_until) return false;
     if (votes->claims.contains(t.c.service.title())) return true;
-    return goes_on(t.s) ? votes->was_away && !votes->informed : votes->asks(t.c.now.mono);
+    return goes_on(t.s) ? votes->was_away && votes->heard == fairway::policies::only(votes->self())
+                        : votes->asks(t.c.now.mono);
 }
 
 /// The place that an active/passive service has comes first.

@@ -239,13 +239,14 @@ Outage application_down(const ServiceState& s, const ServiceContext& c, const Si
 }
 
 /// What has not passed once since it was configured proves nothing by failing: its address may be mistyped.
-/// Empty: something of these checks has passed, or they look at nothing.
-std::string never_passed(const ServiceContext& c, std::span<const BoundCheck> checks) {
+/// Empty: something of these checks has passed, or they look at nothing. `silent`: nothing answers there, so
+/// only the address could be wrong.
+std::string never_passed(const ServiceContext& c, std::span<const BoundCheck> checks, bool silent = false) {
     const MemberState* first = nullptr;
     for (const BoundCheck& b : checks)
         for (const MemberSlot slot : b.members) {
             const MemberState& m = c.members[slot];
-            if (m.health.proved || m.health.claim.known) return {};
+            if (m.health.proved || m.health.claim.known || (silent && m.health.address_proved)) return {};
             if (!first) first = &m;
         }
     if (!first) return {};
@@ -276,7 +277,7 @@ std::string mistyped(const ServiceContext& c, EndpointIndex e, Outage::Kind kind
     using enum Outage::Kind;
     std::string why;
     if (kind == site_gone || kind == database_down) why = never_passed(c, c.bound[e].stateful);
-    if (why.empty() && kind == site_gone) why = never_passed(c, c.bound[e].application);
+    if (why.empty() && kind == site_gone) why = never_passed(c, c.bound[e].application, true);
     if (kind == application_down) why = applications_never_passed(c, e);
     return why;
 }

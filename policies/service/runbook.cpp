@@ -90,6 +90,11 @@ class Walk {
             if (!touched || view_.source_serves || can_roll_back(s_, view_.service)) return give_up(std::move(why));
             if (!s_.waits()) return wait(s_.step, std::move(why)), true;
         }
+        // A promote hook that was interrupted may have more to do, such as letting the new primary commit.
+        if (arrived && s_.step == SwitchStep::promote && s_.promotion_begun) {
+            out_.blockers = view_.gate(GateStep::after_failover);
+            if (view_.service.hooks.contains(Hook::Step::promote)) return !foremost(out_.blockers) && run(Hook::Step::promote);
+        }
         if (arrived && s_.step < SwitchStep::await_role) {
             s_.given_up.clear();
             enter(SwitchStep::await_role, "the database in " + s_.to + " has become primary by other means");

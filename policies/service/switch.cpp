@@ -131,13 +131,16 @@ class Stage {
     /// The node that had it is gone or cannot continue, and this one is the next in line.
     void take_over() {
         const auto* left = left_behind(s_, c_);
+        if (const auto when = takeover_due(c_)) due(*when);
         if (!left) return;
         d_.running = left->is;
         d_.running->alone = false;
         d_.hook_running = false;
         d_.durable = true;
         const std::string why = c_.votes->cluster.nodes[left->node].name + " had this switch and " +
-                                (c_.votes->is_present(left->node) ? "cannot run its hooks" : "is not heard") +
+                                (left->forgotten                    ? "has lost it"
+                                 : c_.votes->is_present(left->node) ? "cannot run its hooks"
+                                                                    : "is not heard") +
                                 ": this node goes on";
         add_to_trail(*d_.running, c_.model.node.name,
                      "it took the switch over from " + c_.votes->cluster.nodes[left->node].name, c_.now.wall);

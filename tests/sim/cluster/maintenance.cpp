@@ -136,6 +136,32 @@ TEST_CASE("L28: a node that returns does not repeat a rejoin that another one ha
     CHECK(s.runbook().text(back) == "");
 }
 
+TEST_CASE("L28: a promotion is completed after its node has lost its disk in it") {
+    ClusterStory s{sites(3, {{"shop", all_hooks}}), nodes, with_etcd};
+    s.runs(30s);
+    REQUIRE(s.command("ns1", Move{shop, "west"}).accepted);
+    run_until_hooks(s, 3);
+    s.kill_node("ns2"), s.lose_disk("ns2");
+    s.runs(2s);
+    s.start_node("ns2");
+    SUBCASE("the next in line knows the switch") {}
+    SUBCASE("it has just been restarted") { s.kill_node("ns3"), s.start_node("ns3"); }
+    s.runs(90s);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "prepare west, fence east, promote west, promote west, rejoin east");
+}
+
+TEST_CASE("G6: a changed check that reaches the survivors after the loss of a site stops no failover") {
+    const std::string before = sites(3, {{"shop", automatic}});
+    ClusterStory s{before, nodes, with_etcd};
+    s.runs(30s);
+    s.kill("east");
+    for (const char* n : {"ns2", "ns3"}) s.runs(2s), s.reload(n, with(before, "/healthz", "/ready"));
+    s.runs(20s);
+    INFO(s.journal());
+    CHECK(served(s, "shop") == "west");
+}
+
 TEST_CASE("L28: one vote on a changed check fences nothing and moves nobody else") {
     const std::string before = sites(3, {{"shop", automatic}, {"mail", manual}, {"queue", manual + hooks}});
     ClusterStory s{before, nodes, with_etcd};
