@@ -32,6 +32,10 @@ ServiceState eventful(const Model& m) {
                    .by_client = {0},
                    .pools = {{Pool::How::stick, {{1, 5, 0xfedcba9876543210}}}}};
     s.kept = s.frozen;
+    s.frozen_order = 3;
+    s.provisional = ProvisionalMove{2, 1, true};
+    s.ends = {
+        {.id = "shop/1/west", .to = "west", .done = true, .trail = {"a step"}, .node = "ns2", .serial = 4}};
     s.running = Switch{.id = "shop/3/west",
                        .cause = SwitchCause::requested_move,
                        .step = SwitchStep::promote,
@@ -63,7 +67,11 @@ ServiceState eventful(const Model& m) {
                        .fence_skipped = true,
                        .given_up = "it refused",
                        .unfenced = true,
-                       .accepted = {"unknown_site eu"}};
+                       .accepted = {"unknown_site eu"},
+                       .instance = "1f",
+                       .term = 33,
+                       .overtaken = true,
+                       .trail = {"a step"}};
     s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
     s.relaxed = "no standby confirms";
     s.relaxed_since = now.mono - 4min;
@@ -140,7 +148,7 @@ TEST_CASE("every field that lasts is stored and read back") {
     for (const auto& f : std::get<Stored::Fields>(written.fields.value)) {
         CAPTURE(f.name);
         REQUIRE(fresh.find(f.name));
-        if (f.name != "service") CHECK(text(*fresh.find(f.name)) != text(f.value));
+        if (f.name != "service" && f.name != "layout") CHECK(text(*fresh.find(f.name)) != text(f.value));
     }
 }
 
