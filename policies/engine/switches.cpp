@@ -38,7 +38,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     ServiceState& s = services[index];
     if (!votes) return s.ends_untold.clear();
     if (!s.ends_untold.empty()) share_ends(s, out, now);
-    if (s.running || s.rejoin) { // they are here now
+    if (votes.cluster.etcd && (s.running || s.rejoin)) { // they were taken over
         const auto is_gone = [&](const auto& entry) {
             return entry.first == model->services[index].title() && votes.orphaned(entry.second);
         };
