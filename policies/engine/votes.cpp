@@ -46,6 +46,16 @@ Shared as_seen(const MemberHealth& h) {
     return {h.works.verdict, h.meets.verdict, h.keeps_up.verdict, h.whole.verdict, h.works.since};
 }
 
+/// What a node had that is no longer listed is left for the others to take over.
+template<class Held> Held renumbered(Held all, const Cluster& before, const Cluster& after, Now now) {
+    for (auto& [service, held] : all) {
+        const auto node = after.find(before.nodes[held.node].name);
+        held.node = node.value_or(after.self);
+        if (!node) held.forgotten = now.mono;
+    }
+    return all;
+}
+
 } // namespace
 
 void VoteMessage::append(VoteMessage other) {
@@ -79,7 +89,11 @@ void Engine::State::convene(Now now) {
     }
     if (votes.cluster.nodes != cluster.nodes || votes.cluster.self != cluster.self) {
         known.clear();
-        votes = {.places = Places(cluster), .heard = only(cluster.self)};
+        Assembly before = std::exchange(votes, {.places = Places(cluster), .heard = only(cluster.self)});
+        votes.reference_answered = before.reference_answered;
+        votes.claims = std::move(before.claims);
+        votes.switches = renumbered(std::move(before.switches), before.cluster, cluster, now);
+        votes.rejoins = renumbered(std::move(before.rejoins), before.cluster, cluster, now);
         votes.peers.assign(cluster.nodes.size(), {.since = now.mono, .why = "no connection yet"});
         votes.first_row = static_cast<std::uint16_t>(now.wall.time_since_epoch().count() / 1000);
         votes.asks_until = started + asks_at_start;
