@@ -41,6 +41,8 @@ class ClusterStory {
     void runs(Duration d);
     /// A benchmark does not pay for the invariants.
     void without_invariants() { invariants_.reset(); }
+    /// Whether invariants 4 and 14 apply. They do not to nodes that have several faults at once.
+    void compare_answers(bool on) { invariants_->compares_answers = on; }
     /// Takes `cluster:` out of the configurations before the nodes start. A benchmark compares with that.
     void without_cluster();
     Moment now() const { return time_.now(); }

@@ -72,7 +72,7 @@ void ClusterInvariants::check(Nodes nodes) {
         check_overrides(node, past);
         check_answers(node, nodes);
         for (const NodeView& other : nodes.subspan(n + 1))
-            if (other.controller && other.hears == node.hears) check_equal(node, other);
+            if (compares_answers && other.controller && other.hears == node.hears) check_equal(node, other);
     }
 }
 

@@ -41,6 +41,8 @@ class ClusterInvariants {
     void hook_begins(Nodes nodes, NodeIndex on, const Service& service, const policies::HookRequest& request);
     /// Notes which overrides an operator has just set or ended on this node.
     void commanded(const NodeView& node, std::span<const policies::Override> before);
+    /// Nodes that are cut off in different ways or at different times keep different answers.
+    bool compares_answers = true;
     std::string take_problems() { return std::exchange(problems_, {}); }
 
   private:

@@ -120,7 +120,7 @@ void AnswerJudge::judge(const std::string& node, Process& p, const std::string& 
                         const std::string& answer) {
     if (ledger_.retired.contains(node)) return;
     std::optional<Violation> found;
-    if (service == shop || service == admin) found = judge_primary(p, service, answer);
+    if (service == shop || service == admin) found = judge_primary(node, p, service, answer);
     else if (p.knowledge != Process::Knowledge::ignorant)
         if (std::string why = judge_other(node, service, answer); !why.empty())
             found = {"G8", std::move(why)};
@@ -130,24 +130,25 @@ void AnswerJudge::judge(const std::string& node, Process& p, const std::string& 
     else ledger_.violated(found->guarantee, found->text);
 }
 
-std::optional<Violation> AnswerJudge::judge_primary(const Process& p, const std::string& service,
-                                                    const std::string& answer) {
+std::optional<Violation> AnswerJudge::judge_primary(const std::string& node, const Process& p,
+                                                    const std::string& service, const std::string& answer) {
     if (const std::string& is = ledger_.primary->site(); is != primary_) {
         replaced_[std::exchange(primary_, is)].reset();
         replaced_.erase(is);
         ++ledger_.counts["G4: a primary is replaced"];
     }
     if (answer == primary_) {
-        for (auto& [site, left] : replaced_) left = left.value_or(ledger_.now());
+        for (auto& [site, left] : replaced_)
+            if (!left && !ledger_.is_cut(node)) left = ledger_.now();
         return std::nullopt;
     }
     const bool ignorant = p.knowledge == Process::Knowledge::ignorant;
     const auto old = replaced_.find(answer);
     if (old == replaced_.end())
         return ignorant ? std::nullopt : std::optional(Violation{"G8", "where no primary has been"});
-    if (!old->second) return std::nullopt;
     const auto before = p.answers.find(service);
     if (before != p.answers.end() && before->second == primary_) return Violation{"G4", "which it had left"};
+    if (!old->second) return std::nullopt;
     const bool knows = p.since > *old->second + 1s || ledger_.now() > *old->second + move_spreads;
     if (ignorant || !knows) return std::nullopt;
     return Violation{"G4", "whose primary was replaced"};

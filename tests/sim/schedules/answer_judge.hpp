@@ -47,8 +47,8 @@ class AnswerJudge {
     void follow_promises();
     void follow(std::optional<Promise>& promise, const std::string& rule, bool of_one_answer);
     void judge(const std::string& node, Process& p, const std::string& service, const std::string& answer);
-    std::optional<Violation> judge_primary(const Process& p, const std::string& service,
-                                           const std::string& answer);
+    std::optional<Violation> judge_primary(const std::string& node, const Process& p,
+                                           const std::string& service, const std::string& answer);
     std::string judge_other(const std::string& node, const std::string& service,
                             const std::string& answer) const;
 
@@ -59,7 +59,7 @@ class AnswerJudge {
     std::vector<std::string> members_; ///< at the latest look
     Moment all_linked_since_{};
     std::string primary_ = "east";
-    /// The sites of replaced primaries, each with the time when a node first answered a successor.
+    /// The sites of replaced primaries, each with the time when a connected node first answered a successor.
     std::map<std::string, std::optional<Moment>> replaced_;
 };
 

@@ -75,6 +75,8 @@ void Trial::step() {
 
 void Trial::look() {
     watch_majority();
+    const auto is_cut = [&](const auto& cut) { return cut.second > 0; };
+    story_.compare_answers(!ledger_.votes_failed || std::ranges::none_of(ledger_.cuts, is_cut));
     hooks_.look();
     answers_.look();
     recovery_.look();
