@@ -76,7 +76,11 @@ void Engine::State::take_frozen(ServiceIndex index, const SharedDocument& docume
     const ServiceContext c = context(index, now);
     if (!freezing_override(c) || (s.frozen && document.order <= s.frozen_order)) return;
     const auto told = plan_in(document.body, *model, index, other_names);
-    if (!told || !is_usable(*told)) return;
+    const auto is_replaced = [&](const Choice& k) {
+        return k.endpoint != no_endpoint && s.endpoints[k.endpoint].superseded;
+    };
+    // A node that was cut off may have frozen the primary that the others have replaced since.
+    if (!told || !is_usable(*told) || std::ranges::any_of(told->choices, is_replaced)) return;
     const bool by_class = !told->by_client.empty() || told->kind == AnswerPlan::Kind::by_client;
     const auto before = std::exchange(s.frozen, by_class ? for_own_clients(*told, s, c) : *told);
     if (s.frozen->undecided || freeze_tag(s) != document.tag) {
