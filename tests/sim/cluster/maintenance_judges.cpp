@@ -93,6 +93,10 @@ TEST_CASE("the judges of schedules find hooks without a cause") {
         run_hook(t, 50s, Hook::Step::fence, "east", "west");
         check_finds(t, "G8", "is finished");
     }
+    SUBCASE("G8: a finished promotion") {
+        run_hook(t, 50s, Hook::Step::promote, "east", "west");
+        check_finds(t, "G8", "is finished");
+    }
     SUBCASE("G8: a finished rejoin") {
         run_hook(t, 60s, Hook::Step::rejoin, "east", "west");
         check_finds(t, "G8", "repeats");

@@ -10,6 +10,8 @@ namespace {
 constexpr Duration reason_outlasts = 5s;
 /// An application counts as recovered after three probes, and until then a switch may still prepare.
 constexpr Duration recovery_is_known = 15s;
+/// A node has stored the result of a hook and sent it to the others within this time.
+constexpr Duration result_is_told = 200ms;
 
 } // namespace
 
@@ -32,6 +34,9 @@ bool HookJudge::primary_is_seen_well() const {
 }
 
 void HookJudge::look() {
+    const bool untold = confirmed_ && ledger_.now() - *confirmed_->ended < result_is_told;
+    if (untold && (!ledger_.story.running_since(confirmed_->node) || ledger_.is_cut(confirmed_->node)))
+        confirmed_.reset();
     if (!primary_is_seen_well()) well_since_.reset();
     else if (!well_since_) well_since_ = ledger_.now();
 }
@@ -51,9 +56,11 @@ void HookJudge::begun(const Run& run) {
 void HookJudge::judge_step(const Run& run, const std::string& what) {
     ++ledger_.counts["G8: a hook has a cause"];
     if (run.from != ledger_.primary->site()) {
+        // A promotion whose result is not known is run again, because the hook may not have completed.
         const bool repeats = run.step == Hook::Step::promote && run.to == ledger_.primary->site();
-        if (!repeats || ledger_.now() - promoted_ > reason_outlasts)
-            ledger_.violated("G8", what + " belongs to a switch that is finished");
+        const bool knows =
+            confirmed_ && ledger_.now() - *confirmed_->ended > reason_outlasts && !ledger_.is_cut(run.node);
+        if (!repeats || knows) ledger_.violated("G8", what + " belongs to a switch that is finished");
         return;
     }
     if (ordered || run.step == Hook::Step::unfence) return;
@@ -83,6 +90,7 @@ void HookJudge::ended(const Run& run) {
     for (; promotions_ < promotions.size(); ++promotions_) judge_promotion(promotions[promotions_]);
     // Nobody may know the result of a hook whose node is lost.
     const bool known = run.ok && !run.interrupted && !ledger_.is_cut(run.node);
+    if (known && run.step == Hook::Step::promote && !confirmed_) confirmed_ = run;
     if (known && run.step == Hook::Step::rejoin) rejoined_.try_emplace(run.from, ledger_.now());
     if (known && run.step == Hook::Step::unfence && ordered < run.begun) {
         ++ledger_.counts["G1: a switch is rolled back"];
@@ -103,7 +111,7 @@ void HookJudge::judge_promotion(const Promotion& p) {
     }
     ledger_.primary = &ledger_.story.world().database(p.run.to);
     rejoined_.erase(p.run.to);
-    promoted_ = ledger_.now();
+    confirmed_.reset();
     well_since_.reset();
     ordered.reset();
 }

@@ -24,7 +24,8 @@ class HookJudge {
 
     Ledger& ledger_;
     std::optional<Moment> well_since_;
-    Moment promoted_{};
+    /// The promote hook of the present primary that has succeeded on a node which could tell the others.
+    std::optional<Run> confirmed_;
     std::size_t promotions_ = 0;
     std::map<std::string, Moment> rejoined_; ///< by site, since it last had the primary
 };

@@ -6,6 +6,8 @@
 namespace fairway::sim::schedules {
 
 bool Ledger::is_cut(const std::string& node, Duration lately) const {
+    const std::string& home = std::ranges::find(story.stands(), node, &Stands::node)->datacenter;
+    if (!story.world().site(story.world().first_name(home)).reachable) return true;
     const auto open = cuts.find(node);
     return open != cuts.end() && (open->second > 0 || now() - mended.at(node) < lately);
 }
