@@ -171,6 +171,9 @@ void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& se
     if (!by_itself || (request.step != Hook::Step::fence && request.step != Hook::Step::promote)) return;
     const std::string& from = world_.first_name(request.from);
     if (!world_.database(from).takes_writes()) return;
+    // An interrupted promote hook is run again, which changes nothing if its target is the primary by now.
+    if (request.step == Hook::Step::promote && world_.database(world_.first_name(request.to)).takes_writes())
+        return;
     for (std::size_t n = 0; n < nodes.size(); ++n)
         if (time_.now() - pasts_[node.name].not_heard[n] > news_arrive && nodes[n].controller &&
             sees_primary_well(nodes[n], world_, from))

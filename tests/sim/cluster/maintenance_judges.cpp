@@ -32,7 +32,7 @@ void run_hook(Trial& trial, Duration at, Hook::Step step, const std::string& fro
         const fairway::Model& model = story.model("ns1");
         const fairway::Service& service = model.services[*model.find_titled(shop)];
         story.runbook().start(service.hooks.at(step), service, {.step = step, .from = from, .to = to},
-                              [](auto) {});
+                              [](auto) {}, {"ns1"});
     });
 }
 

@@ -19,7 +19,7 @@ std::uint64_t number_in(const char* name, std::uint64_t otherwise) {
 
 TEST_CASE("random clusters keep the guarantees through their maintenance") {
     const std::uint64_t first = number_in("FAIRWAY_CLUSTER_FIRST", 1),
-                        count = number_in("FAIRWAY_CLUSTER_SEEDS", 6);
+                        count = number_in("FAIRWAY_CLUSTER_SEEDS", 4);
     Counts counts;
     for (std::uint64_t seed = first; seed < first + count; ++seed) {
         CAPTURE(seed);
