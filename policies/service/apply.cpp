@@ -151,7 +151,7 @@ void apply(Turn& t, LatchDecision&& d) {
     if (d.confirmed) {
         t.s.provisional.reset();
         t.noted = true;
-        if (t.c.votes) t.out.votes.latches.push_back(shared_latch_of(t.s, t.c.model));
+        if (t.c.votes && t.s.active) t.out.votes.latches.push_back(shared_latch_of(t.s, t.c.model));
     }
     if (d.settled) {
         t.s.opening.unsure = false;

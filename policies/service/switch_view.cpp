@@ -39,11 +39,12 @@ std::optional<Instant> positions_final(const Switch& running, const ServiceConte
 
 namespace {
 
-/// A database there has been the primary, and none serves as that now, by its verdict.
+/// A database there has been the primary, and none serves as that now. One that only waits out its hold-down
+/// takes writes.
 bool primary_failed(const ServiceContext& c, EndpointIndex from) {
     const SiteClaim site = claim_of(from, c.bound[from], c.members, c.now.mono);
     const bool had = c.any_member(from, [](const MemberState& m) { return m.health.claim.was_primary; });
-    return had && (site.ended() || target_down(c, from));
+    return had && !(site.fresh && site.serves) && (site.ended() || target_down(c, from));
 }
 
 /// The old primary serves, by a probe that began after the last step.

@@ -80,6 +80,18 @@ TEST_CASE("G1: a line that breaks during the fence makes promote refuse, and the
     CHECK_FALSE(s.report("shop").running);
 }
 
+TEST_CASE("G1: a switch right after a rollback is a planned one, too") {
+    Verified s(2, runbook_with(and_unfence));
+    s.program(Hook::Step::promote) = {.takes = 10s, .failure = "exit status 113"};
+    REQUIRE(s.move("shop", "west").accepted);
+    s.runs_until_hook(Hook::Step::unfence);
+    s.runs(5s);
+    REQUIRE(s.database("east").takes_writes());
+    s.program(Hook::Step::promote) = {};
+    REQUIRE(s.move("shop", "west").accepted);
+    CHECK(s.report("shop").running->no_loss);
+}
+
 TEST_CASE("G3: a promotion that timed out is not rolled back") {
     Verified s(2, runbook_with(and_unfence));
     s.program(Hook::Step::promote).hangs = true;
