@@ -131,6 +131,7 @@ struct Rejoin {
     std::string failure;                   ///< of the hook, which is not repeated; empty: it has not run
     bool superseded = false;               ///< the switch has promoted `to` itself
     std::string instance{};                ///< of that switch
+    bool alone = false;                    ///< as that switch was
 };
 
 struct MemberRecord {

@@ -22,7 +22,7 @@ policies_lib = static_library('policies',
   'service/shared_claim.cpp',
   'engine/replication.cpp', 'service/blocker.cpp', 'service/commits.cpp', 'service/gate.cpp', 'service/preflight.cpp',
   'service/shared_database.cpp', 'service/standbys.cpp', 'service/steps.cpp', 'service/superseded.cpp',
-  'engine/frozen.cpp', 'engine/latches.cpp', 'service/layout.cpp', 'service/provisional.cpp', 'service/quorum.cpp', 'service/switch_end.cpp',
+  'engine/frozen.cpp', 'engine/latches.cpp', 'engine/switch_records.cpp', 'service/layout.cpp', 'service/provisional.cpp', 'service/quorum.cpp', 'service/switch_end.cpp',
   cpp_pch: '../config/pch/model.hpp',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

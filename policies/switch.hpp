@@ -79,11 +79,13 @@ struct Switch {
     std::vector<std::string> accepted{}; ///< the blockers that an operator has accepted, by Blocker::key()
     std::string instance{};              ///< in a cluster: tells it from every other switch with this id
     std::optional<std::uint64_t> term{}; ///< of the followed primary when it began; its epoch is in the id
+    std::uint64_t progress = 0;          ///< results of its hooks and approvals: tells an outdated copy
     bool overtaken = false;              ///< another node has moved the latch while a hook was requested
     std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
 
     bool waits() const { return step == SwitchStep::awaiting_approval; }
     SwitchStep next_step() const { return waits() ? resume : step; }
+    bool has_acted() const { return requested() || !trail.empty(); } ///< it matters to the other nodes
     bool requested() const { return cause >= SwitchCause::requested_failover; }
 };
 
@@ -100,6 +102,7 @@ struct SwitchEnd {
     bool of_rejoin = false; ///< it is the rejoin hook after the switch that has ended
     std::string instance{}, from{}, began_for{};
     bool fence_begun = false, promotion_begun = false;
+    std::uint64_t progress = 0;
     WallTime started{}, at{};
     std::vector<std::string> trail{};
     std::string node{};       ///< that ended it

@@ -59,6 +59,7 @@ enum class Ability : std::uint8_t {
     none,   ///< its configuration has no such hooks, or `runbook: false`
     paused, ///< it starts, doubts itself, or has a freeze of its own
     asks,   ///< it cannot write to etcd or to its disk, so it needs an operator
+    unsure, ///< it has not seen the primary since its start, so it knows nothing of the standbys' lag
     able
 };
 

@@ -1,5 +1,7 @@
 #include "daemon/cluster/neighbours.hpp"
 
+#include "daemon/cluster/runbook_right.hpp"
+
 #include <stdexcept>
 
 namespace fairway::daemon {
@@ -38,12 +40,13 @@ void Neighbours::share() {
         SharedRecords::Callbacks{
             callbacks_.engine,
             [this, self = c.self](const policies::VoteMessage& m) { callbacks_.told(self, m); },
-            [this](const std::string& problem) { records(problem); }});
+            [this](const std::string& problem) { records(problem); },
+            [this] { callbacks_.heard_token(callbacks_.token() + RunbookRight::tokens_lost); }});
 }
 
 void Neighbours::records(const std::string& problem) {
     const bool full = problem.find("space exceeded") != problem.npos;
-    std::string text = full ? "the etcd is full and refuses writes: " : "the etcd does not answer: ";
+    std::string text = full ? "the etcd is full and refuses writes: " : "this node cannot use etcd: ";
     text += problem + ". Answers go on, and no hook of a runbook begins by itself";
     if (full) text += ". Make room: etcdctl compact REVISION; etcdctl defrag; etcdctl alarm disarm";
     callbacks_.alarm("shared_records", problem.empty() ? "" : text);
@@ -86,7 +89,7 @@ void Neighbours::configure(const Cluster& cluster) {
 /// If the port cannot be bound, this throws after everything else has started: without its etcd client the
 /// node would run hooks without the lock.
 void Neighbours::replace_parts(const Cluster& cluster) {
-    parts_.reset(); // its sockets first: the new one wants them
+    leave(); // the new parts want its sockets, and its votes count until they have connected
     // The new parts know nothing of the old parts' alarms. Only those that are decided anew in any case stay.
     for (const std::string& id : std::set(raised_)) {
         const bool stays =

@@ -402,7 +402,9 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
         if (mine && its && mine != its) others.push_back(s.title());
     }
     const std::string& node = cluster_.nodes[n].name;
-    if (others.empty()) return callbacks_.alarm("answers_differ_" + node, "");
+    // The fingerprints have the names of the datacenters.
+    if (others.empty() || callbacks_.engine().has_other_names(n))
+        return callbacks_.alarm("answers_differ_" + node, "");
     std::string text = node + " gives other answers than this name server for " + others.front();
     if (others.size() > 1) text += " and " + counted(others.size() - 1, "other service");
     callbacks_.alarm("answers_differ_" + node, text + ". Compare `fairwayctl explain` on both");
@@ -456,6 +458,7 @@ bool Peers::hears(std::string_view node) const {
 }
 
 void Peers::say_goodbye() {
+    if (flushing_) flush(); // an operator's last command may still be gathered
     for (NodeIndex n = 0; n < peers_.size(); ++n)
         if (peers_[n].greeted) send(n, Goodbye{});
 }

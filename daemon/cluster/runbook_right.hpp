@@ -29,6 +29,9 @@ class RunbookRight : public HookRunner {
     /// A store that a reload has replaced answers nobody.
     static constexpr Duration answers_within = 8s;
 
+    /// A restored store may have forgotten tokens that only a lost node knew, so that many are skipped.
+    static constexpr std::uint64_t tokens_lost = 100;
+
     struct Callbacks {
         std::function<SharedStore*()> store; ///< null: this node is alone, or its cluster has none
         std::function<std::string()> node;   ///< its name

@@ -103,6 +103,7 @@ bool SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
     }
     const bool first = history_.empty();
     const bool same_past = answer.history == history_ && answer.revision >= revision_;
+    if (!same_past && !first && whole && callbacks_.restored) callbacks_.restored();
     if (!same_past && !whole) { // restored from a backup, or built anew: what was read of it is void
         rounds_ = 0;
         come_again(0s);

@@ -26,6 +26,7 @@ class SharedRecords {
         std::function<const policies::Engine&()> engine;
         std::function<void(const policies::VoteMessage&)> told;
         std::function<void(const std::string& problem)> answers; ///< it does again, or why it does not
+        std::function<void()> restored{};                        ///< it has lost its latest records
     };
     SharedRecords(Loop& loop, SharedStore& store, Callbacks callbacks)
         : loop_(loop), store_(store), callbacks_(std::move(callbacks)) {}

@@ -38,20 +38,6 @@ int ended(Context& c, const daemon::JsonValue& service, std::string to, const st
     return there ? ok : refused;
 }
 
-/// The node that had the switch is unreachable, and continues it when it returns.
-int lost_its_node(Context& c, const std::string& node) {
-    c.terminal.error(
-        "The switch is open on " + node +
-        ", which is unreachable. It may continue when that node returns. To watch it: fairwayctl status");
-    return waiting;
-}
-
-bool is_unreachable(const daemon::JsonValue& report, const std::string& node) {
-    for (const auto& n : report.at("cluster").at("nodes").items())
-        if (n.text("name") == node) return !n.flag("heard");
-    return false;
-}
-
 int needs_person(Context& c, const daemon::JsonValue& running) {
     std::string text = "The switch waits for your approval.";
     for (const char* why : {"fence_warning", "failure"}) add_sentence(text, running.text(why));
@@ -71,7 +57,7 @@ daemon::JsonValue find_service(const daemon::JsonValue& report, const std::strin
 }
 
 int follow_switch(Context& c, const std::string& service, const std::string& to) {
-    std::string shown, seen, own, node;
+    std::string shown, seen, own;
     const auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
         daemon::JsonValue report;
@@ -80,12 +66,8 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         const auto now = find_service(report, service);
         const auto running = now.at("switch");
         if (own.empty() && !running.is_null()) own = identity(running);
-        const bool vanished =
-            running.is_null() && now.text("active") != seen && identity(now.at("last_switch")) != own;
-        if (vanished && is_unreachable(report, node)) return lost_its_node(c, node);
         if (running.is_null() || identity(running) != own) return ended(c, now, to.empty() ? seen : to, own);
         seen = running.text("to");
-        node = now.text("switch_node");
         const std::string step = running.text("step");
         if (step == "awaiting approval") return needs_person(c, running);
         if (step != shown) c.terminal.note(running.text("from") + " -> " + seen + ": " + step);

@@ -215,7 +215,7 @@ void overrides(Context& c, const JsonValue& report) {
     Rows rows{{"OVERRIDE", "SERVICE", "DATACENTER", "BY", "ENDS IN", "REASON"}};
     for (const auto& o : report.at("overrides").items())
         if (concerns(c, o, report))
-            rows.push_back({{o.text("kind"), Colour::warn},
+            rows.push_back({{o.text("kind") + (o.flag("this_node") ? " (this node)" : ""), Colour::warn},
                             or_dash(o.text("tag").empty() ? o.text("service") : "tag " + o.text("tag")),
                             or_dash(o.text("datacenter")),
                             o.text("operator"),

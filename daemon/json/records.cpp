@@ -232,7 +232,8 @@ Json shown(const Override& o) {
             {"operator", o.operator_name},
             {"since", to_string(o.since)},
             {"expires", to_string(o.expires)},
-            {"with_hooks", o.with_hooks}};
+            {"with_hooks", o.with_hooks},
+            {"this_node", o.this_node}};
 }
 
 }

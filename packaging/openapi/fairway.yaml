@@ -657,6 +657,7 @@ components:
         id: {type: string}
         kind: {enum: [drain, maintenance, force-up, force-down, freeze, drill]}
         with_hooks: {type: boolean}
+        this_node: {type: boolean, description: it is not shared with a cluster}
         service: {type: string}
         datacenter: {type: string}
         tag: {type: string}

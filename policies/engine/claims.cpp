@@ -94,6 +94,7 @@ void Engine::State::follow_told(ServiceState& s, const SharedClaim& claim, Effec
     const auto to = model->endpoint_in(model->services[s.index], claim.datacenter);
     if (!to || frozen_here(s.index, now) || is_of_another_database(claim, s, context(s.index, now))) return;
     if (s.followed && !supersedes(claim, shared_claim_of(s, *model))) return;
+    if (!s.followed && is_behind_probes(claim, context(s.index, now))) return;
     const std::string from = s.followed ? shared_claim_of(s, *model).datacenter : "";
     s.term = std::max(s.term, claim.term);
     follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by}, now);

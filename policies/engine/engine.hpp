@@ -51,6 +51,7 @@ class Engine {
     VoteMessage records() const;      ///< of it what the shared store keeps (L27)
     Effects records_answer(bool answers, Now now); ///< the shared store, to this node
     bool records_answer() const;
+    bool has_other_names(NodeIndex node) const; ///< a datacenter is being renamed, and that node differs
     /// Which other node has the switch that the command is about, or would run its hooks (L28).
     std::optional<NodeIndex> in_charge(const Command& command, Now now) const;
     /// The names under which etcd locks the database that the service's hooks work on (L28).

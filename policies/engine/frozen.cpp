@@ -88,6 +88,13 @@ void Engine::State::take_frozen(ServiceIndex index, const SharedDocument& docume
         return;
     }
     s.frozen_order = document.order;
+    const auto* ordered = std::get_if<ActivePassive>(&c.service.policy);
+    const std::vector<Choice>& choices = s.frozen->choices;
+    if (ordered && !ordered->follow_primary && s.moves == 0 && choices.size() == 1 &&
+        choices[0].endpoint != no_endpoint) {
+        s.active = choices[0].endpoint; // a place without a move has no record of its own
+        s.opening.unsure = false;
+    }
     s.served = true;
     s.keeps_plan = s.thawed = false;
     out.services.push_back(stored(s, *model, now));

@@ -89,6 +89,9 @@ void Engine::State::take_provisional_place(NodeIndex from, ServiceState& s, cons
         out.votes.latches.back().refutes = true;
         return;
     }
+    // A node that has just rejoined a majority leaves the first word to it. The move is sent again if it
+    // stands.
+    if (!s.provisional && !votes.hears(from) && votes.hears_most_places()) return;
     const std::uint64_t theirs = latch.provisional->moves;
     if (!s.running && (theirs > s.moves || (theirs == s.moves && comes_before(service, *to, s.active)))) {
         if (!s.provisional) s.provisional = {*agreed, latch.moves};
@@ -118,7 +121,7 @@ void Engine::State::follow_latch(NodeIndex from, ServiceState& s, EndpointIndex 
         s.active = to;
         s.active_since = now.mono;
         s.awaiting_failback = s.opening.unsure = false;
-        thaw_once(s.index, to);
+        if (s.moves > 0 && !s.provisional) thaw_once(s.index, to);
     }
     out.services.push_back(stored(s, *model, now));
     mark(s.index);

@@ -258,7 +258,13 @@ void Engine::State::restore(const Restored& restored, Now now) {
         m.health.excused = r.excused;
         if (r.up) m.health.last_pass = now.mono; // a witness (L4): it passed less than a minute ago
     }
-    for (MemberSlot slot = 0; slot < votes.polls.size(); ++slot) by_own_eyes(slot);
+    for (MemberSlot slot = 0; slot < votes.polls.size(); ++slot) {
+        by_own_eyes(slot);
+        // The cluster may have had it up, and then its return would count as flapping. The votes decide anew.
+        Readiness& agreed = members[slot].health.shared->works;
+        if (agreed == Readiness::unready && !is_told(*members[slot].spec.check))
+            agreed = Readiness::undecided;
+    }
 }
 
 std::vector<unsigned> Engine::ranks() const {

@@ -67,9 +67,11 @@ void Engine::State::take_documents(std::span<const SharedDocument> all, std::str
                                    Now now) {
     for (const SharedDocument& document : all) {
         if (!document.key.starts_with(kind)) continue;
+        const auto s = model->find_titled(document.key.substr(kind.size()));
         if (kind == "names/") take_layout(document, out, now);
-        else if (const auto s = model->find_titled(document.key.substr(kind.size())))
-            kind == "ends/" ? take_ends(*s, document, out, now) : take_frozen(*s, document, out, now);
+        else if (s && kind == "ends/") take_ends(*s, document, out, now);
+        else if (s && kind == "progress/") take_progress(*s, document, now);
+        else if (s) take_frozen(*s, document, out, now);
     }
 }
 
@@ -102,6 +104,7 @@ void Engine::State::tell_records(VoteMessage& all) const {
     if (!votes) return;
     all.documents.push_back(layout_document());
     for (const ServiceState& s : services) {
+        if (auto progress = progress_document(s)) all.documents.push_back(std::move(*progress));
         if (!s.ends.empty()) all.documents.push_back(ends_document(s));
         if (std::string tag = freeze_tag(s); !tag.empty())
             all.documents.push_back(frozen_document(s, std::move(tag)));

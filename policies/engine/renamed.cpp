@@ -88,6 +88,17 @@ void Engine::State::take_layout(const SharedDocument& document, Effects& out, No
     mark_all();
 }
 
+bool Engine::has_other_names(NodeIndex node) const {
+    const State& st = *state_;
+    if (st.other_names.empty() || node >= st.votes.peers.size() || !st.votes.peers[node].announced)
+        return false;
+    const auto datacenters = [](const auto& sections) {
+        const auto found = sections.find("datacenters");
+        return found == sections.end() ? 0 : found->second;
+    };
+    return datacenters(st.votes.peers[node].announced->sections) != datacenters(st.model->sections);
+}
+
 /// Each set of names has a key of its own, so that etcd keeps the names that its older records use.
 SharedDocument Engine::State::layout_document() const {
     TextHash marks;

@@ -183,9 +183,6 @@ struct Engine::State {
 
     // ---- switches that other nodes have (switches.cpp)
     void share_switch(ServiceIndex s, Effects& out, Now now); ///< after each turn
-    void share_ends(ServiceState& s, Effects& out, Now now);
-    void take_ends(ServiceIndex s, const SharedDocument& document, Effects& out, Now now);
-    SharedDocument ends_document(const ServiceState& s) const;
     Announcement announcement(Now now) const;
     void take_announcement(NodeIndex from, const VoteMessage& message);
     void take_rejoin(NodeIndex from, const std::string& service, std::optional<Rejoin> is,
@@ -195,6 +192,13 @@ struct Engine::State {
     void report_switches(Report& r, Now now) const;
     void take_hold(const SharedHold& hold, Now now); ///< an endpoint flaps (records.cpp)
     void tell_holds(VoteMessage& all, Now now) const;
+
+    // ---- the ends of switches, and the progress of an open one (switch_records.cpp)
+    void share_ends(ServiceState& s, Effects& out, Now now);
+    void take_ends(ServiceIndex s, const SharedDocument& document, Effects& out, Now now);
+    SharedDocument ends_document(const ServiceState& s) const;
+    std::optional<SharedDocument> progress_document(const ServiceState& s) const;
+    void take_progress(ServiceIndex s, const SharedDocument& document, Now now);
 
     // ---- the primary that all nodes follow (claims.cpp)
     void share_claim(ServiceState& s, Effects& out); ///< a person has accepted it here

@@ -1,6 +1,5 @@
 // Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
 // node an operator's command is for.
-#include "config/fingerprint.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
@@ -38,12 +37,16 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     ServiceState& s = services[index];
     if (!votes) return s.ends_untold.clear();
     if (!s.ends_untold.empty()) share_ends(s, out, now);
-    if (votes.cluster.etcd && (s.running || s.rejoin)) { // they were taken over
-        const auto is_gone = [&](const auto& entry) {
-            return entry.first == model->services[index].title() && votes.orphaned(entry.second);
-        };
-        std::erase_if(votes.rejoins, is_gone);
-        if (s.running) std::erase_if(votes.switches, is_gone);
+    if (s.running || s.rejoin) { // what was taken over is here now
+        const std::string title = model->services[index].title();
+        const auto rejoin = votes.rejoins.find(title);
+        if (s.rejoin && rejoin != votes.rejoins.end() && votes.orphaned(rejoin->second))
+            votes.rejoins.erase(rejoin);
+        const auto copy = votes.switches.find(title);
+        if (s.running && copy != votes.switches.end() && votes.orphaned(copy->second) &&
+            copy->second.is.id == s.running->id && copy->second.is.instance == s.running->instance &&
+            !is_outdated(*s.running, copy->second.is))
+            votes.switches.erase(copy);
     }
     if (!model->services[index].hooks.empty()) {
         const Announcement::Hooks hooks = own_hooks(s, context(index, now));
@@ -57,52 +60,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     if (is == s.switch_told) return;
     s.switch_told = std::move(is);
     out.votes.switches.push_back({stored_switch(s, *model), now.wall});
-}
-
-void Engine::State::share_ends(ServiceState& s, Effects& out, Now now) {
-    const auto elsewhere = votes.switches.find(model->services[s.index].title());
-    if (elsewhere != votes.switches.end() && votes.orphaned(elsewhere->second))
-        votes.switches.erase(elsewhere); // it was taken over and has ended in one turn
-    for (SwitchEnd& end : std::exchange(s.ends_untold, {})) {
-        end.node = model->node.name;
-        end.serial = s.ends.empty() ? 1 : s.ends.back().serial + 1;
-        keep_end(s.ends, std::move(end));
-    }
-    out.services.push_back(stored(s, *model, now));
-    out.votes.documents.push_back(ends_document(s));
-}
-
-SharedDocument Engine::State::ends_document(const ServiceState& s) const {
-    TextHash which;
-    for (const SwitchEnd& end : s.ends) which.add(end.serial).add(end.node);
-    return {
-        .key = "ends/" + model->services[s.index].title(), .tag = which.hex(), .body = stored_ends(s.ends)};
-}
-
-void Engine::State::take_ends(ServiceIndex index, const SharedDocument& document, Effects& out, Now now) {
-    ServiceState& s = services[index];
-    const std::string title = model->services[index].title();
-    const std::size_t told = out.transitions.size();
-    const std::uint64_t latest = s.ends.empty() ? 0 : s.ends.back().serial;
-    for (SwitchEnd& end : ends_in(document.body)) {
-        rename(end.from, other_names), rename(end.to, other_names);
-        if (!keep_end(s.ends, end)) continue;
-        if (!end.of_rejoin && end.serial >= latest) s.last_switch = end;
-        out.transitions.push_back({.change = Change::switch_recorded,
-                                   .service = title,
-                                   .datacenter = end.to,
-                                   .subject = end.id,
-                                   .from = end.from,
-                                   .to = end.to,
-                                   .reason = account_of(end),
-                                   .decided = now.mono});
-    }
-    if (out.transitions.size() == told) return;
-    const auto elsewhere = votes.switches.find(title);
-    if (elsewhere != votes.switches.end() && ended_by(elsewhere->second.is, s))
-        votes.switches.erase(elsewhere);
-    out.services.push_back(stored(s, *model, now));
-    mark(index);
+    if (auto progress = progress_document(s)) out.votes.documents.push_back(std::move(*progress));
 }
 
 Announcement Engine::State::announcement(Now now) const {
@@ -152,19 +110,20 @@ void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Ef
         mark(*index);
         for (const ServiceIndex other : sharing_database(services[*index], context(*index, now))) mark(other);
     };
-    // What the node still has follows. With an etcd another node continues what it has lost without an end.
+    // What the node still has follows. Another node continues what it has lost without an end.
     const auto forget = [&](auto& all, const auto& has_acted) {
         std::erase_if(all, [&](auto& entry) {
             if (entry.second.node != from) return false;
             stir(entry.first);
-            return !votes.cluster.etcd || entry.second.is.instance.empty() || !has_acted(entry.second.is);
+            return entry.second.is.instance.empty() || !has_acted(entry.second.is);
         });
         for (auto& [service, held] : all)
             if (held.node == from && !held.forgotten) held.forgotten = now.mono;
     };
     if (message.whole) {
-        forget(votes.switches, [](const Switch& w) { return w.requested() || !w.trail.empty(); });
+        forget(votes.switches, [](const Switch& w) { return w.has_acted(); });
         forget(votes.rejoins, [](const Rejoin&) { return true; });
+        if (!votes.hears(from)) votes.peers[from].since = now.mono; // what it tells now is not orphaned yet
     }
     for (const SharedSwitch& told : message.switches) {
         const std::string& service = told.record.service;
@@ -175,6 +134,10 @@ void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Ef
         const auto index = model->find_titled(service);
         if (is) rename(*is, other_names);
         if (is && index && ended_by(*is, services[*index])) is.reset(); // that node will learn of the end
+        if (is && known != votes.switches.end() && is_outdated(*is, known->second.is)) continue;
+        const bool orphan = index && orphaned_switchover(services[*index], context(*index, now));
+        if (orphan && (is ? !is->has_acted() : known->second.forgotten.has_value()))
+            continue; // it is taken over
         if (is) {
             shift(*is, ahead);
             if (index && is->step <= SwitchStep::await_role &&
@@ -206,10 +169,8 @@ void Engine::State::report_switches(Report& r, Now now) const {
     for (const auto& [service, elsewhere] : votes.switches) {
         const auto index = model->find_titled(service);
         if (!index || r.services[*index].running) continue;
-        // With an etcd a switch outlives its node, because another one takes it over.
-        const bool open =
-            votes.cluster.etcd && void_reason(elsewhere.is, services[*index], context(*index, now)).empty();
-        if (!votes.hears(elsewhere.node) && !open) continue;
+        // A switch outlives its node, because another one takes it over.
+        if (!void_reason(elsewhere.is, services[*index], context(*index, now)).empty()) continue;
         const std::string& node = votes.cluster.nodes[elsewhere.node].name;
         r.services[*index].running = elsewhere.is;
         r.services[*index].running_on = node;

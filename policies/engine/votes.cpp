@@ -88,9 +88,15 @@ void Engine::State::convene(Now now) {
         return;
     }
     if (votes.cluster.nodes != cluster.nodes || votes.cluster.self != cluster.self) {
-        known.clear();
+        for (auto& [member, poll] : known) { // Only this node's own vote lasts. The others send theirs again.
+            const Cast own = poll.casts[votes.self()];
+            poll = {.casts = std::vector<Cast>(cluster.nodes.size())};
+            poll.casts[cluster.self].say(own.ballot(member));
+        }
         Assembly before = std::exchange(votes, {.places = Places(cluster), .heard = only(cluster.self)});
         votes.reference_answered = before.reference_answered;
+        votes.majority_since = before.majority_since;
+        votes.connecting = now.mono + asks_at_start;
         votes.claims = std::move(before.claims);
         votes.switches = renumbered(std::move(before.switches), before.cluster, cluster, now);
         votes.rejoins = renumbered(std::move(before.rejoins), before.cluster, cluster, now);
@@ -244,6 +250,10 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     }
     Shared next = m.health.shared.value_or(Shared{});
     const Shared before = next;
+    // The first node that connects may be the only one that sees it otherwise than this one.
+    const Readiness own = m.health.works.verdict;
+    if (votes.connecting && own != Readiness::undecided && t.verdict != own && t.verdict != next.works)
+        return;
     if (t.verdict != Readiness::undecided) next.works = t.verdict; // else nobody knows: it stays as it was
     else if (dates_are_doubtful(m) && next.works == Readiness::unready)
         next.works = Readiness::ready; // the first certificate was believed
@@ -330,6 +340,7 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
     take_documents(message.documents, "frozen/", out, now);
     take_documents(message.documents, "ends/", out, now);
     take_switches(from, message, out, now);
+    take_documents(message.documents, "progress/", out, now);
     std::ranges::sort(touched);
     const auto rest = std::ranges::unique(touched);
     touched.erase(rest.begin(), rest.end());
@@ -383,6 +394,12 @@ void Engine::State::review_contact(Effects& out, Now now) {
     if (!votes) return;
     const bool heard_all = std::popcount(votes.heard) == static_cast<int>(votes.cluster.nodes.size());
     contact_due = heard_all ? Instant::max() : now.mono + 1s;
+    if (votes.connecting && (heard_all || now.mono >= *votes.connecting)) {
+        votes.connecting.reset();
+        if (!votes.hears_most_places()) votes.majority_since.reset();
+        recount_all(out, now);
+        mark_all();
+    }
     const bool young = now.mono - started < first_contact;
     const bool cut = !heard_all && !young && !votes.reaches_most(now.mono - fresh_answer, votes.place_of);
     if (cut == votes.cut_off.has_value()) return;
@@ -436,8 +453,8 @@ Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
     st.votes.heard = is.heard ? st.votes.heard | only(node) : st.votes.heard & ~only(node);
     st.votes.departed = departs ? st.votes.departed | only(node) : st.votes.departed & ~only(node);
     if (present != st.votes.is_present(node)) peer.since = now.mono;
-    if (!st.votes.hears_most_places()) st.votes.majority_since.reset();
-    else if (!st.votes.majority_since) st.votes.majority_since = now.mono;
+    if (st.votes.hears_most_places()) st.votes.majority_since = st.votes.majority_since.value_or(now.mono);
+    else if (!st.votes.connecting) st.votes.majority_since.reset();
     st.votes.informed = true;
     const ClusterNode& n = st.votes.cluster.nodes[node];
     if (heard != is.heard)

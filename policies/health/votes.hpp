@@ -129,6 +129,8 @@ struct Assembly {
     /// These primaries are followed by other nodes, and wait here for one more probe. The key is the service.
     std::map<std::string, ToldClaim> claims{};
     Instant asks_until{};
+    /// The connections are being made until then, after a start or a new list of nodes. Unset: that is over.
+    std::optional<Instant> connecting{};
     /// Another node or the etcd has answered since the start.
     bool informed = false;
     bool was_away = false; ///< long enough before this start to have missed a move or a drain

@@ -35,7 +35,7 @@ class Gate {
         case GateStep::lock: check_current(); break;
         case GateStep::routine_preflight: check_routine(); break;
         case GateStep::rejoin: check_rejoin(); break;
-        case GateStep::after_failover: check_hooks(); break;
+        case GateStep::after_failover: check_hooks(), check_sole_runner(); break;
         case GateStep::unfence: check_rollback(); break;
         default: check_forward(step);
         }
@@ -137,10 +137,23 @@ class Gate {
             add(without_cluster, asks, std::move(why), Flag::without_cluster).accepted = w_.alone;
     }
 
+    /// Without an etcd nothing but its name keeps two nodes apart. With one the lock does.
+    void check_sole_runner() {
+        if (!c_.votes || c_.votes->cluster.etcd) return;
+        check_records();
+        if (const auto runner = w_.alone ? std::nullopt : other_sole_runner(c_))
+            add(no_runner, waits,
+                c_.votes->cluster.nodes[*runner].name + " has the runbook, and takes the switch over");
+    }
+
     /// A node that was away, or stood still, may hold a switch that the cluster has left behind (L28).
     void check_current() {
         add_if(not_current, waits, void_reason(w_, s_, c_));
         if (!c_.votes) return;
+        if (is_outdated(w_, c_)) add(not_current, waits, "another name server has continued the switch");
+        const Switch* orphan = orphaned_switchover(s_, c_);
+        if (orphan && orphan->instance != w_.instance && !w_.requested() && !w_.fence_begun)
+            add(not_current, waits, "switch " + orphan->id + " has fenced the primary, and is still open");
         if (c_.votes->asks(c_.now.mono))
             add(not_current, waits, "the other name servers have not been asked yet").due =
                 c_.votes->asks_until;
@@ -170,7 +183,7 @@ class Gate {
         check_reason();
         check_hooks();
         check_source_probed();
-        if (c_.votes && !c_.votes->cluster.etcd) check_records(); // with an etcd the lock decides
+        check_sole_runner();
         if (step == GateStep::promote) check_fence(), check_old_primary();
         check_witnesses();
         check_data();
@@ -357,6 +370,7 @@ class Gate {
     void check_rollback() {
         expect(!w_.promotion_begun, "a promotion that may have happened is not rolled back");
         check_hooks();
+        check_sole_runner();
         check_claims();
         if (!to_ || c_.bound[*to_].stateful.empty()) return;
         const Instant since = w_.stepped ? c_.now.at(*w_.stepped) : c_.now.at(w_.started);
@@ -375,6 +389,7 @@ class Gate {
     /// The old primary is rewound only to a primary that is beyond doubt.
     void check_rejoin() {
         check_hooks();
+        check_sole_runner();
         const ServiceState* at_work = s_.running && !s_.running->waits() ? &s_ : switching_database(s_, c_);
         if (at_work) add(hook_runs, waits, "switch " + at_work->running->id + " is under way");
         if (c_.doubt || (follows() && (!s_.claimed || s_.another_history || !s_.primaries.empty())))

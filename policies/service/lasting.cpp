@@ -52,6 +52,7 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("accepted", s.accepted);
     a("instance", s.instance);
     a("term", s.term);
+    a("progress", s.progress);
     a("overtaken", s.overtaken);
     a("trail", s.trail);
 }
@@ -70,6 +71,7 @@ template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
     a("fence_begun", s.fence_begun);
     a("promotion_begun", s.promotion_begun);
     a("started", s.started);
+    a("progress", s.progress);
     a("at", s.at);
     a("trail", s.trail);
     a("node", s.node);
@@ -90,6 +92,7 @@ template<class A, Is<Rejoin> S> void describe(A& a, S& s) {
     a("failure", s.failure);
     a("superseded", s.superseded);
     a("instance", s.instance);
+    a("alone", s.alone);
 }
 
 template<class A, Is<FaultRecord> S> void describe(A& a, S& s) {

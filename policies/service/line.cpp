@@ -45,8 +45,18 @@ template<class Held>
 bool is_next(const Held& held, const std::string& from, const ServiceState& s, const ServiceContext& c) {
     const auto since = c.votes->orphaned(held);
     const bool overdue = since && c.now.mono >= *since + any_node_takes_over;
-    const NodeSet among = overdue ? only(c.votes->self()) : c.votes->present() & ~only(held.node);
-    return c.endpoint_in(held.is.to) && first_in_line(s, c, among, from, held.is.to) == c.votes->self();
+    const NodeSet among =
+        overdue ? only(c.votes->self()) : c.votes->present() & (~only(held.node) | only(c.votes->self()));
+    if (!c.endpoint_in(held.is.to)) return false;
+    return first_in_line(s, c, among, from, held.is.to) == c.votes->self();
+}
+
+bool has_seen_primary(const ServiceState& s, const ServiceContext& c) {
+    bool seen = !s.followed;
+    if (s.followed)
+        c.each_stateful(s.followed->endpoint,
+                        [&](const MemberState& m) { seen |= m.health.claim.primary_first != Instant{}; });
+    return seen;
 }
 
 NodeSet absent_nodes(const Assembly& votes, bool witnesses) {
@@ -68,7 +78,7 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
     if ((freeze && freeze->this_node) || c.doubt || (!s.served && !s.keeps_plan))
         return {Ability::paused, automatic};
     const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
-    return {writes ? Ability::able : Ability::asks, automatic};
+    return {!writes ? Ability::asks : has_seen_primary(s, c) ? Ability::able : Ability::unsure, automatic};
 }
 
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c) {
@@ -90,7 +100,7 @@ bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const Servic
     const bool announces = c.votes->peers[other.node].announced.has_value();
     const auto rank = [&](const Switch& w, NodeIndex node) {
         const Ability ability = announces ? hooks_of(node, s, c).ability : Ability::able;
-        return std::tuple(w.next_step(), !w.waits(), ability, -static_cast<int>(node));
+        return std::tuple(announces && w.alone, w.next_step(), !w.waits(), ability, -static_cast<int>(node));
     };
     return rank(other.is, other.node) > rank(own, c.votes->self());
 }
@@ -112,6 +122,8 @@ Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, 
     if (!first) return {.why = "no name server outside of " + lost + " can run the hooks"};
     const std::string& name = votes.cluster.nodes[*first].name;
     const Announcement::Hooks hooks = hooks_of(*first, s, c);
+    if (hooks.ability == Ability::unsure)
+        return {.why = name + " would run the hooks, and has not seen the primary yet"};
     if (hooks.ability != Ability::able)
         return {.why = name + " would run the hooks, and cannot write to " +
                        (votes.cluster.etcd ? "etcd or to its disk" : "its disk")};
@@ -122,23 +134,36 @@ Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, 
 }
 
 const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || !c.votes->cluster.etcd) return nullptr;
+    if (!c.votes || c.votes->switches.empty()) return nullptr;
     const auto found = c.votes->switches.find(c.service.title());
     if (found == c.votes->switches.end()) return nullptr;
     const Assembly::Elsewhere& held = found->second;
     const Switch& w = held.is;
-    const bool stuck = w.waits() && hooks_of(held.node, s, c).ability < Ability::able &&
-                       own_hooks(s, c).ability == Ability::able;
+    const Ability holder = hooks_of(held.node, s, c).ability;
+    const bool may_not = !c.votes->cluster.etcd && holder == Ability::none && !w.alone &&
+                         c.votes->peers[held.node].announced.has_value();
+    const bool stuck =
+        (w.waits() || may_not) && holder <= Ability::asks && own_hooks(s, c).ability > Ability::asks;
     if ((!c.votes->orphaned(held) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
     const bool approved = w.requested() || w.approved || w.waits() || w.promotion_begun;
-    const bool inside = (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
+    const bool inside = c.votes->cluster.etcd && (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
+    // Without an etcd the others may not run it. One of them asks an operator, or hands it back to its node.
+    if (!c.votes->cluster.etcd && own_hooks(s, c).ability == Ability::none) {
+        const bool overdue =
+            c.votes->orphaned(held) && !takeover_due(c) && w.next_step() <= SwitchStep::unfence;
+        return (held.forgotten || overdue) && w.has_acted() && c.endpoint_in(w.to) ? &held : nullptr;
+    }
     return (approved || !inside) && is_next(held, w.from, s, c) ? &held : nullptr;
 }
 
 const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || !c.votes->cluster.etcd || others_may_return(c)) return nullptr;
+    if (!c.votes || others_may_return(c) || !c.model.node.runbook) return nullptr;
     const auto found = c.votes->rejoins.find(c.service.title());
-    if (found == c.votes->rejoins.end() || !c.votes->orphaned(found->second)) return nullptr;
+    if (found == c.votes->rejoins.end()) return nullptr;
+    const Assembly::Peer& holder = c.votes->peers[found->second.node];
+    const bool may_not =
+        !c.votes->cluster.etcd && holder.announced && !holder.runbook && !found->second.is.alone;
+    if (!c.votes->orphaned(found->second) && !may_not) return nullptr;
     return is_next(found->second, found->second.is.datacenter, s, c) ? &found->second.is : nullptr;
 }
 
@@ -157,8 +182,12 @@ std::optional<Instant> takeover_due(const ServiceContext& c) {
 bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin) {
     if (!c.votes) return false;
     const auto found = c.votes->rejoins.find(c.service.title());
-    return found != c.votes->rejoins.end() && found->second.node < c.votes->self() &&
-           !c.votes->orphaned(found->second) && found->second.is.switch_id == rejoin.switch_id;
+    if (found == c.votes->rejoins.end() || c.votes->orphaned(found->second)) return false;
+    const NodeIndex other = found->second.node;
+    const bool by_role = !c.votes->cluster.etcd && c.votes->peers[other].runbook != c.model.node.runbook &&
+                         !rejoin.alone && !found->second.is.alone;
+    return found->second.is.switch_id == rejoin.switch_id &&
+           (by_role ? !c.model.node.runbook : other < c.votes->self());
 }
 
 std::optional<Instant> others_may_return(const ServiceContext& c) {
@@ -171,9 +200,26 @@ std::optional<Instant> others_may_return(const ServiceContext& c) {
     return latest > c.now.mono ? std::optional(latest) : std::nullopt;
 }
 
+const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c) {
+    const auto found = c.votes->switches.find(c.service.title());
+    if (found == c.votes->switches.end() || !c.votes->orphaned(found->second)) return nullptr;
+    const Switch& w = found->second.is;
+    const bool holds_primary = w.no_loss && w.fence_begun && w.next_step() <= SwitchStep::unfence;
+    return holds_primary && c.endpoint_in(w.to) && void_reason(w, s, c).empty() ? &w : nullptr;
+}
+
+std::optional<NodeIndex> other_sole_runner(const ServiceContext& c) {
+    if (!c.votes || c.votes->cluster.etcd || c.model.node.runbook || c.service.hooks.empty())
+        return std::nullopt;
+    for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
+        if (c.votes->is_present(n) && c.votes->peers[n].runbook) return n;
+    return std::nullopt;
+}
+
 bool left_to_another_node(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!c.votes) return false;
     if (switch_elsewhere(s, c)) return true;
+    if (other_sole_runner(c) || (orphaned_switchover(s, c) && takeover_due(c))) return true;
     const auto runs = c.service.hooks.empty() ? std::nullopt : runs_hooks(s, c, to, true);
     return runs && *runs != c.votes->self();
 }
@@ -188,9 +234,7 @@ std::string may_run_elsewhere(const ServiceContext& c) {
                                     : "the shared records (etcd) do not answer, so another name server may "
                                       "run the same hooks" +
                                           unheard;
-    bool knows_runner = c.model.node.runbook || away == 0;
-    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
-        knows_runner |= votes.is_present(n) && votes.peers[n].runbook;
+    const bool knows_runner = c.model.node.runbook || away == 0 || other_sole_runner(c);
     return knows_runner ? "" : "the name server with the runbook may run the same hooks" + unheard;
 }
 

@@ -47,6 +47,13 @@ Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, 
 /// switch that this one does not: until when nobody takes its turn. Unset: nobody is away so shortly.
 std::optional<Instant> others_may_return(const ServiceContext& c);
 
+/// A planned switch that has fenced the primary, and that no node has. It is taken over, and no failover
+/// starts in its place. Null: there is none.
+const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c);
+
+/// In a cluster without an etcd: the node with the runbook, if it is present and another one than this.
+std::optional<NodeIndex> other_sole_runner(const ServiceContext& c);
+
 /// Another node has a switch of it, or will begin the one to `to`.
 bool left_to_another_node(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 

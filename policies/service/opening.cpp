@@ -8,6 +8,7 @@
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/service/service.hpp"
+#include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
 
@@ -76,13 +77,12 @@ bool was_answered(const Turn& t, EndpointIndex e) {
 /// Whether it goes on from something that was answered a moment ago.
 bool goes_on(const ServiceState& s) { return s.keeps_plan || (s.warm && s.was_served); }
 
-/// The other name servers may know of a move or a drain (L27). After a short absence one of them is enough.
+/// The other name servers may know of a move or a drain (L27). An upgrade misses nothing.
 bool awaits_others(const Turn& t) {
     const Assembly* votes = t.c.votes;
-    if (!votes || t.s.keeps_plan || t.c.now.mono >= votes->asks_until) return false;
+    if (!votes || t.c.now.mono >= votes->asks_until) return false;
     if (votes->claims.contains(t.c.service.title())) return true;
-    return goes_on(t.s) ? votes->was_away && votes->heard == fairway::policies::only(votes->self())
-                        : votes->asks(t.c.now.mono);
+    return goes_on(t.s) ? votes->was_away && votes->connecting.has_value() : votes->asks(t.c.now.mono);
 }
 
 /// The place that an active/passive service has comes first.
@@ -195,12 +195,22 @@ AnswerPlan plan_of(const Turn& t, const Chosen& chosen) {
     return as_if_fit(t.c.model, t.c.service, std::move(list), t.s.active);
 }
 
+/// The one that other name servers follow, while this one still probes the databases.
+std::optional<EndpointIndex> told_primary(const Turn& t) {
+    if (!t.c.votes) return std::nullopt;
+    const auto told = t.c.votes->claims.find(t.c.service.title());
+    if (told == t.c.votes->claims.end() || is_behind_probes(told->second.is, t.c)) return std::nullopt;
+    return t.c.endpoint_in(told->second.is.datacenter);
+}
+
 /// Of a service that follows the primary: the site followed last; else one that says it has the primary, one
 /// that was answered last, one that has not said what it is, and a standby only where there is nothing else.
 AnswerPlan followers_plan(const Turn& t) {
     const auto list = candidates(t.s, t.c);
     if (t.s.followed && !t.s.endpoints[t.s.followed->endpoint].excluded)
         return only(list[t.s.followed->endpoint]);
+    const auto told = told_primary(t);
+    if (told && !t.s.endpoints[*told].excluded) return only(list[*told]);
     const auto rank = [&](EndpointIndex e) {
         std::optional<Role> said;
         for (const BoundCheck& b : t.c.bound[e].stateful)
@@ -267,7 +277,9 @@ void open(Turn& t, bool decided) {
 void open_follower(Turn& t, bool claim_confirmed) {
     const bool late = t.c.now.mono - t.s.born >= long_opening;
     const bool ready = claim_confirmed || (t.s.warm && t.s.followed);
-    if (!ready && !(late && (t.s.followed || all_judged(t)))) {
+    const bool about_to_follow =
+        t.c.votes && (told_primary(t) || std::ranges::any_of(t.claims, &SiteClaim::fresh));
+    if (!ready && !(late && (t.s.followed || (all_judged(t) && !about_to_follow)))) {
         if (late) tell_long_opening(t);
         return t.due(t.s.born + long_opening);
     }
@@ -297,19 +309,21 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
 
 void open_service(Turn& t, bool claim_confirmed) {
     if (t.s.served) return;
+    if (t.s.frozen && !freezing_override(t.c)) { // it was restored, and has ended since
+        t.s.frozen.reset();
+        t.frozen = t.s.thawed = false;
+    }
     if (t.s.frozen) {
         const bool waits = awaits_others(t) && t.c.now.mono < t.s.born + waits_for;
         if (std::exchange(t.s.plan.undecided, waits) != waits) t.out.plans.push_back(t.s.index);
         if (waits) t.due(t.s.born + waits_for);
     }
     if (awaits_others(t)) return t.due(t.c.votes->asks_until);
-    if (t.s.frozen && freezing_override(t.c)) { // it was restored, and still holds
+    if (t.s.frozen) { // it was restored, and still holds
         t.s.served = t.was_served = true;
         if (t.s.thawed) t.due(t.c.now.mono);
         return;
     }
-    t.s.frozen.reset();
-    t.frozen = t.s.thawed = false;
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it
     // either.
     const bool known_before = t.c.now.mono == t.s.born && !t.s.kept;

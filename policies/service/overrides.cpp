@@ -32,8 +32,8 @@ std::string deed(const Override& o, const std::string& what, WallTime now) {
         }
         return " has drained " + what;
     };
-    return o.operator_name + done() + " until " + when(o.expires, now) +
-           (o.reason.empty() ? "" : " (" + o.reason + ")") + ".";
+    return o.operator_name + done() + (o.this_node ? " on this node only" : "") + " until " +
+           when(o.expires, now) + (o.reason.empty() ? "" : " (" + o.reason + ")") + ".";
 }
 
 Place place_of(const Model& model, const Service& service, std::string_view name,

@@ -109,7 +109,8 @@ void review_relaxed(Turn& t) {
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
     if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
-    const Switch left{.id = rejoin.switch_id, .from = rejoin.datacenter, .to = rejoin.to};
+    const Switch left{
+        .id = rejoin.switch_id, .from = rejoin.datacenter, .to = rejoin.to, .alone = rejoin.alone};
     if (foremost(blockers(GateStep::rejoin, left, {t.s, t.c, t.claims}))) return;
     t.s.rejoin_running = true;
     tell(t, Change::rejoin_started, Severity::info,
@@ -132,7 +133,8 @@ void await_rejoin(Turn& t, const Switch& done) {
     if (!t.c.service.hooks.contains(Hook::Step::rejoin) || done.from.empty()) return;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
         t.s.endpoints[e].owes_rejoin = t.s.endpoints[e].superseded && t.datacenter(e) != done.from;
-    t.s.rejoin = Rejoin{done.id, done.from, done.to, t.c.now.wall, "", done.promotion_begun, done.instance};
+    t.s.rejoin = Rejoin{done.id,       done.from, done.to, t.c.now.wall, "", done.promotion_begun,
+                        done.instance, done.alone};
     t.s.rejoin_running = false;
     t.noted = true;
 }

@@ -93,7 +93,7 @@ class Walk {
         // A promote hook that was interrupted may have more to do, such as letting the new primary commit.
         if (arrived && s_.step == SwitchStep::promote && s_.promotion_begun) {
             out_.blockers = view_.gate(GateStep::after_failover);
-            if (view_.service.hooks.contains(Hook::Step::promote)) return !foremost(out_.blockers) && run(Hook::Step::promote);
+            if (view_.service.hooks.contains(Hook::Step::promote)) return foremost(out_.blockers) ? stop_at(*foremost(out_.blockers)) : run(Hook::Step::promote);
         }
         if (arrived && s_.step < SwitchStep::await_role) {
             s_.given_up.clear();
@@ -342,6 +342,7 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     if (result.barred) return barred(s, hook_running, result, view);
     const bool fence = result.step == Hook::Step::fence;
     s.stepped = view.now.wall;
+    ++s.progress;
     if (fence && result.ok) s.fenced = view.now.wall;
     if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + result.detail;
     Walk walk(s, hook_running, view);
@@ -392,6 +393,7 @@ RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const
     if (uncut && (s.by_positions ? s.resume != SwitchStep::promote : s.resume == SwitchStep::catch_up))
         s.resume = step_after(s, SwitchStep::prepare, view.service);
     s.approved = true;
+    ++s.progress;
     s.by_primary = s.by_records = false;
     s.operator_name = who;
     s.failure.clear();

@@ -42,6 +42,18 @@ bool needs_new_term(const SharedClaim& from, const SharedClaim& to) {
     return supersedes(from, to);
 }
 
+bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c) {
+    bool behind = false, stands = false;
+    for (EndpointIndex e = 0; claim.epoch && round_of(claim.term) == 0 && e < c.bound.size(); ++e)
+        c.each_stateful(e, [&](const MemberState& m) {
+            const Facts& f = m.health.last.facts;
+            stands |= c.datacenter(e) == claim.datacenter && f.role == Role::primary;
+            behind |= c.datacenter(e) != claim.datacenter && f.role == Role::primary &&
+                      f.system == claim.system && f.counted_by == claim.counted_by && f.epoch > claim.epoch;
+        });
+    return behind && !stands;
+}
+
 std::uint64_t next_term(std::uint64_t term, NodeIndex self) {
     constexpr std::uint64_t nodes = Cluster::most_nodes;
     return (term / nodes + 1) * nodes + self;

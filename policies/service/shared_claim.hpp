@@ -6,6 +6,7 @@
 
 namespace fairway::policies {
 
+struct ServiceContext;
 struct ServiceState;
 
 /// The service has to follow a primary.
@@ -26,6 +27,10 @@ bool is_same_reign(const SharedClaim& a, const SharedClaim& b);
 
 /// `a` is of the reign of `b`, and knows more of the superseded primaries.
 bool has_later_marks(const SharedClaim& a, const SharedClaim& b);
+
+/// This node has just found a primary of the same system with a higher epoch in another datacenter, and none
+/// in that of the claim. No operator has chosen the claim over it.
+bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c);
 
 /// Returns a higher term that no other node makes.
 std::uint64_t next_term(std::uint64_t term, NodeIndex self);

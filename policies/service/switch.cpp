@@ -64,7 +64,7 @@ class Stage {
         yield_to_another_node();
         // Whoever has just started may have a switch that others have ended since.
         if (const auto when = d_.hook_running ? std::nullopt : others_may_return(c_)) return due(*when);
-        if (!d_.running) take_over();
+        take_over();
         if (overtaken()) return;
         go_on_without_primary();
         go_on_with_records();
@@ -124,8 +124,9 @@ class Stage {
     void yield_to_another_node() {
         const auto* other = d_.running && !d_.hook_running ? switch_elsewhere(s_, c_) : nullptr;
         if (!other || !yields_to(*other, *d_.running, s_, c_)) return;
+        const bool continues = other->is.instance == d_.running->instance || other->is.id == d_.running->id;
         end_waiting(c_.votes->cluster.nodes[other->node].name + " has switch " + other->is.id);
-        d_.ended.reset(); // it continues there
+        if (continues) d_.ended.reset();
     }
 
     /// The node that had it is gone or cannot continue, and this one is the next in line.
@@ -133,6 +134,11 @@ class Stage {
         const auto* left = left_behind(s_, c_);
         if (const auto when = takeover_due(c_)) due(*when);
         if (!left) return;
+        const bool replaceable =
+            d_.running && !d_.hook_running && !d_.running->requested() && !d_.running->fence_begun;
+        if (replaceable && orphaned_switchover(s_, c_) && left->is.instance != d_.running->instance)
+            end_waiting("switch " + left->is.id + " has fenced the primary, and is still open");
+        if (d_.running) return;
         d_.running = left->is;
         d_.running->alone = false;
         d_.hook_running = false;

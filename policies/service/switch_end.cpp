@@ -59,6 +59,7 @@ SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
             .began_for = w.reason,
             .fence_begun = w.fence_begun,
             .promotion_begun = w.promotion_begun,
+            .progress = w.progress,
             .started = w.started,
             .at = now,
             .trail = w.trail};
@@ -84,8 +85,8 @@ const SwitchEnd* ended_by(const Switch& w, const ServiceState& s) {
     const auto found = std::ranges::find_if(s.ends, [&](const SwitchEnd& end) {
         // An outdated copy may have lapsed on a node that was cut off. That must not abandon a fenced
         // primary.
-        const bool further =
-            (w.fence_begun && !end.fence_begun) || (w.promotion_begun && !end.promotion_begun);
+        const bool further = std::tuple(w.progress, w.fence_begun, w.promotion_begun) >
+                             std::tuple(end.progress, end.fence_begun, end.promotion_begun);
         return !end.of_rejoin && !w.instance.empty() && end.instance == w.instance &&
                (end.done || end.aborted || !further);
     });
@@ -96,6 +97,16 @@ bool has_ended(const Rejoin& rejoin, const ServiceState& s) {
     return !rejoin.instance.empty() && std::ranges::any_of(s.ends, [&](const SwitchEnd& end) {
         return end.of_rejoin && end.instance == rejoin.instance;
     });
+}
+
+bool is_outdated(const Switch& w, const Switch& other) {
+    return !w.instance.empty() && w.instance == other.instance && w.progress < other.progress;
+}
+
+bool is_outdated(const Switch& w, const ServiceContext& c) {
+    if (!c.votes || c.votes->switches.empty()) return false;
+    const auto other = c.votes->switches.find(c.service.title());
+    return other != c.votes->switches.end() && is_outdated(w, other->second.is);
 }
 
 std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c) {
@@ -110,13 +121,14 @@ void drop_void_switch(Turn& t) {
     if (!t.s.running || t.s.hook_running) return;
     const Switch& w = *t.s.running;
     std::string why = void_reason(w, t.s, t.c);
-    if (why.empty()) return;
-    Transition& said = t.say(Change::switch_obsolete, Severity::info, why);
+    if (why.empty() && !is_outdated(w, t.c)) return;
+    Transition& said = t.say(Change::switch_obsolete, Severity::info,
+                             why.empty() ? "another name server has continued the switch" : why);
     said.subject = w.id;
     said.from = w.from;
     said.to = said.datacenter = w.to;
     if (const SwitchEnd* end = ended_by(w, t.s)) t.s.last_switch = *end;
-    else note_end(t.s, end_of(w, std::move(why), t.c.now.wall));
+    else if (!why.empty()) note_end(t.s, end_of(w, std::move(why), t.c.now.wall));
     t.s.running.reset();
     t.noted = true;
 }

@@ -28,10 +28,14 @@ const SwitchEnd* ended_by(const Switch& w, const ServiceState& s);
 /// Some node has run the rejoin hook with success.
 bool has_ended(const Rejoin& rejoin, const ServiceState& s);
 
+/// It is a copy of a switch that has come further since: in `other`, or on another node.
+bool is_outdated(const Switch& w, const Switch& other);
+bool is_outdated(const Switch& w, const ServiceContext& c);
+
 /// Why the switch must not continue on any node; empty: it may.
 std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c);
 
-/// Drops the service's switch if it is void and no hook of it runs, also under a freeze.
+/// Drops the service's switch if it is void or outdated and no hook of it runs, also under a freeze.
 void drop_void_switch(Turn& t);
 
 /// For the history of a node that did not run it: who asked for it, its steps, and how it ended.

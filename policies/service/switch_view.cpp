@@ -92,6 +92,7 @@ namespace {
 std::optional<bool> primary_stays_gone(const Switch& running, const ServiceState& s, const ServiceContext& c,
                                        std::span<const SiteClaim> claims) {
     if (s.claimed) return false;
+    if (!s.followed) return std::nullopt; // the switch is another node's, and this one has just started
     const Outage o = outage_of(s, c, claims);
     if (o.disputed && by_itself(running)) return false;
     const bool seen = seen_since_last_step(running, s, c);

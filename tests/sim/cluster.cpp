@@ -73,7 +73,8 @@ struct ClusterStory::Node::Process {
               records(p.loop, shared,
                       {[&p]() -> const Engine& { return p.controller->engine(); },
                        [&p, self = c.self](const VoteMessage& m) { p.controller->told(self, m); },
-                       [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); }}) {
+                       [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); },
+                       [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); }}) {
             shared.cut = p.n.no_etcd || !p.n.eye.uplink;
         }
         void start() {
@@ -114,6 +115,7 @@ struct ClusterStory::Node::Process {
     void reload() {
         if (links && links->cluster != n.model->cluster) {
             const Moment written = links->shared.written;
+            links->peers.say_goodbye();
             links.emplace(*this, n.model->cluster);
             links->shared.written = written;
             links->peers.members(controller->engine().members());

@@ -27,7 +27,10 @@ bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {
 }
 
 /// A frozen node keeps what it had, and an override for one node is meant to make a difference.
+/// The last votes of a stopped node count only on those that have received them.
 bool may_differ(const NodeView& node) {
+    const auto cluster = node.controller->report().cluster;
+    if (cluster && std::ranges::any_of(cluster->nodes, &ClusterReport::Node::stopped)) return true;
     return std::ranges::any_of(node.controller->engine().overrides(), [](const Override& o) {
         return o.this_node || o.kind == Override::Kind::freeze;
     });

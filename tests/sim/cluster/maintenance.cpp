@@ -371,6 +371,40 @@ TEST_CASE("L27: a node that was stopped for seconds gives no outdated answer") {
     CHECK(s.left("all", "eu", back) == 0s);
 }
 
+TEST_CASE("L5, L22: routine work soon after one outage is no flapping") {
+    for (const auto pause : {10s, 25s, 31s, 33s}) {
+        CAPTURE(pause.count());
+        const std::string yaml = sites(3, {{"all", weighted}}, with_references);
+        ClusterStory s{yaml, nodes, with_etcd};
+        s.runs(30s);
+        s.kill("eu");
+        s.runs(15s);
+        s.revive("eu");
+        s.runs(pause);
+        SUBCASE("restarts") {
+            for (const char* n : {"ns2", "ns1"}) s.stop_node(n), s.runs(3s), s.start_node(n), s.runs(3s);
+        }
+        SUBCASE("a new list of nodes") {
+            auto four = nodes;
+            four.push_back({"ns4", "west"});
+            for (const char* n : {"ns1", "ns2", "ns3"}) s.reload(n, yaml, four), s.runs(2s);
+        }
+        s.runs(1min);
+        INFO(s.journal());
+        CHECK(served(s, "all") == "east+eu+west");
+        CHECK(lines_with(s, {"endpoint-suppressed"}) == 0);
+    }
+}
+
+TEST_CASE("L27: a command is not lost if its node is stopped right after it") {
+    ClusterStory s{sites(3, {{"all", weighted}}), nodes};
+    s.runs(30s);
+    REQUIRE(s.drain("ns3", "", "eu").accepted);
+    s.stop_node("ns3");
+    s.runs(1s);
+    CHECK(served(s, "all") == "east+west");
+}
+
 TEST_CASE("L27: a move counts for all if no majority was running") {
     ClusterStory s{sites(3, {{"mail", manual}}, with_references), nodes};
     s.runs(30s);
@@ -445,6 +479,8 @@ TEST_CASE(
         s.runs(2s);
         INFO(s.journal());
         CHECK(served(s, "all") == "ns1: denver+east ns2: east+west ns3: east+west ");
+        s.runs(30s);
+        CHECK(s.alarm("ns2", "answers_differ_ns1") == "");
         roll_out("ns2"), roll_out("ns3");
         for (const char* n : {"ns1", "ns2", "ns3"}) s.kill_node(n);
         s.lose_disk("ns3"), s.start_node("ns3");

@@ -75,8 +75,9 @@ void Trial::step() {
 
 void Trial::look() {
     watch_majority();
-    const auto is_cut = [&](const auto& cut) { return cut.second > 0; };
-    story_.compare_answers(!ledger_.votes_failed || std::ranges::none_of(ledger_.cuts, is_cut));
+    // A node that was cut off waits out its own hold-down before it uses a site as a last resort.
+    const auto is_cut = [&](const auto& file) { return ledger_.is_cut(file.first, 45s); };
+    story_.compare_answers(!ledger_.votes_failed || std::ranges::none_of(files_, is_cut));
     hooks_.look();
     answers_.look();
     recovery_.look();

@@ -70,6 +70,7 @@ ServiceState eventful(const Model& m) {
                        .accepted = {"unknown_site eu"},
                        .instance = "1f",
                        .term = 33,
+                       .progress = 2,
                        .overtaken = true,
                        .trail = {"a step"}};
     s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
