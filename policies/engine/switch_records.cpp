@@ -61,7 +61,7 @@ std::optional<SharedDocument> Engine::State::progress_document(const ServiceStat
 }
 
 /// The record updates a copy that this node knows. It revives no switch, because an older node may have ended
-/// that without a record. Only a planned switch whose fenced primary is still down comes back, for an
+/// that without a record. Only a switch whose fenced primary is still down comes back, for an
 /// operator.
 void Engine::State::take_progress(ServiceIndex index, const SharedDocument& document, Now now) {
     const ServiceState& s = services[index];
@@ -74,13 +74,13 @@ void Engine::State::take_progress(ServiceIndex index, const SharedDocument& docu
     const auto node = votes.cluster.find(document.body.text("node"));
     const auto is_same = [&](const Switch* w) { return w && w->instance == told->instance; };
     const Switch* own = s.running ? &*s.running : nullptr;
-    if (!void_reason(*told, s, context(index, now)).empty() || node == votes.self()) return;
+    if (!void_reason(*told, s, context(index, now)).empty()) return;
     if (is_same(elsewhere) || is_same(own)) {
         if (!is_outdated(is_same(elsewhere) ? *elsewhere : *own, *told)) return;
         if (is_same(own) && !is_outdated(*own, *told)) return;
     } else {
-        const bool holds_primary = told->no_loss && told->fence_begun && told->step <= SwitchStep::unfence &&
-                                   !s.claimed && now.wall - told->started < approval_lasts;
+        const bool holds_primary = told->fence_begun && told->step <= SwitchStep::unfence && !s.claimed &&
+                                   now.wall - told->started < approval_lasts;
         const auto counts = [](const Switch* w) { return w && (w->requested() || w->fence_begun); };
         if (!holds_primary || counts(elsewhere) || counts(own)) return;
         told->resume = told->next_step();

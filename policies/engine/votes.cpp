@@ -250,10 +250,9 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     }
     Shared next = m.health.shared.value_or(Shared{});
     const Shared before = next;
-    // The first node that connects may be the only one that sees it otherwise than this one.
-    const Readiness own = m.health.works.verdict;
-    if (votes.connecting && own != Readiness::undecided && t.verdict != own && t.verdict != next.works)
-        return;
+    // The nodes that have connected so far, this one included, may be the only ones that see it so.
+    const Readiness known = next.works == Readiness::undecided ? m.health.works.verdict : next.works;
+    if (votes.connecting && known != Readiness::undecided && t.verdict != known) return;
     if (t.verdict != Readiness::undecided) next.works = t.verdict; // else nobody knows: it stays as it was
     else if (dates_are_doubtful(m) && next.works == Readiness::unready)
         next.works = Readiness::ready; // the first certificate was believed

@@ -45,7 +45,7 @@ class Gate {
     Blockers ahead() && {
         if (!w_.given_up.empty()) check_rollback();
         else {
-            check_never_passed();
+            if (!w_.fenced) check_never_passed();
             check_forward(GateStep::promote);
         }
         if (c_.votes && c_.votes->cluster.etcd) check_records();

@@ -115,7 +115,6 @@ struct ClusterStory::Node::Process {
     void reload() {
         if (links && links->cluster != n.model->cluster) {
             const Moment written = links->shared.written;
-            links->peers.say_goodbye();
             links.emplace(*this, n.model->cluster);
             links->shared.written = written;
             links->peers.members(controller->engine().members());
@@ -415,6 +414,10 @@ Moment ClusterStory::reload(const std::string& name, const std::string& yaml) {
 Moment ClusterStory::reload(const std::string& name, const std::string& yaml, std::vector<Stands> nodes) {
     Node& n = node(name);
     configure(n, yaml, std::move(nodes));
+    if (n.process && n.process->links && n.process->links->cluster != n.model->cluster) {
+        n.process->links->peers.say_goodbye();
+        time_.run_until(now() + 50ms); // a closed connection of this network loses what is under way
+    }
     if (n.process) n.process->reload();
     return now();
 }
