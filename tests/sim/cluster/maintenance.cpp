@@ -387,6 +387,7 @@ TEST_CASE("L5, L22: routine work soon after one outage is no flapping") {
         SUBCASE("a new list of nodes") {
             auto four = nodes;
             four.push_back({"ns4", "west"});
+            s.add_node("ns4", yaml, four);
             for (const char* n : {"ns1", "ns2", "ns3"}) s.reload(n, yaml, four), s.runs(2s);
         }
         s.runs(1min);
