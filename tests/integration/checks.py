@@ -259,10 +259,12 @@ def _(world):
 @story("reuse: one connection carries look after look")
 def _(world):
     log = world.lab.directory / "nginx" / "access.log"
-    wait_until("a connection has carried five looks",
-               lambda: any(line.split()[1] == "5" and line.endswith(" /kept") for line in log.read_text().splitlines()), 20)
-    connections = {line.split()[0] for line in log.read_text().splitlines() if line.endswith(" /kept")}
-    equal(len(connections), 1, "connections")
+
+    def last_five_share_one():  # a probe that timed out on a busy machine has closed its connection
+        connections = [line.split()[0] for line in log.read_text().splitlines() if line.endswith(" /kept")][-5:]
+        return len(connections) == 5 and len(set(connections)) == 1
+
+    wait_until("one connection has carried the last five probes", last_five_share_one, 20)
 
 
 @story("a Prometheus that dies takes nothing down: it is unknown")

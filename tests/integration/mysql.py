@@ -104,8 +104,8 @@ def _(world):
     world.west.sql("STOP SLAVE; CHANGE MASTER TO master_delay=3600; START SLAVE")
     world.east.sql("INSERT INTO shop.rows VALUES (1)")
     wait_until("it is out", lambda: not world.fairway.endpoint(READS, "west")["fit"], 15)
-    last = world.seen("db", world.west)["last"]
-    equal((last["outcome"], last["reason"]), ("pass", "ok"), "the look itself")
+    world.sees("db", "pass", "ok", "role=standby", world.west)  # the probe itself passes
+    check(not world.fairway.endpoint(READS, "west")["fit"], "it stays out")
     world.west.sql("STOP SLAVE; CHANGE MASTER TO master_delay=0; START SLAVE")
     wait_until("it is back", lambda: world.fairway.endpoint(READS, "west")["fit"], 15)
 

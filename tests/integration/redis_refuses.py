@@ -55,7 +55,6 @@ class World:
 def _(world):
     with world.fairway.watch(CACHE) as watch:
         world.east.ask("CONFIG", "SET", "min-replicas-to-write", 1)
-        world.west.ask("REPLICAOF", "NO", "ONE")
         world.west.ask("REPLICAOF", world.east.address, 1)  # nobody listens there
         last = world.sees(world.east, "degraded", "read_only", "role=primary read_only=yes")
         check("NOREPLICAS" in world.east.try_ask("SET", "key", "value").stdout, f"it refuses writes: {last}")

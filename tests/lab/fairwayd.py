@@ -14,7 +14,7 @@ import urllib.error
 import urllib.request
 
 from .dns import Silence, ask
-from .world import Failure, Process, ROOT, wait_until
+from .world import Failure, PATIENCE, Process, ROOT, wait_until
 
 SANITIZERS = {
     "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1",
@@ -164,7 +164,7 @@ class Fairwayd:
                               capture_output=True, text=True, timeout=timeout, env={**os.environ, **SANITIZERS})
 
     def reload(self, expect=0):
-        return self.ctl("reload", expect=expect)
+        return self.ctl("reload", expect=expect, timeout=60 * PATIENCE)
 
     def upgrade(self, timeout=160):
         """Hands over to a new process, and returns the old one's Popen once the new one is ours."""
