@@ -28,6 +28,8 @@ def chosen(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list
         table = [p for p in table if any(fnmatch.fnmatch(p.name, pattern) for pattern in patterns)]
     else:
         table = [p for p in table if TIERS.index(p.tier) <= TIERS.index(options.tier)]
+        if options.tier == "full":  # would repeat the first tier unchanged
+            table = [p for p in table if p.tier != "quick" or "late-asan" not in p.flags]
     return [p.sanitized() if options.tier == "all" or (options.tier == "full" and "late-asan" not in p.flags) else p for p in table]
 
 
