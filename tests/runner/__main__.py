@@ -37,9 +37,9 @@ def main() -> int:
     before = float(os.environ.pop("FAIRWAY_SECONDS", "0"))  # that tests/run took to install the build's packages
     parser = argparse.ArgumentParser(prog="tests/run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--full", dest="tier", action="store_const", const="full", default="quick",
-                        help="the first tier with ASan and UBSan; adds TSan, lint and more third-party servers")
+                        help="the first tier with ASan and UBSan; adds lint and more third-party servers")
     parser.add_argument("--all", dest="tier", action="store_const", const="all",
-                        help="--full, and drills, slow stores, fuzzers, clang, packaging and random simulations; takes hours")
+                        help="--full, and TSan, drills, slow stores, fuzzers, clang, packaging and random simulations; takes hours")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--only", action="append", default=[], metavar="NAME",
                        help="only these programs, of any tier: names or patterns such as 'wire-*', separated by commas")
