@@ -5,6 +5,7 @@
 // FAIRWAY_CLUSTER_SEEDS says how many worlds, FAIRWAY_CLUSTER_FIRST the first of them.
 #include "tests/sim/cluster.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <functional>
 
