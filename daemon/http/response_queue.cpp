@@ -2,8 +2,6 @@
 
 #include "daemon/base/memory.hpp"
 
-#include <algorithm>
-
 namespace fairway::daemon {
 
 namespace {
@@ -17,21 +15,11 @@ HttpResponse come_again() {
 constexpr std::size_t large = std::size_t{128} << 10;
 }
 
-ResponseQueue::ResponseQueue() : thread_([this] { write(); }) {}
-
 void ResponseQueue::close() {
-    {
-        const std::lock_guard hold(mutex_);
-        stop_ = true;
-        for (const auto& order : orders_) order->made.set_value(come_again());
-        orders_.clear();
-    }
-    work_.notify_one();
-}
-
-ResponseQueue::~ResponseQueue() {
-    close();
-    thread_.join();
+    const std::lock_guard hold(mutex_);
+    stop_ = true;
+    for (const auto& [what, order] : orders_) order->made.set_value(come_again());
+    orders_.clear();
 }
 
 std::string ResponseQueue::title(const HttpRequest& request) {
@@ -42,18 +30,13 @@ std::string ResponseQueue::title(const HttpRequest& request) {
 
 std::shared_ptr<ResponseQueue::Order> ResponseQueue::ordered(const std::string& what, Make make) {
     const std::lock_guard hold(mutex_);
-    if (stop_) return nullptr;
-    auto same = std::ranges::find_if(orders_, [&](const auto& o) { return o->what == what; });
-    if (same == orders_.end()) {
-        if (orders_.size() >= most_waiting) return nullptr;
-        auto order = std::make_shared<Order>();
-        order->what = what;
-        order->make = std::move(make);
-        same = orders_.insert(orders_.end(), std::move(order));
-        work_.notify_one();
+    if (!orders_.contains(what)) {
+        if (stop_ || orders_.size() >= most_waiting) return nullptr;
+        orders_.emplace(what, std::make_shared<Order>(Order{std::move(make)}));
+        queue_.post([this, what] { write(what); });
     }
-    ++(*same)->wanted;
-    return *same;
+    ++orders_[what]->wanted;
+    return orders_[what];
 }
 
 HttpResponse ResponseQueue::answer(const std::string& what, Make make, std::chrono::milliseconds at_most) {
@@ -67,25 +50,21 @@ HttpResponse ResponseQueue::answer(const std::string& what, Make make, std::chro
     return ready ? order->answer.get() : come_again();
 }
 
-void ResponseQueue::write() {
-    for (;;) {
-        std::unique_lock hold(mutex_);
-        work_.wait(hold, [&] { return stop_ || !orders_.empty(); });
-        if (stop_) return;
-        const auto order = std::move(orders_.front());
-        orders_.pop_front();
-        if (order->wanted == 0) continue; // nobody waits any more
-        hold.unlock();
-        std::size_t size = 0;
-        try {
-            HttpResponse r = order->make();
-            if (!r.more && !r.shared) r.shared = std::make_shared<const std::string>(std::move(r.body));
-            size = r.shared ? r.shared->size() : 0;
-            order->made.set_value(std::move(r));
-        } catch (const std::exception&) { order->made.set_exception(std::current_exception()); }
-        order->make = nullptr;
-        if (size >= large) give_back_heap();
-    }
+void ResponseQueue::write(const std::string& what) {
+    std::unique_lock hold(mutex_);
+    const auto taken = orders_.extract(what);
+    if (!taken || taken.mapped()->wanted == 0) return; // nobody waits any more
+    hold.unlock();
+    Order& order = *taken.mapped();
+    std::size_t size = 0;
+    try {
+        HttpResponse r = order.make();
+        if (!r.more && !r.shared) r.shared = std::make_shared<const std::string>(std::move(r.body));
+        size = r.shared ? r.shared->size() : 0;
+        order.made.set_value(std::move(r));
+    } catch (const std::exception&) { order.made.set_exception(std::current_exception()); }
+    order.make = nullptr;
+    if (size >= large) give_back_heap();
 }
 
 } // namespace fairway::daemon

@@ -5,16 +5,15 @@
 // text. A request that would wait too long gets status 503.
 #pragma once
 
+#include "daemon/base/work_queue.hpp"
 #include "daemon/http/server.hpp"
 
-#include <condition_variable>
-#include <deque>
 #include <functional>
 #include <future>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 
 namespace fairway::daemon {
 
@@ -26,9 +25,8 @@ class ResponseQueue {
     /// Longer than the control thread is waited for, and than the largest what-if takes.
     static constexpr std::chrono::seconds patience{15};
 
-    ResponseQueue();
     /// Waits for the response that is being built.
-    ~ResponseQueue();
+    ~ResponseQueue() { close(); }
     /// Waiting requests and all later ones get status 503.
     void close();
 
@@ -40,20 +38,18 @@ class ResponseQueue {
 
   private:
     struct Order {
-        std::string what;
         Make make;
         std::promise<HttpResponse> made{};
         std::shared_future<HttpResponse> answer = made.get_future().share();
         unsigned wanted = 0; ///< by how many who still wait
     };
     std::shared_ptr<Order> ordered(const std::string& what, Make make); ///< null: too many wait
-    void write();
+    void write(const std::string& what);
 
     std::mutex mutex_;
-    std::condition_variable work_;
-    std::deque<std::shared_ptr<Order>> orders_; ///< not yet begun
+    std::map<std::string, std::shared_ptr<Order>> orders_; ///< not yet begun, by what is asked for
     bool stop_ = false;
-    std::thread thread_;
+    WorkQueue queue_{"responses"};
 };
 
 } // namespace fairway::daemon

@@ -1,6 +1,7 @@
 #include "daemon/store/storage.hpp"
 
 #include "config/counted.hpp"
+#include "daemon/base/replace_file.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -178,92 +179,70 @@ Storage::Storage(OpenedState opened, Post post, Clock clock, std::function<void(
     : opened_(std::move(opened)),
       post_(std::move(post)),
       clock_(std::move(clock)),
-      journal_state_(std::move(journal_state)),
-      thread_([this] { run(); }) {
-    pthread_setname_np(thread_.native_handle(), "storage"); // for whoever looks at one that hangs
+      journal_state_(std::move(journal_state)) {}
+
+void Storage::write(StateWrite write, Done done) { enqueue({std::move(write), std::move(done)}); }
+
+void Storage::replace(std::string path, std::function<std::string()> text, Done done) {
+    enqueue({{}, std::move(done), std::move(path), std::move(text)});
 }
 
-Storage::~Storage() {
-    {
-        std::lock_guard hold(mutex_);
-        stop_ = true;
+void Storage::enqueue(Pending pending) {
+    std::unique_lock hold(mutex_);
+    if (writes_.size() < most_writes) {
+        writes_.push_back(std::move(pending));
+        return schedule();
     }
-    work_.notify_one();
-    thread_.join();
-    opened_.state.reset();
-    opened_.journal.reset();
-    opened_.lock.reset();
-}
-
-void Storage::write(StateWrite write, Done done) {
-    {
-        std::lock_guard hold(mutex_);
-        if (writes_.size() < most_writes) {
-            writes_.push_back({std::move(write), std::move(done)});
-            done = nullptr;
-        }
-    }
-    work_.notify_one();
-    if (done) post_([done] { done(std::to_string(most_writes) + " writes wait for the disk"); });
+    hold.unlock();
+    post_([done = std::move(pending.done)] { done(std::to_string(most_writes) + " writes wait for the disk"); });
 }
 
 void Storage::append(JournalEntry entry) {
-    {
-        std::lock_guard hold(mutex_);
-        entries_.size() < most_lines ? entries_.push_back(std::move(entry)) : static_cast<void>(++lost_);
-    }
-    work_.notify_one();
+    const std::lock_guard hold(mutex_);
+    entries_.size() < most_lines ? entries_.push_back(std::move(entry)) : static_cast<void>(++lost_);
+    schedule();
 }
 
 void Storage::answered(JournalAnswer answer) {
-    {
-        std::lock_guard hold(mutex_);
-        if (answers_.size() < most_lines) answers_.push_back(answer);
-    }
-    work_.notify_one();
+    const std::lock_guard hold(mutex_);
+    if (answers_.size() < most_lines) answers_.push_back(answer);
+    schedule();
 }
 
-bool Storage::pause(std::chrono::milliseconds patience) {
+void Storage::schedule() {
+    if (!std::exchange(scheduled_, true)) queue_.post([this] { turn(); });
+}
+
+/// State and history take turns. Answers wait for the state, so the history's turn is bounded.
+void Storage::turn() {
     std::unique_lock hold(mutex_);
-    const auto idle = [&] { return !writing_ && writes_.empty() && entries_.empty() && answers_.empty(); };
-    paused_ = idle_.wait_for(hold, patience, idle);
-    return paused_;
-}
-
-void Storage::resume() {
-    {
-        std::lock_guard hold(mutex_);
-        paused_ = false;
+    scheduled_ = false;
+    auto batch = std::exchange(writes_, {});
+    const auto end = entries_.begin() + static_cast<std::ptrdiff_t>(std::min(entries_.size(), lines_a_turn));
+    const std::vector entries(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
+    entries_.erase(entries_.begin(), end);
+    std::vector<JournalAnswer> answers;
+    if (entries_.empty()) answers.swap(answers_); // they refer to lines, which have to be written first
+    else schedule();
+    const auto lost = std::exchange(lost_, 0);
+    hold.unlock();
+    for (auto next = batch.begin(); next != batch.end();) {
+        const auto file = std::find_if(next, batch.end(), [](const Pending& p) { return bool(p.text); });
+        if (file == next) write_file(*next++);
+        else write_all({std::exchange(next, file), file});
     }
-    work_.notify_one();
+    if (!entries.empty() || !answers.empty()) journal_all(entries, answers, lost);
 }
 
-void Storage::run() {
-    std::unique_lock hold(mutex_);
-    const auto waits = [&] { return !writes_.empty() || !entries_.empty() || !answers_.empty(); };
-    for (;;) {
-        writing_ = false;
-        if (!waits()) idle_.notify_all();
-        work_.wait(hold, [&] { return stop_ || (!paused_ && waits()); });
-        if (paused_) return; // what waits is not ours to write any more
-        writing_ = true;
-        if (!waits()) return;
-        // State and history take turns. Answers wait for the state, so the history's turn is bounded.
-        auto batch = std::exchange(writes_, {});
-        const auto end = entries_.begin() + static_cast<std::ptrdiff_t>(std::min(entries_.size(), lines_a_turn));
-        const std::vector entries(std::make_move_iterator(entries_.begin()), std::make_move_iterator(end));
-        entries_.erase(entries_.begin(), end);
-        std::vector<JournalAnswer> answers;
-        if (entries_.empty()) answers.swap(answers_); // they refer to lines, which have to be written first
-        const auto lost = std::exchange(lost_, 0);
-        hold.unlock();
-        if (!batch.empty()) write_all(std::move(batch));
-        if (!entries.empty() || !answers.empty()) journal_all(entries, answers, lost);
-        hold.lock();
-    }
+void Storage::write_file(const Pending& file) {
+    std::string error;
+    try {
+        error = replace_file(file.path, file.text());
+    } catch (const std::exception& e) { error = file.path + ": " + e.what(); }
+    post_([done = file.done, error] { done(error); });
 }
 
-void Storage::write_all(std::vector<Pending> batch) {
+void Storage::write_all(std::span<Pending> batch) {
     std::vector<StateWrite> writes;
     std::vector<Done> dones;
     for (auto& p : batch) {

@@ -1,4 +1,4 @@
-// Storage: the thread that owns state.db and journal.db.
+// Storage: the thread that owns state.db and journal.db, and replaces other files of the state directory.
 //
 // Control hands it writes and lines and goes on; every write is answered in the control loop. State comes
 // before the journal, and whatever waits goes into one transaction. A full queue or a failing disk is an
@@ -6,13 +6,13 @@
 #pragma once
 
 #include "config/system/descriptor.hpp"
+#include "daemon/base/work_queue.hpp"
 #include "daemon/store/journal_db.hpp"
 #include "daemon/store/state_db.hpp"
 
-#include <condition_variable>
 #include <functional>
 #include <mutex>
-#include <thread>
+#include <span>
 
 namespace fairway::daemon {
 
@@ -54,25 +54,32 @@ class Storage : public StateStore {
     /// `journal_state` is told in the control loop when the journal begins to fail (its error) or writes
     /// again ("").
     Storage(OpenedState opened, Post post, Clock clock, std::function<void(std::string)> journal_state);
-    ~Storage() override; ///< writes what waits, then ends the thread
 
     void write(StateWrite write, Done done) override;
+    /// Replaces the file at `path` atomically, in order with the other writes. `text` is called in the
+    /// storage thread. `done` receives the error, or "", in the control loop.
+    void replace(std::string path, std::function<std::string()> text, Done done);
     void append(JournalEntry entry);
     void answered(JournalAnswer answer);
 
     /// Writes what waits, then nothing more: another process is about to. False: that takes longer than
     /// `patience`, and it writes on. Any thread but control, as resume().
-    bool pause(std::chrono::milliseconds patience);
-    void resume();
+    bool pause(std::chrono::milliseconds patience) { return queue_.pause(patience); }
+    void resume() { queue_.resume(); }
     int lock() const { return opened_.lock.fd(); }
 
   private:
     struct Pending {
         StateWrite write;
         Done done;
+        std::string path{};
+        std::function<std::string()> text{}; ///< set: the file at `path` is replaced, and `write` is unused
     };
-    void run();
-    void write_all(std::vector<Pending> batch);
+    void enqueue(Pending pending);
+    void schedule(); ///< posts a turn unless one is waiting; the caller holds the mutex
+    void turn();
+    void write_all(std::span<Pending> batch);
+    void write_file(const Pending& file);
     void journal_all(const std::vector<JournalEntry>& entries, const std::vector<JournalAnswer>& answers,
                      std::size_t lost);
     void tell_journal(const std::string& error);
@@ -85,15 +92,12 @@ class Storage : public StateStore {
     std::string journal_error_; ///< storage thread's
 
     std::mutex mutex_;
-    std::condition_variable work_;
     std::vector<Pending> writes_;
     std::vector<JournalEntry> entries_;
     std::vector<JournalAnswer> answers_;
     std::size_t lost_ = 0; ///< lines that found no room
-    bool stop_ = false;
-    bool paused_ = false, writing_ = false;
-    std::condition_variable idle_;
-    std::thread thread_;
+    bool scheduled_ = false;
+    WorkQueue queue_{"storage"}; ///< writes what waits before it ends
 };
 
 } // namespace fairway::daemon
