@@ -16,6 +16,7 @@ namespace {
 const std::string prefix = "record/", override_key = prefix + "override/", latch_key = prefix + "latch/",
                   claim_key = prefix + "primary/", document_key = prefix + "document/",
                   trial_key = prefix + "trial";
+constexpr unsigned full_read_every = 10;
 /// An etcd takes 128 operations at a time.
 constexpr std::size_t most_writes = 100;
 /// It takes 1.5 MiB in a request, in which the gateway counts base64.
@@ -45,77 +46,30 @@ bool is_of_a_member(const std::string& author, const Engine& engine) {
 
 } // namespace
 
-void SharedRecords::refresh(std::function<void(const std::string& problem)> done) {
-    const bool whole = history_.empty();
-    store_.read(prefix, whole ? 0 : revision_,
-                [this, whole, done = std::move(done),
-                 alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
-                    if (!alive.lock()) return;
-                    const bool taken = take(answer, whole);
-                    done(taken || !answer.problem.empty() ? answer.problem
-                                                          : "it is being read anew after a restore");
-                });
-}
+SharedRecords::SharedRecords(Loop& loop, SharedStore& store, Callbacks callbacks)
+    : loop_(loop),
+      store_(store),
+      callbacks_(std::move(callbacks)),
+      follower_(loop, store, prefix, full_read_every, [this](const auto& update) { take(update); }) {}
 
 void SharedRecords::start() {
-    store_.watch(prefix, [this, alive = std::weak_ptr(alive_)] {
-        if (alive.lock()) changed();
-    });
-    round();
-}
-
-void SharedRecords::come_again(Duration after) {
-    next_ = loop_.after(after, [this] {
-        const auto spent = std::move(next_); // alive until we are done: it is what called us
-        round();
-    });
+    follower_.start([this] { owes_ = true; });
 }
 
 void SharedRecords::changed() {
     owes_ = true;
-    if (!std::exchange(wanted_, true) && !asked_) come_again(100ms);
+    follower_.poll_soon();
 }
 
-void SharedRecords::round() {
-    come_again(every);
-    if (std::exchange(asked_, true)) return;
-    wanted_ = false;
-    const bool whole = rounds_++ % whole_every == 0;
-    store_.read(prefix, whole ? 0 : revision_,
-                [this, whole, alive = std::weak_ptr(alive_)](const SharedStore::Answer& answer) {
-                    if (!alive.lock()) return;
-                    asked_ = false;
-                    take(answer, whole);
-                    if (wanted_) come_again(100ms);
-                });
-}
-
-const SharedStore::Entry* SharedRecords::known(const std::string& key) const {
-    const auto found = known_.find(key);
-    return found == known_.end() ? nullptr : &found->second;
-}
-
-bool SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
-    if (!answer.problem.empty()) {
+void SharedRecords::take(const Follower::Update& update) {
+    if (!update.problem.empty()) {
         fails_ = true;
-        callbacks_.answers(answer.problem);
-        return false;
+        return callbacks_.answers(update.problem);
     }
-    const bool first = history_.empty();
-    const bool same_past = answer.history == history_ && answer.revision >= revision_;
-    if (!same_past && !first && whole && callbacks_.restored) callbacks_.restored();
-    if (!same_past && !whole) { // restored from a backup, or built anew: what was read of it is void
-        rounds_ = 0;
-        come_again(0s);
-        return false;
-    }
-    history_ = answer.history;
-    revision_ = answer.revision;
-    if (whole) known_.clear();
+    if (update.restored && callbacks_.restored) callbacks_.restored();
     VoteMessage news;
-    const VoteMessage ours = answer.entries.empty() ? VoteMessage{} : callbacks_.engine().records();
-    for (const SharedStore::Entry& e : answer.entries) {
-        known_[e.key] = e;
+    const VoteMessage ours = update.changed.empty() ? VoteMessage{} : callbacks_.engine().records();
+    for (const SharedStore::Entry& e : update.changed) {
         if (e.key.starts_with(override_key)) {
             const auto o = override_record(e.value);
             const auto same = [&](const Override& mine) { return mine.instance == o->instance; };
@@ -138,9 +92,8 @@ bool SharedRecords::take(const SharedStore::Answer& answer, bool whole) {
     if (!news.empty()) callbacks_.told(news);
     // The engine has the records before it learns that the store answers, because it may act on that.
     if (!refuses_.empty()) try_to_write();
-    else if (std::exchange(fails_, false) || first) callbacks_.answers("");
-    if (whole || owes_ || !answer.entries.empty()) write_news();
-    return true;
+    else if (std::exchange(fails_, false) || update.first) callbacks_.answers("");
+    if (update.full || owes_ || !update.changed.empty()) write_news();
 }
 
 void SharedRecords::not_written(const std::string& why) {
@@ -150,12 +103,12 @@ void SharedRecords::not_written(const std::string& why) {
 }
 
 void SharedRecords::try_to_write() {
-    const SharedStore::Entry* there = known(trial_key);
+    const SharedStore::Entry* there = follower_.find(trial_key);
     store_.write({{trial_key, "written", there ? there->changed : 0}},
                  [this, alive = std::weak_ptr(alive_)](const SharedStore::Answer& a) {
                      if (!alive.lock() || !a.problem.empty()) return;
                      refuses_.clear(); // whoever was faster has written as well
-                     come_again(0s);
+                     follower_.poll_after(0s);
                  });
 }
 
@@ -165,7 +118,7 @@ void SharedRecords::write_news() {
     std::size_t bytes = 0;
     const auto full = [&] { return writes.size() >= most_writes || bytes >= most_bytes; };
     const auto put = [&](const std::string& key, auto&& newer, const auto& record) {
-        const SharedStore::Entry* there = known(key);
+        const SharedStore::Entry* there = follower_.find(key);
         if (full() || (there && !newer(there->value))) return;
         writes.push_back({key, shared_json(record, there ? there->value : ""), there ? there->changed : 0});
         bytes += writes.back().value.size();
@@ -180,7 +133,7 @@ void SharedRecords::write_news() {
     for (const Override& o : ours.overrides) {
         const std::string key = override_key + o.instance;
         if (o.unsure) continue;
-        if (o.ended && !known(key)) continue; // nobody can bring it back from there
+        if (o.ended && !follower_.find(key)) continue; // nobody can bring it back from there
         put(
             key, [&](const std::string& text) { return o.ended && !is_over(text); }, o);
     }
@@ -212,15 +165,14 @@ void SharedRecords::write_news() {
                  [this, more, alive = std::weak_ptr(alive_)](const SharedStore::Answer& a) {
                      if (!alive.lock()) return;
                      if (!a.problem.empty()) not_written(a.problem);
-                     else if (more && a.written) come_again(100ms);
+                     else if (more && a.written) follower_.poll_after(100ms);
                  });
 }
 
 void SharedRecords::forget_old_ends(std::vector<SharedStore::Write>& writes) const {
     std::vector<const SharedStore::Entry*> ends;
-    for (auto e = known_.lower_bound(override_key); e != known_.end() && e->first.starts_with(override_key);
-         ++e)
-        if (is_over(e->second.value)) ends.push_back(&e->second);
+    for (const auto& [key, entry] : follower_.entries())
+        if (key.starts_with(override_key) && is_over(entry.value)) ends.push_back(&entry);
     if (ends.size() <= most_ends) return;
     std::ranges::sort(ends, {}, &SharedStore::Entry::changed);
     ends.resize(std::min(ends.size() - most_ends, most_writes));
