@@ -1,6 +1,6 @@
 #include "config/load/kubeconfig.hpp"
 
-#include "config/load/base64.hpp"
+#include "config/encoding.hpp"
 #include "config/load/text_file.hpp"
 #include "config/load/yaml.hpp"
 
@@ -73,7 +73,7 @@ class KubeconfigReader {
         if (const Node* data = given(n, key + "-data")) {
             std::string digits = data->text; // base64(1) breaks its lines
             std::erase_if(digits, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
-            const auto octets = from_base64(digits);
+            const auto octets = base64_decode(digits);
             if (!octets || octets->find("-----BEGIN") == octets->npos)
                 return fault(*data, "`" + key + "-data` must be a PEM file in base64");
             out.text = *octets;

@@ -1,7 +1,7 @@
 #include "config/load/service_binding.hpp"
 
 #include "config/address.hpp"
-#include "config/load/base64.hpp"
+#include "config/encoding.hpp"
 #include "config/load/idna.hpp"
 
 #include <algorithm>
@@ -119,7 +119,7 @@ std::optional<Value> wire_value(unsigned key, const Value& value) {
         }
         return std::nullopt;
     case ipv4hint: return address_hints(value, Family::v4);
-    case ech: return from_base64(value);
+    case ech: return base64_decode(value);
     case ipv6hint: return address_hints(value, Family::v6);
     default: return value;
     }

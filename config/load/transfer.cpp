@@ -1,6 +1,6 @@
 #include "config/load/transfer.hpp"
 
-#include "config/load/base64.hpp"
+#include "config/encoding.hpp"
 #include "config/load/secret_file.hpp"
 #include "config/load/text_file.hpp"
 #include "config/load/yaml.hpp"
@@ -78,7 +78,7 @@ std::string set_algorithm(TransferKey& key, std::string_view word) {
 }
 
 std::string set_secret(TransferKey& key, std::string_view base64) {
-    const auto secret = from_base64(base64);
+    const auto secret = base64_decode(base64);
     if (!secret || secret->size() > longest_secret)
         return "the secret (not shown here) is no base64, or not all of it is there";
     key.secret.assign(secret->begin(), secret->end());

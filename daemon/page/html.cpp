@@ -1,5 +1,6 @@
 #include "daemon/page/html.hpp"
 
+#include "config/encoding.hpp"
 #include "config/text.hpp"
 #include "daemon/page/assets.hpp"
 #include "policies/service/when.hpp"
@@ -89,22 +90,9 @@ std::string escape(std::string_view text) {
     return out;
 }
 
-std::string url_part(std::string_view text) {
-    static constexpr std::string_view hex = "0123456789ABCDEF";
-    std::string out;
-    for (const char c : text) {
-        const auto octet = static_cast<unsigned char>(c);
-        const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                           std::string_view("-._~").find(c) != std::string_view::npos;
-        if (plain) out += c;
-        else (out += '%').append({hex[octet >> 4], hex[octet & 15]});
-    }
-    return out;
-}
-
 std::string link(std::string_view to, std::string_view name) {
     if (name.empty()) return "";
-    return "<a href=\"/" + std::string(to) + "/" + url_part(name) + "\">" + escape(name) + "</a>";
+    return "<a href=\"/" + std::string(to) + "/" + percent_encode(name) + "\">" + escape(name) + "</a>";
 }
 
 std::string command(std::string_view text) {

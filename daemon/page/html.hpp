@@ -13,9 +13,6 @@ namespace fairway::daemon::page {
 /// replaced.
 std::string escape(std::string_view text);
 
-/// For a path or a query: letters, digits and "-._~" as they are (RFC 3986).
-std::string url_part(std::string_view text);
-
 /// <a href="/service/NAME">NAME</a>; `to` is "service" or "datacenter". Nothing for no name.
 std::string link(std::string_view to, std::string_view name);
 

@@ -1,5 +1,6 @@
 // The pages of one service and of one datacenter.
 #include "config/counted.hpp"
+#include "config/encoding.hpp"
 #include "config/sentence.hpp"
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/status.hpp"
@@ -219,7 +220,7 @@ std::string datacenter(const Facts& f, const std::string& name) {
     const auto fit = std::ranges::count_if(here, [](const auto& one) { return one.second->fit; });
     const SiteState is = state_of(f, name);
     const std::string more = here.size() > Listing::size
-                                 ? "<p><a href=\"/?site=" + url_part(name) + "#services\">All " +
+                                 ? "<p><a href=\"/?site=" + percent_encode(name) + "#services\">All " +
                                        std::to_string(here.size()) + " services that are here</a></p>"
                                  : "";
     return frame(f, name,

@@ -1,5 +1,6 @@
 // The list of services: what deviates first, what is well in a quiet line, and the filters above it.
 #include "config/counted.hpp"
+#include "config/encoding.hpp"
 #include "config/sentence.hpp"
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/status.hpp"
@@ -121,7 +122,7 @@ std::string turn(const Listing& l, std::size_t page, const char* words) {
     for (const auto& [key, value] :
          {std::pair("find", &l.find), std::pair("state", &l.state), std::pair("site", &l.site),
           std::pair("tag", &l.tag), std::pair("policy", &l.policy)})
-        if (!value->empty()) query += std::string(key) + "=" + url_part(*value) + "&amp;";
+        if (!value->empty()) query += std::string(key) + "=" + percent_encode(*value) + "&amp;";
     return "<a href=\"/?" + query + "page=" + std::to_string(page) + "#services\">" + words + "</a> ";
 }
 

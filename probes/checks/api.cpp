@@ -1,5 +1,6 @@
 #include "probes/checks/api.hpp"
 
+#include "config/encoding.hpp"
 #include "probes/checks/answers.hpp"
 #include "probes/checks/password.hpp"
 #include "probes/checks/tools.hpp"
@@ -11,20 +12,6 @@ namespace fairway::probes {
 namespace {
 
 constexpr std::size_t answer_limit = 1024 * 1024; // bytes: the nodes of a large cluster, described at length
-
-std::string base64(std::string_view text) { // RFC 4648 section 4
-    static constexpr std::string_view digits =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    std::string out;
-    for (std::size_t i = 0; i < text.size(); i += 3) {
-        std::uint32_t group = 0;
-        for (std::size_t k = 0; k < 3; ++k)
-            group = group << 8 | (i + k < text.size() ? static_cast<unsigned char>(text[i + k]) : 0u);
-        for (std::size_t k = 0; k < 4; ++k)
-            out += i + k <= text.size() ? digits[group >> (18 - 6 * k) & 63] : '=';
-    }
-    return out;
-}
 
 /// The name in the URL is what is sent as SNI and verified; nothing resolves it.
 std::string url_of(const ApiAccess& api, const Look& at, const std::string& path) {
@@ -86,7 +73,7 @@ Task<ApiAnswer> ask(const ApiAccess& api, const Look& at, std::string path, std:
         co_return none;
     }
     if (!api.user.empty() && !token)
-        request.headers.push_back("Authorization: Basic " + base64(api.user + ":" + *password));
+        request.headers.push_back("Authorization: Basic " + base64_encode(api.user + ":" + *password));
     Task<HttpAnswer> asking = at.tools.ask(std::move(request), silence);
     const HttpAnswer http = co_await asking;
     ApiAnswer answer = answer_of(http, path, welcome);

@@ -4,6 +4,7 @@
 // It is hearsay: a Prometheus that cannot be asked, or has no sample, says nothing of the target, so that is
 // unknown and never a failure.
 #include "config/counted.hpp"
+#include "config/encoding.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/tools.hpp"
@@ -50,16 +51,6 @@ std::string replaced(std::string text, std::string_view word, const std::string&
     return text;
 }
 
-std::string escaped(std::string_view text) {
-    static constexpr std::string_view hex = "0123456789ABCDEF";
-    std::string out;
-    for (const unsigned char c : text) {
-        if (std::isalnum(c) || c == '-' || c == '.' || c == '_' || c == '~') out += static_cast<char>(c);
-        else out.append({'%', hex[c >> 4], hex[c & 15]});
-    }
-    return out;
-}
-
 std::string query_of(const PrometheusCheck& check, const Look& at) {
     std::string q = replaced(check.query, "$address", at.address.ip.to_string());
     q = replaced(std::move(q), "$port", std::to_string(at.address.port));
@@ -72,7 +63,8 @@ HttpRequest request_of(const PrometheusCheck& check, const Look& at, const Serve
     HttpRequest r;
     const bool v6 = server.host.find(':') != std::string::npos;
     r.url = server.scheme + "://" + (v6 ? "[" + server.host + "]" : server.host) + ":" +
-            std::to_string(server.port) + server.path + "/api/v1/query?query=" + escaped(query_of(check, at));
+            std::to_string(server.port) + server.path +
+            "/api/v1/query?query=" + percent_encode(query_of(check, at));
     r.headers = {"Connection: close"};
     r.address = {ip, server.port};
     r.tls = check.tls_settings;

@@ -1,5 +1,6 @@
 #include "probes/glue/scram.hpp"
 
+#include "config/encoding.hpp"
 #include "probes/glue/digest.hpp"
 
 #include <openssl/evp.h>
@@ -9,7 +10,6 @@
 #include <array>
 #include <charconv>
 #include <map>
-#include <vector>
 
 namespace fairway::probes {
 
@@ -55,23 +55,6 @@ const std::string& kept_key(Scram::Hash hash, std::string_view password, std::st
     return keys[account] = salted(hash, password, salt, iterations);
 }
 
-std::string to_base64(std::string_view text) {
-    std::vector<unsigned char> out(text.size() / 3 * 4 + 5); // and a zero
-    const int size = EVP_EncodeBlock(out.data(), octets(text), static_cast<int>(text.size()));
-    return {reinterpret_cast<const char*>(out.data()), static_cast<std::size_t>(size)};
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-    if (text.empty() || text.size() % 4 != 0) return std::nullopt;
-    std::string out(text.size() / 4 * 3, '\0');
-    if (EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()), octets(text),
-                        static_cast<int>(text.size())) < 0)
-        return std::nullopt;
-    const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-    out.erase(out.size() - padding);
-    return out;
-}
-
 /// Of "r=NONCE,s=SALT,i=4096".
 std::string_view attribute(std::string_view message, char name) {
     while (!message.empty()) {
@@ -107,7 +90,7 @@ std::string Scram::first() const { return no_channel_binding + bare_; }
 
 std::optional<std::string> Scram::proof(std::string_view server_first) {
     const std::string_view nonce = attribute(server_first, 'r'), count = attribute(server_first, 'i');
-    const std::optional<std::string> salt = from_base64(attribute(server_first, 's'));
+    const std::optional<std::string> salt = base64_decode(attribute(server_first, 's'));
     int iterations = 0;
     const auto [end, error] = std::from_chars(count.data(), count.data() + count.size(), iterations);
     const bool number = error == std::errc() && end == count.data() + count.size();
@@ -115,13 +98,13 @@ std::optional<std::string> Scram::proof(std::string_view server_first) {
     if (!nonce.starts_with(nonce_) || nonce.size() == nonce_.size()) return std::nullopt;
 
     const std::string& key = kept_key(hash_, password_, *salt, iterations);
-    const std::string without_proof = "c=" + to_base64(no_channel_binding) + ",r=" + std::string(nonce);
+    const std::string without_proof = "c=" + base64_encode(no_channel_binding) + ",r=" + std::string(nonce);
     const std::string all = bare_ + "," + std::string(server_first) + "," + without_proof;
     std::string proof = keyed(hash_, key, "Client Key");
     const std::string signature = keyed(hash_, hashed(hash_, proof), all);
     for (std::size_t i = 0; i < proof.size(); ++i) proof[i] = static_cast<char>(proof[i] ^ signature[i]);
-    signature_ = to_base64(keyed(hash_, keyed(hash_, key, "Server Key"), all));
-    return without_proof + ",p=" + to_base64(proof);
+    signature_ = base64_encode(keyed(hash_, keyed(hash_, key, "Server Key"), all));
+    return without_proof + ",p=" + base64_encode(proof);
 }
 
 bool Scram::proven(std::string_view server_final) const {
@@ -131,7 +114,7 @@ bool Scram::proven(std::string_view server_final) const {
 std::string fresh_nonce() {
     std::array<unsigned char, 18> random{};
     RAND_bytes(random.data(), static_cast<int>(random.size()));
-    return to_base64({reinterpret_cast<const char*>(random.data()), random.size()});
+    return base64_encode({reinterpret_cast<const char*>(random.data()), random.size()});
 }
 
 } // namespace fairway::probes

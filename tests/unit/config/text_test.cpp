@@ -1,4 +1,5 @@
 // Text as it comes: files that any program saved, and characters that nobody sees.
+#include "config/encoding.hpp"
 #include "config/system/text_file.hpp"
 #include "config/text.hpp"
 #include "tests/unit/config/fixture.hpp"
@@ -96,4 +97,26 @@ TEST_CASE("characters are taken one by one, and put together they are the text a
         for (std::string_view rest = text; !rest.empty();) append_character(again, take_character(rest));
         REQUIRE((again == text || !is_utf8(text)));
     }
+}
+
+TEST_CASE("base64 matches the test vectors of RFC 4648, and rejects anything else") {
+    const std::pair<std::string, std::string> vectors[] = {{"f", "Zg=="},
+                                                           {"fo", "Zm8="},
+                                                           {"foo", "Zm9v"},
+                                                           {"foob", "Zm9vYg=="},
+                                                           {"fooba", "Zm9vYmE="},
+                                                           {"foobar", "Zm9vYmFy"},
+                                                           {{"\xfb\xff\0", 3}, "+/8A"}};
+    for (const auto& [bytes, text] : vectors) {
+        CHECK(base64_encode(bytes) == text);
+        CHECK(base64_decode(text) == bytes);
+    }
+    CHECK(base64_encode("").empty());
+    for (const char* bad : {"", "Zg", "Zg=", "Z===", "====", "Zg==Zg==", "Zm9\n", "-_8A"})
+        CHECK_FALSE(base64_decode(bad));
+}
+
+TEST_CASE("percent-encoding keeps only the unreserved characters") {
+    CHECK(percent_encode("azAZ09-._~") == "azAZ09-._~");
+    CHECK(percent_encode({"a b/%+\xc3\xa9\0", 9}) == "a%20b%2F%25%2B%C3%A9%00");
 }
