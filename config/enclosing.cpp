@@ -1,5 +1,7 @@
 #include "config/enclosing.hpp"
 
+#include <algorithm>
+
 namespace fairway {
 
 namespace {
@@ -29,6 +31,8 @@ std::vector<ClientClassIndex> heirs(const Clients& before, const Clients& after)
         known[n.client_class] = true;
         of[n.client_class] = was ? was->client_class : ClientClassIndex{0};
     }
+    for (std::size_t k = 0; k < std::min(before.classes.size(), after.classes.size()); ++k)
+        if (!known[k] && before.classes[k] == after.classes[k]) of[k] = static_cast<ClientClassIndex>(k);
     return of;
 }
 

@@ -24,6 +24,15 @@ struct KubernetesObject {
 };
 std::string_view to_string(KubernetesObject::Kind kind); ///< "ingress"
 
+/// An object's request to be the endpoint of its datacenter in a service.
+struct Join {
+    KubernetesObject object;
+    std::string service;
+    unsigned weight = 1; ///< 0: it is drained
+    std::string space{}; ///< of a record: the namespaces of its sources, separated by commas
+    auto operator<=>(const Join&) const = default;
+};
+
 /// PEM: the text itself where a kubeconfig has it, else the file, which is read for each connection.
 struct Pem {
     std::string text, file;

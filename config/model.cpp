@@ -16,6 +16,30 @@ std::optional<EndpointIndex> Service::endpoint_in(DatacenterIndex datacenter) co
     return static_cast<EndpointIndex>(it - endpoints.begin());
 }
 
+bool includes(const Policy& policy, EndpointIndex e) {
+    const auto weighs = [&](const std::vector<unsigned>& w) { return w.empty() || w[e] > 0; };
+    if (const auto* p = std::get_if<ActivePassive>(&policy)) return std::ranges::count(p->order, e) > 0;
+    if (const auto* p = std::get_if<Weighted>(&policy)) return weighs(p->weights);
+    if (const auto* p = std::get_if<Sticky>(&policy)) return weighs(p->weights);
+    const auto* geo = std::get_if<Geo>(&policy);
+    return !geo || geo->branches.empty() ||
+           std::ranges::any_of(geo->branches, [&](const Branch& b) { return includes(b.policy, e); });
+}
+
+bool Service::weigh_joined() {
+    for (const bool drains : {true, false}) {
+        bool answers = false;
+        for (EndpointIndex i = 0; i < endpoints.size(); ++i) {
+            Endpoint& e = endpoints[i];
+            if (const auto wish = e.requested_weight)
+                e.weight = drains && *wish == 0 ? 0 : e.policy_weight.value_or(std::max(*wish, 1U));
+            answers |= e.weight > 0 && includes(policy, i);
+        }
+        if (answers) return drains;
+    }
+    return false;
+}
+
 std::optional<EndpointIndex> Model::endpoint_in(const Service& s, std::string_view datacenter) const {
     const auto d = find_datacenter(datacenter);
     return d ? s.endpoint_in(*d) : std::nullopt;

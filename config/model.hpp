@@ -229,6 +229,9 @@ struct Endpoint {
     /// Of `addresses` those that only clients of some networks get, in place of the others: index into
     /// Clients::lists.
     std::map<IpAddress, std::uint16_t> only_for{};
+    /// Set if `object` has joined the service: the weight that it requests, or 0 for a drain.
+    std::optional<unsigned> requested_weight{};
+    std::optional<unsigned> policy_weight{}; ///< replaces a requested weight above 0
 
     std::optional<std::uint16_t> networks_of(const IpAddress& a) const { ///< unset: all clients
         const auto found = only_for.find(a);
@@ -282,7 +285,11 @@ struct Service {
     OnNoPrimary on_no_primary = OnNoPrimary::hold;
     Duration no_primary_hold = 60s;
     std::map<Hook::Step, Hook> hooks;
+    unsigned revision = 0; ///< within one configuration, it changes when objects join or leave the service
 
+    /// Gives joined endpoints their requested weights. Returns false, and ignores all drains, if they would
+    /// leave nothing to answer.
+    bool weigh_joined();
     bool follows_primary() const {
         auto* p = std::get_if<ActivePassive>(&policy);
         return p && p->follow_primary;

@@ -58,4 +58,7 @@ struct Branch {
     Policy policy;
 };
 
+/// Whether `order`, `weights` and the branches let the policy choose this endpoint.
+bool includes(const Policy& policy, EndpointIndex e);
+
 } // namespace fairway

@@ -15,6 +15,7 @@ namespace {
 constexpr auto adoption_patience = 60s;
 /// Signatures are renewed when at least a day is left of them, so an hour is soon enough.
 constexpr auto look_at_signatures_every = 1h;
+constexpr auto look_at_data_files_every = 2s;
 
 /// The first error of a refused reload, with what to do; else its message, which says why.
 std::string refusal(const CommandResult& r) {
@@ -35,77 +36,66 @@ void Adoption::start(const Loaded& first) {
         parts_.alarms.configuration(file_, first.other);
     }
     parts_.controller.start();
-    parts_.kubernetes.configure(*first.model, parts_.controller.engine().aliases(), first.joining);
+    parts_.kubernetes.configure(first.joining, parts_.neighbours.store(), false);
     parts_.events.configure(first.web->readers, first.web->operators);
     prove_good();
     renew_signatures();
+    review_data_files();
 }
 
-bool Adoption::reload(const Loaded& loaded) {
-    const auto done = parts_.control_thread.ask(
-        [this, loaded] {
-            parts_.neighbours.configure(loaded.model->cluster);
-            take_over(loaded);
-            parts_.alarms.kubernetes_joins("");
-            parts_.learner.configure(loaded.model->learned);
-            reload_remote(loaded.model->control);
-            parts_.listeners.configure(*loaded.web, loaded.model->node.name);
-            parts_.events.configure(loaded.web->readers, loaded.web->operators);
-            parts_.alarms.hosts_configured();
-            parts_.alerts.configure(loaded.model->alerts, loaded.model->node.name);
-            parts_.controller.announce(Change::configuration_loaded, Severity::info, file_ + " is in force.");
-            prove_good();
-            return true;
-        },
-        adoption_patience, ControlThread::until_done);
-    return done.has_value();
+Loader::Callbacks Adoption::callbacks() {
+    return {.adopt = [this](const Loaded& l, bool forced) { return in_control([=, this] { reload(l, forced); }); },
+            .ended = [this](const Asker& asker, const CommandResult& r) { reloaded(asker, r); },
+            .update = [this](const Loaded& l, auto what) { return in_control([=, this] { update(l, what); }); },
+            .refused = [this](auto what, const std::string& why) { in_control([=, this] { refused(what, why); }); },
+            .kept = [this](const std::string& error) { parts_.alarms.configuration_copy(error); }};
 }
 
-bool Adoption::joined(const Loaded& loaded, const std::string& why) {
-    const auto done = parts_.control_thread.ask(
-        [this, loaded, why] {
-            parts_.alarms.kubernetes_joins(why);
-            if (!loaded.model) return false;
-            parts_.log.write(Severity::info, "services-joined",
-                             {{"services", std::to_string(loaded.model->services.size())}});
-            take_over(loaded);
-            return true;
-        },
-        adoption_patience, ControlThread::until_done);
-    return done.value_or(false);
+bool Adoption::in_control(std::function<void()> f) {
+    const auto run = [f = std::move(f)] { return f(), true; };
+    return parts_.control_thread.ask(run, adoption_patience, ControlThread::until_done).has_value();
 }
 
-bool Adoption::learned(const Loaded& loaded) {
-    const auto done = parts_.control_thread.ask(
-        [this, loaded] {
-            parts_.log.write(Severity::info, "latency-learned",
-                             {{"networks", std::to_string(parts_.learner.networks())}});
-            parts_.front.adopt(loaded);
-            parts_.controller.reload(loaded.model);
-            return true;
-        },
-        adoption_patience, ControlThread::until_done);
-    return done.has_value();
-}
-
-bool Adoption::signatures(const Loaded& loaded) {
-    const auto done = parts_.control_thread.ask(
-        [this, loaded] {
-            if (loaded.names->fixed->signing) parts_.log.write(Severity::info, "signatures-renewed", {});
-            parts_.front.renew(*loaded.names);
-            parts_.zones.served(loaded.serials);
-            return true;
-        },
-        adoption_patience, ControlThread::until_done);
-    return done.has_value();
-}
-
-/// What answers are made of.
-void Adoption::take_over(const Loaded& loaded) {
+void Adoption::reload(const Loaded& loaded, bool forced) {
+    parts_.neighbours.configure(loaded.model->cluster);
     parts_.front.adopt(loaded);
     parts_.controller.reload(loaded.model);
     parts_.zones.served(loaded.serials);
-    parts_.kubernetes.configure(*loaded.model, parts_.controller.engine().aliases(), loaded.joining);
+    parts_.kubernetes.configure(loaded.joining, parts_.neighbours.store(), forced);
+    parts_.alarms.data_files("");
+    parts_.learner.configure(loaded.model->learned);
+    reload_remote(loaded.model->control);
+    parts_.listeners.configure(*loaded.web, loaded.model->node.name);
+    parts_.events.configure(loaded.web->readers, loaded.web->operators);
+    parts_.alarms.hosts_configured();
+    parts_.alerts.configure(loaded.model->alerts, loaded.model->node.name);
+    parts_.controller.announce(Change::configuration_loaded, Severity::info, file_ + " is in force.");
+    prove_good();
+}
+
+void Adoption::update(const Loaded& loaded, Loader::Update what) {
+    using enum Loader::Update;
+    const auto log = [&](const char* id, const char* key, std::size_t count) {
+        parts_.log.write(Severity::info, id, {{key, std::to_string(count)}});
+    };
+    if (what == joins) log("services-joined", "services", loaded.model->services.size());
+    if (what == learned) log("latency-learned", "networks", parts_.learner.networks());
+    if (what == data_files) log("data-files-read", "networks", loaded.model->clients.networks.size());
+    if (what == signatures) {
+        if (loaded.names->fixed->signing) parts_.log.write(Severity::info, "signatures-renewed", {});
+        parts_.front.renew(*loaded.names);
+    } else {
+        parts_.front.adopt(loaded);
+        parts_.controller.update(loaded.model);
+    }
+    parts_.zones.served(loaded.serials);
+    refused(what, "");
+}
+
+/// Without a reason the update is in force.
+void Adoption::refused(Loader::Update what, const std::string& why) {
+    if (what == Loader::Update::joins) parts_.kubernetes.joined(why);
+    if (what == Loader::Update::data_files) parts_.alarms.data_files(why);
 }
 
 /// Serving goes on with the old certificate and tokens where the new ones cannot be used.
@@ -140,6 +130,11 @@ void Adoption::prove_good() {
 void Adoption::renew_signatures() {
     renewal_ = parts_.loop.after(look_at_signatures_every, [this] { renew_signatures(); });
     parts_.loader.renew_signatures();
+}
+
+void Adoption::review_data_files() {
+    data_review_ = parts_.loop.after(look_at_data_files_every, [this] { review_data_files(); });
+    parts_.loader.review_data_files();
 }
 
 } // namespace fairway::daemon

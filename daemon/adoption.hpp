@@ -45,25 +45,23 @@ class Adoption {
     /// Decisions begin with the first configuration, which most parts have had from their beginning.
     void start(const Loaded& first);
 
-    // The loader's thread; each waits for the control thread.
-    bool reload(const Loaded& loaded); ///< false: the control thread did not answer
-    /// How a reload ended.
-    void reloaded(const Asker& asker, const policies::CommandResult& result);
-    /// The same configuration with other objects of Kubernetes clusters in its services; or without a model,
-    /// and `why`.
-    bool joined(const Loaded& loaded, const std::string& why);
-    bool learned(const Loaded& loaded);    ///< the same configuration with more learned latencies
-    bool signatures(const Loaded& loaded); ///< the same names with new signatures or serial numbers
+    /// What the loader calls in its thread.
+    Loader::Callbacks callbacks();
 
   private:
-    void take_over(const Loaded& loaded);
+    bool in_control(std::function<void()> f);
+    void reload(const Loaded& loaded, bool forced);
+    void reloaded(const Asker& asker, const policies::CommandResult& result);
+    void update(const Loaded& loaded, Loader::Update what);
+    void refused(Loader::Update what, const std::string& why);
     void reload_remote(const ControlSettings& settings);
     void prove_good();
     void renew_signatures();
+    void review_data_files();
 
     const Parts parts_;
     std::string file_; ///< of the configuration
-    Loop::HandlePtr proving_, renewal_;
+    Loop::HandlePtr proving_, renewal_, data_review_;
 };
 
 } // namespace fairway::daemon

@@ -356,6 +356,14 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         arm();
     }
 
+    /// Services are numbered anew: every plan is handed over, and what still waits becomes all of them.
+    void take_over(Effects e) {
+        publisher.renumber(e.plans);
+        assign();
+        prober.resolve(engine.names());
+        carry_out(std::move(e));
+    }
+
     void assign() {
         const auto known = engine.members();
         if (outlets.members) outlets.members(known);
@@ -404,15 +412,12 @@ CommandResult Controller::command(const Command& command, StateStore::Done store
 }
 
 void Controller::reload(ModelPtr model) {
-    auto effects = state_->engine.reload(std::move(model), state_->loop.now());
-    // Services are numbered anew: every plan is handed over, and what still waits becomes all of them.
-    effects.plans.resize(state_->engine.model().services.size());
-    std::iota(effects.plans.begin(), effects.plans.end(), ServiceIndex{0});
-    state_->publisher.renumber(effects.plans);
     state_->prober.read_again();
-    state_->assign();
-    state_->prober.resolve(state_->engine.names());
-    state_->carry_out(std::move(effects));
+    state_->take_over(state_->engine.reload(std::move(model), state_->loop.now()));
+}
+
+void Controller::update(ModelPtr model) {
+    state_->take_over(state_->engine.update(std::move(model), state_->loop.now()));
 }
 
 void Controller::told(NodeIndex from, const VoteMessage& votes) {

@@ -38,6 +38,7 @@ class Controller {
     /// disk (""), or why it is not.
     policies::CommandResult command(const policies::Command& command, StateStore::Done stored = {});
     void reload(ModelPtr model);
+    void update(ModelPtr model); ///< see Engine::update()
 
     /// Decides nothing until go_on(): another process is about to decide in its place. What is seen meanwhile
     /// waits, commands are refused. Why it cannot be now, or empty.

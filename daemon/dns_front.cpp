@@ -22,9 +22,7 @@ std::string lines(const std::vector<std::string>& problems) {
 DnsFront::DnsFront(Loaded loaded, const policies::Engine& first, std::uint64_t generation,
                    dns::Server::Tell tell, dns::GivenSockets& given) {
     adopt(loaded);
-    std::vector<ServiceIndex> all(plans_.size());
-    std::iota(all.begin(), all.end(), ServiceIndex{0});
-    take(all, first, generation);
+    take({}, first, generation);
     auto started = dns::Server::start(loaded.model->dns, snapshot_, std::move(tell), &given);
     if (!started.server) throw std::runtime_error(lines(started.problems));
     server_ = std::move(started.server);
@@ -32,12 +30,19 @@ DnsFront::DnsFront(Loaded loaded, const policies::Engine& first, std::uint64_t g
 
 void DnsFront::adopt(Loaded next) {
     snapshot_ = std::move(next.names);
-    plans_.assign(next.model->services.size(), {});
+    plans_.clear();
 }
 
 void DnsFront::take(std::span<const ServiceIndex> changed, const policies::Engine& engine,
                     std::uint64_t generation) {
     const Model& model = engine.model();
+    std::vector<ServiceIndex> all;
+    if (plans_.empty()) { // new names have no answers yet, so none may wait for a later publication
+        plans_.resize(model.services.size());
+        all.resize(plans_.size());
+        std::iota(all.begin(), all.end(), ServiceIndex{0});
+        changed = all;
+    }
     for (const ServiceIndex s : changed)
         plans_[s] = policies::by_network(engine.plan(s), model.services[s], model.clients);
     decided_ = generation;
@@ -57,9 +62,11 @@ void DnsFront::count_signatures() {
 
 void DnsFront::renew(const dns::Snapshot& names) {
     ++renewed_;
-    snapshot_ = dns::with_signatures(*snapshot_, names, plans_, decided_ + renewed_);
+    std::vector<AnswerPlan> plans = plans_;
+    plans.resize(snapshot_->services.size());
+    snapshot_ = dns::with_signatures(*snapshot_, names, plans, decided_ + renewed_);
     count_signatures();
-    server_->publish(snapshot_);
+    if (plans.size() == plans_.size()) server_->publish(snapshot_); // else the next publication does
 }
 
 std::vector<std::uint8_t> DnsFront::ask(const Name& name, std::uint16_t type,

@@ -53,7 +53,7 @@ int foreign(const HttpRequest& request) {
 
 HttpResponse told(std::string body) { return {200, std::move(body), std::string(external_dns::media_type)}; }
 
-load::Join join_of(const Record& r, const std::string& datacenter) {
+Join join_of(const Record& r, const std::string& datacenter) {
     return {{KubernetesObject::Kind::record, {}, r.is.name, datacenter}, r.is.name, r.is.weight, r.is.space};
 }
 

@@ -2,8 +2,8 @@
 
 #include "config/counted.hpp"
 #include "config/load/files.hpp"
-#include "config/load/load.hpp"
 #include "config/load/programs.hpp"
+#include "config/load/source.hpp"
 #include "daemon/base/memory.hpp"
 #include "daemon/base/notify.hpp"
 #include "daemon/cluster/node_certificate.hpp"
@@ -43,13 +43,8 @@ void ask_a_person(Model& model) {
         if (!s.hooks.empty()) s.failover = Service::Failover::approval;
 }
 
-}
-
-namespace {
-
-Before before(const Loaded& configured) {
-    const auto& signing = configured.names->fixed->signing;
-    return {signing ? signing->signer : nullptr, configured.serials};
+std::string first_error(const Diagnostics& problems) {
+    return std::ranges::find(problems.all(), Diagnostic::Severity::error, &Diagnostic::severity)->to_string();
 }
 
 std::uint32_t unix_time() {
@@ -68,12 +63,35 @@ std::uint32_t past_time(const Model& model) {
     return static_cast<std::uint32_t>(newest / 1'000'000'000);
 }
 
-/// Null: nobody takes a zone.
-std::shared_ptr<Serials> number(Model& model, const std::shared_ptr<const Serials>& before) {
-    if (std::ranges::none_of(model.zones, [](const Zone& z) { return z.transfer.on(); })) return nullptr;
-    auto serials = std::make_shared<Serials>(before ? *before : Serials(model.state.directory));
-    serials->number(model, unix_time());
-    return serials;
+/// Numbers and compiles the zones of `model`, and makes it that of `loaded`. `anew`: for the sake of their
+/// signatures, which secondaries have to take, too.
+void compile(Model model, const Before& before, bool anew, Loaded& loaded) {
+    if (loaded.fallback) ask_a_person(model);
+    if (std::ranges::any_of(model.zones, [](const Zone& z) { return z.transfer.on(); })) {
+        Serials serials = before.serials ? *before.serials : Serials(model.state.directory);
+        serials.number(model, unix_time(), anew);
+        loaded.serials = std::make_shared<const Serials>(std::move(serials));
+    }
+    const std::vector<AnswerPlan> undecided(model.services.size());
+    const auto signer =
+        before.signer ? before.signer : std::make_shared<dns::Signer>(nullptr, nullptr, past_time(model));
+    loaded.names = dns::compile(model, undecided, 0, signer);
+    if (loaded.names->fixed->signing || loaded.serials || !loaded.joining->all().empty())
+        loaded.zones = std::make_shared<const std::vector<Zone>>(model.zones);
+    // The name table has the records. A reload that makes a service of a name reads them from the model
+    // (L20), which is not worth a second copy of a large zone.
+    constexpr std::size_t most_kept_records = 20'000;
+    for (auto& zone : model.zones)
+        if (zone.records.size() > most_kept_records) zone.records = {};
+    loaded.model = std::make_shared<const Model>(std::move(model));
+}
+
+/// A disk that cannot be written has its own alarm.
+void save_serials(Loaded& loaded) {
+    if (!loaded.serials) return;
+    auto serials = std::make_shared<Serials>(*loaded.serials);
+    serials->save();
+    loaded.serials = std::move(serials);
 }
 
 }
@@ -83,44 +101,22 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     const load::FileAccess files(copy);
     auto written = std::make_shared<Written>();
     auto web = std::make_shared<WebSettings>();
-    load::JoinRules joining;
-    const auto model = load::load(file, problems, written.get(), web.get(), &joining);
+    Loaded loaded{.written = written, .web = web, .copy = copy, .fallback = !copy.empty()};
+    const auto model = load::load(file, problems, written.get(), web.get(), &loaded.source, before.joins.get());
     if (!model) return {};
-    std::shared_ptr<const SourceFiles> sources;
-    if (copy.empty()) sources = std::make_shared<const SourceFiles>(source_files(files));
-    else ask_a_person(*model);
+    loaded.joining = std::make_shared<const load::JoinRules>(loaded.source->rules());
+    if (!loaded.fallback) {
+        loaded.files = std::make_shared<const SourceFiles>(source_files(files));
+        for (const std::string& path : loaded.source->data_files())
+            if (const auto read = files.read().find(load::absolute(path)); read != files.read().end())
+                loaded.data_files.insert(*read);
+    }
     // Without its link a node cannot know what the other nodes see, or whether they run the hooks.
     const bool starts = problems.faults() == Diagnostics::Faults::leave_out;
-    const bool link_disabled = starts ? !link_disabled_by(model->cluster).empty() : before.link_disabled;
-    if (link_disabled) model->node.runbook = false;
+    if (starts && !link_disabled_by(model->cluster).empty()) model->node.runbook = false;
     std::ranges::move(name_servers(*model), std::back_inserter(web->hosts));
-    const std::vector<AnswerPlan> undecided(model->services.size());
-    const auto serials = number(*model, before.serials);
-    const auto signer =
-        before.signer ? before.signer : std::make_shared<dns::Signer>(nullptr, nullptr, past_time(*model));
-    dns::SnapshotPtr names = dns::compile(*model, undecided, 0, signer);
-    const bool again = names->fixed->signing || names->fixed->transfers;
-    const ModelPtr whole = again ? std::make_shared<const Model>(*model) : nullptr;
-    // The name table has the records. A reload that makes a service of a name reads them from the model
-    // (L20), which is not worth a second copy of a large zone.
-    constexpr std::size_t most_kept_records = 20'000;
-    for (auto& zone : model->zones)
-        if (zone.records.size() > most_kept_records) zone.records = {};
-    auto joins = std::make_shared<SourceFiles>();
-    for (const auto& [path, text] : files.generated()) joins->push_back({path, text, {}});
-    return {model,
-            std::move(names),
-            std::move(written),
-            std::move(web),
-            std::move(sources),
-            {},
-            whole,
-            serials,
-            std::move(joining),
-            files.read(),
-            copy,
-            std::move(joins),
-            link_disabled};
+    compile(std::move(*model), before, false, loaded);
+    return loaded;
 }
 
 std::string needs_restart(const Model& a, const Model& b) {
@@ -153,42 +149,31 @@ Loader::Loader(Loaded running, policies::Learned learned, Callbacks callbacks)
     : first_(running.model),
       configured_(std::move(running)),
       learned_(std::move(learned)),
-      callbacks_(std::move(callbacks)),
-      thread_([this] { run(); }) {
+      callbacks_(std::move(callbacks)) {
     hear([](Serials&) { return false; }); // keeps the numbers of the start
 }
 
-Loader::~Loader() {
-    {
-        std::lock_guard hold(mutex_);
-        stop_ = true;
-    }
-    work_.notify_one();
-    thread_.join();
+Before Loader::before() const {
+    const auto& signing = configured_.names->fixed->signing;
+    const std::lock_guard hold(mutex_);
+    return {signing ? signing->signer : nullptr, configured_.serials, joins_};
 }
 
 std::future<CommandResult> Loader::reload(Asker asker, bool forced) {
-    return put(std::packaged_task<CommandResult()>(
-        [this, a = std::move(asker), forced] { return reload_now(a, forced); }));
+    return queue_.submit([this, a = std::move(asker), forced] { return reload_now(a, forced); });
 }
 
 std::future<Prospect> Loader::look_at(Candidate candidate) {
-    const auto found = std::make_shared<std::promise<Prospect>>();
-    put(std::packaged_task<CommandResult()>([this, found, c = std::move(candidate)] {
-        try {
-            found->set_value(prospect_of(c));
-        } catch (const std::exception&) { found->set_exception(std::current_exception()); }
-        give_back_memory();
-        return CommandResult{true, {}, {}};
-    }));
-    return found->get_future();
+    auto prospect = queue_.submit([this, c = std::move(candidate)] { return prospect_of(c); });
+    queue_.post(give_back_memory);
+    return prospect;
 }
 
 Prospect Loader::prospect_of(const Candidate& candidate) const {
     Diagnostics problems;
     const load::Reading reading(
         {.given = candidate.texts ? &*candidate.texts : nullptr, .below = candidate.below.string()});
-    Loaded loaded = load_all(candidate.file, problems, {}, before(configured_));
+    Loaded loaded = load_all(candidate.file, problems, {}, before());
     problems = load::refusing_programs(problems);
     if (loaded.model) check_node_certificate(loaded.model->cluster, problems);
     if (!problems.ok()) loaded = {};
@@ -204,43 +189,65 @@ Prospect Loader::prospect_of(const Candidate& candidate) const {
 }
 
 std::future<CommandResult> Loader::between(std::function<CommandResult()> deed) {
-    return put(std::packaged_task<CommandResult()>(std::move(deed)));
+    return queue_.submit(std::move(deed));
 }
 
-void Loader::join() {
-    if (join_waits_.exchange(true)) return; // That load reads this change as well.
-    put(std::packaged_task<CommandResult()>([this] {
-        join_waits_ = false;
-        CommandResult done;
+void Loader::post(Update what, std::function<void()> job) {
+    queue_.post([this, what, job = std::move(job)] {
         try {
-            done = join_now();
-        } catch (const std::exception& e) { callbacks_.joined({}, e.what()); }
-        give_back_memory();
-        return done;
-    }));
+            job();
+        } catch (const std::exception& e) { callbacks_.refused(what, e.what()); }
+    });
 }
 
-/// Files that a person is at work on are not loaded in passing.
-CommandResult Loader::join_now() {
+void Loader::note(Joins joins) {
+    const std::lock_guard hold(mutex_);
+    joins_ = std::move(joins);
+}
+
+void Loader::join(Joins joins) {
+    const std::lock_guard hold(mutex_);
+    joins_ = std::move(joins);
+    if (!std::exchange(join_waits_, true)) post(Update::joins, [this] { join_now(); });
+}
+
+void Loader::join_now() {
+    std::unique_lock hold(mutex_);
+    const Joins joins = joins_;
+    join_waits_ = false;
+    hold.unlock();
+    if (configured_.joining->all().empty()) return;
+    Model model = whole();
     Diagnostics problems;
-    Before running = before(configured_);
-    running.link_disabled = configured_.link_disabled;
-    Loaded loaded = load_all(first_->file, problems, {}, running);
-    const bool same = loaded.model && loaded.stamps == configured_.stamps;
-    std::string why = same ? guard(*loaded.model) : "";
-    if (!same) why = "the files of the configuration have changed since. They join with: fairwayctl reload";
-    else if (!why.empty()) why += ". If that is right: fairwayctl reload --force";
-    if (!why.empty()) return {callbacks_.joined({}, why), why, {}};
-    if (loaded.serials) {
-        auto serials = std::make_shared<Serials>(*loaded.serials);
-        serials->save();
-        loaded.serials = std::move(serials);
-    }
-    const bool taken = callbacks_.joined(with_learned(loaded, learned_), "");
-    if (!taken) return {false, {}, {}};
-    configured_ = std::move(loaded);
-    ServedCopies(first_->state.directory).release();
-    return {true, {}, {}};
+    configured_.source->join(model, *joins, problems);
+    if (!problems.ok()) return callbacks_.refused(Update::joins, first_error(problems));
+    const auto same = [](const Service& a, const Service& b) {
+        return a.name == b.name && a.revision == b.revision;
+    };
+    if (std::ranges::equal(model.services, configured_.model->services, same))
+        return callbacks_.refused(Update::joins, "");
+    if (!compile_again(std::move(model), Update::joins)) join(before().joins);
+}
+
+void Loader::review_data_files() {
+    post(Update::data_files, [this] { read_data_files(); });
+}
+
+/// A file is read once it has been the same at two reviews, because it may be written in place.
+void Loader::read_data_files() {
+    auto stamps = configured_.data_files;
+    for (auto& [path, stamp] : stamps) stamp = load::FileStamp::of(path);
+    const bool settled = stamps == std::exchange(seen_data_files_, stamps);
+    if (!settled || stamps == configured_.data_files) return;
+    configured_.data_files = stamps;
+    Model model = *configured_.model;
+    Diagnostics problems;
+    configured_.source->read_data_files(model, problems);
+    if (!problems.ok()) return callbacks_.refused(Update::data_files, first_error(problems));
+    Loaded next = configured_;
+    next.names = dns::with_clients(*next.names, model);
+    next.model = std::make_shared<const Model>(std::move(model));
+    hand_over(std::move(next), Update::data_files);
 }
 
 /// What `next` would lose of the running configuration, if that is most of it. The refusal is stored, so that
@@ -248,8 +255,7 @@ CommandResult Loader::join_now() {
 std::string Loader::guard(const Model& next) {
     std::string loss = loss_by(*configured_.model, next);
     if (loss.empty()) return loss;
-    SourceFiles files = configured_.files ? *configured_.files : SourceFiles();
-    if (configured_.joins) files.insert(files.end(), configured_.joins->begin(), configured_.joins->end());
+    const SourceFiles files = configured_.files ? *configured_.files : SourceFiles();
     try {
         ServedCopies(first_->state.directory).hold(configured_.copy, files);
     } catch (const std::exception& e) {
@@ -260,49 +266,53 @@ std::string Loader::guard(const Model& next) {
 }
 
 void Loader::learn(policies::Learned learned) {
-    put(std::packaged_task<CommandResult()>([this, l = std::move(learned)] {
+    post(Update::learned, [this, l = std::move(learned)] {
         learned_ = l;
-        return CommandResult{callbacks_.learned(with_learned(configured_, learned_)), {}, {}};
-    }));
+        callbacks_.update(with_learned(configured_, learned_), Update::learned);
+    });
 }
 
 void Loader::renew_signatures() {
-    put(std::packaged_task<CommandResult()>([this] {
+    post(Update::signatures, [this] {
         const auto& signing = configured_.names->fixed->signing;
-        return CommandResult{!signing || !signing->is_due() || compile_again(true), {}, {}};
-    }));
+        if (signing && signing->is_due()) compile_again(whole(), Update::signatures, true);
+    });
 }
 
 void Loader::hear(std::function<bool(Serials&)> told) {
-    put(std::packaged_task<CommandResult()>([this, told = std::move(told)] {
-        if (!configured_.serials) return CommandResult{true, {}, {}};
+    post(Update::signatures, [this, told = std::move(told)] {
+        if (!configured_.serials) return;
         auto next = std::make_shared<Serials>(*configured_.serials);
         const bool other = told(*next);
         next->save();
         configured_.serials = std::move(next);
-        return CommandResult{!other || compile_again(false), {}, {}};
-    }));
+        if (other) compile_again(whole(), Update::signatures);
+    });
 }
 
-/// `anew`: for the sake of its signatures, which secondaries have to take, too.
-bool Loader::compile_again(bool anew) {
-    Model model = *configured_.whole;
-    if (configured_.serials) {
-        auto next = std::make_shared<Serials>(*configured_.serials);
-        next->number(model, unix_time(), anew);
-        next->save(); // a disk that cannot be written has its own alarm
-        configured_.serials = std::move(next);
-    }
-    const std::vector<AnswerPlan> undecided(model.services.size());
-    configured_.names = dns::compile(model, undecided, 0, before(configured_).signer);
-    configured_.whole = std::make_shared<const Model>(std::move(model));
-    const bool taken = callbacks_.renewed(configured_);
+Model Loader::whole() const {
+    Model model = *configured_.model;
+    model.zones = *configured_.zones;
+    return model;
+}
+
+bool Loader::compile_again(Model model, Update what, bool anew) {
+    Loaded next = configured_;
+    compile(std::move(model), before(), anew, next);
+    save_serials(next);
+    configured_.serials = next.serials;
+    return hand_over(std::move(next), what);
+}
+
+bool Loader::hand_over(Loaded next, Update what) {
+    const bool taken = callbacks_.update(what == Update::signatures ? next : with_learned(next, learned_), what);
+    if (taken) configured_ = std::move(next);
     give_back_memory();
     return taken;
 }
 
 void Loader::keep() {
-    put(std::packaged_task<CommandResult()>([this] {
+    queue_.post([this] {
         const auto files = configured_.files;
         const ServedCopies copies(first_->state.directory);
         std::string error;
@@ -314,30 +324,7 @@ void Loader::keep() {
             }
         } catch (const std::exception& e) { error = e.what(); }
         if (files && callbacks_.kept) callbacks_.kept(error);
-        return CommandResult{error.empty(), error, {}};
-    }));
-}
-
-std::future<CommandResult> Loader::put(std::packaged_task<CommandResult()> task) {
-    auto result = task.get_future();
-    {
-        std::lock_guard hold(mutex_);
-        tasks_.push_back(std::move(task));
-    }
-    work_.notify_one();
-    return result;
-}
-
-void Loader::run() {
-    for (;;) {
-        std::unique_lock hold(mutex_);
-        work_.wait(hold, [&] { return stop_ || !tasks_.empty(); });
-        if (stop_) return;
-        auto task = std::move(tasks_.front());
-        tasks_.pop_front();
-        hold.unlock();
-        task();
-    }
+    });
 }
 
 CommandResult Loader::reload_now(const Asker& asker, bool forced) {
@@ -354,7 +341,7 @@ CommandResult Loader::reload_now(const Asker& asker, bool forced) {
 
 CommandResult Loader::read_and_hand_over(bool forced) {
     Diagnostics problems;
-    Loaded loaded = load_all(first_->file, problems, {}, before(configured_));
+    Loaded loaded = load_all(first_->file, problems, {}, before());
     if (!loaded.model) return refusal("the configuration is refused", problems);
     // The guard comes first: a file that is cut off may lose its listeners, too, and must not advise a
     // restart.
@@ -371,13 +358,9 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     if (!problems.ok()) return refusal("the cluster link cannot use this node's certificate", problems);
     check_remote_files(loaded.model->control, problems); // else a token that was taken out goes on
     if (!problems.ok()) return refusal("remote control cannot use its files", problems);
-    if (loaded.serials) {
-        auto serials = std::make_shared<Serials>(*loaded.serials);
-        serials->save();
-        loaded.serials = std::move(serials);
-    }
+    save_serials(loaded);
     CommandResult taken_over = success(*loaded.model, problems);
-    if (callbacks_.adopt(with_learned(loaded, learned_))) {
+    if (callbacks_.adopt(with_learned(loaded, learned_), forced)) {
         configured_ = std::move(loaded);
         ServedCopies(first_->state.directory).release();
         return taken_over;

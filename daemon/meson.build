@@ -12,7 +12,7 @@ remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies:
 # JSON that fairwayctl and the simulator read or write, too.
 json_lib = static_library('json',
   'json/value.cpp', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp', 'json/what_if_words.cpp', 'json/explanation.cpp',
-  'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp', 'kubernetes/record_feed.cpp',
+  'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp',
   dependencies: [policies_dep, config_load_dep, dependency('nlohmann_json', include_type: 'system')])
 json_dep = declare_dependency(link_with: json_lib, dependencies: [policies_dep, config_load_dep])
 
@@ -50,7 +50,7 @@ daemon_lib = static_library('daemon', page_assets,
   'page/decisions.cpp', 'page/services.cpp',
   'cluster/neighbours.cpp', 'cluster/tls_streams.cpp', 'log/incidents.cpp', 'cluster/etcd.cpp', 'page/name_servers.cpp',
   'operators.cpp', 'incident_log.cpp', 'base/replace_file.cpp', 'store/serials.cpp', 'secondaries.cpp',
-  'kubernetes/call.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes/clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
+  'kubernetes/feed_reader.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes/clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
   'kubernetes/dns_records.cpp', 'external_dns.cpp',
   cpp_pch: '../config/pch/model.hpp',
   cpp_args: systemd_dep.found() ? ['-DHAVE_LIBSYSTEMD'] : [],

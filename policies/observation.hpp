@@ -139,6 +139,7 @@ struct NameObservation {
     // Of an object of a Kubernetes cluster, which is told when it changes:
     std::vector<std::string> hosts{}; ///< names whose addresses are its addresses, too
     bool deleted = false; ///< there is none of this name
+    std::optional<unsigned> weight{}; ///< that it requests in a service that it joins
 };
 
 /// What the monitor remembers of one member to know when to look again: no verdict, only a rhythm.

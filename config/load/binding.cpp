@@ -3,6 +3,8 @@
 #include "config/load/idna.hpp"
 #include "config/load/text_file.hpp"
 
+#include <algorithm>
+
 namespace fairway::load {
 
 std::optional<DatacenterIndex> Binding::datacenter(std::string_view name, const Place& place) {
@@ -19,6 +21,15 @@ NamedCheck* Binding::check(std::string_view name, const Place& place) {
                    "there is no check " +
                        with_nearest(name, suggests() ? names_of(checks) : std::vector<std::string_view>()));
     return nullptr;
+}
+
+std::uint16_t Binding::list_of(std::vector<Prefix> networks) {
+    auto& lists = model.clients.lists;
+    std::sort(networks.begin(), networks.end());
+    const auto same = std::find(lists.begin(), lists.end(), networks);
+    const auto index = static_cast<std::uint16_t>(same - lists.begin());
+    if (same == lists.end()) lists.push_back(std::move(networks));
+    return index;
 }
 
 std::optional<std::size_t> Binding::zone_of(const Name& name) const {

@@ -44,6 +44,9 @@ struct Binding {
     std::map<std::string, std::vector<CheckIndex>> unnamed_checks; ///< by probe key
     std::map<std::string, int> unnamed_count;                      ///< by type and port
     std::map<std::string, const Node*, std::less<>> templates;
+    std::map<std::string, std::string> checks_by_place; ///< names of those written inside an expression
+    /// Services as they would be if every cluster joined. Zones and clients are prepared for them.
+    std::vector<Service> patterns;
     std::vector<ServiceNotes> services; ///< as in model.services
     std::vector<ZoneNotes> zones;       ///< as in model.zones
     Place node_name, node_datacenter, node_role;
@@ -51,11 +54,13 @@ struct Binding {
     bool runbook_said = false;               ///< node.runbook
     std::vector<Name> zone_names;            ///< all there will be, known before the services are read
     std::set<std::string> private_countries; ///< words of `clients.networks` that are not in ISO 3166-1
+    std::set<std::string> data_files;        ///< the latency map and the GeoIP databases
     DottedNames dotted;                      ///< that may have been meant otherwise
 
     std::optional<DatacenterIndex> datacenter(std::string_view name,
                                               const Place& place); ///< reports an unknown one
     NamedCheck* check(std::string_view name, const Place& place);  ///< likewise
+    std::uint16_t list_of(std::vector<Prefix> networks); ///< index into Clients::lists; equal lists share one
     /// A suggestion compares a word with all names. Only the first errors get one, which bounds that cost.
     bool suggests() const { return problems.errors() < 20; }
     /// The longest zone that holds the name.
@@ -80,6 +85,10 @@ void review(Binding& b);                                      // review.cpp: wha
 void review_answer_limits(Binding& b);                        // answer_limits.cpp
 void review_conflicts(const Mapping& m, const Check& check);  // check_conflicts.cpp
 void split_families(Binding& b);                              // families.cpp: at last, when all is known
+
+/// Appends one service to the model. Returns false if it uses a check that was refused earlier.
+bool read_service(const Name& name, const Node::Member& member, Binding& b); // services.cpp
+void review_services(Binding& b); // review.cpp: the part of review() that concerns single services
 
 void read_dns(const Node& n, Binding& b);        // name_server.cpp
 void read_alerts(const Node& n, Binding& b);     // alerts.cpp

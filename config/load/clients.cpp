@@ -49,6 +49,7 @@ class ClientMap {
 
     void latency(const Node& n) {
         const std::string path = n.path().string();
+        b_.data_files.insert(path);
         const auto text = text_at(path, n.place(), b_.problems);
         if (!text) return;
         unsigned errors = 0;
@@ -68,6 +69,7 @@ class ClientMap {
         if (asked.nothing()) b_.problems.warning(n.place(), "`geoip` is not read, because no policy uses it");
         for (const std::string& file : files) {
             std::string error = asked.nothing() ? "" : unreadable(FileAccess::at(file));
+            if (!asked.nothing()) b_.data_files.insert(file);
             if (error.empty() && !asked.nothing()) databases_.push_back(read_geoip(file, asked, error));
             if (!error.empty() && !may_look_for(file)) error = "it is no database that this node has";
             if (!error.empty()) b_.problems.error(n.place(), "`" + file + "` cannot be read: " + error);
@@ -228,14 +230,15 @@ void ask(const Policy& policy, Asked& asked) {
     }
 }
 
-Asked asked_of_clients(const Model& m) {
+Asked asked_of_clients(const Binding& b) {
     Asked asked;
-    for (const Service& s : m.services) {
-        ask(s.policy, asked);
-        if (auto* geo = std::get_if<Geo>(&s.policy); geo && geo->branches.empty())
-            for (const Datacenter& d : m.datacenters)
-                if (!d.region.empty()) asked.regions.insert(d.region);
-    }
+    for (const auto* services : {&b.model.services, &b.patterns})
+        for (const Service& s : *services) {
+            ask(s.policy, asked);
+            if (auto* geo = std::get_if<Geo>(&s.policy); geo && geo->branches.empty())
+                for (const Datacenter& d : b.model.datacenters)
+                    if (!d.region.empty()) asked.regions.insert(d.region);
+        }
     return asked;
 }
 
@@ -260,7 +263,7 @@ void read_clients(const Mapping& file, Binding& b) {
             if (l.read("networks", networks)) b.model.learned.networks = networks;
             l.read("half_life", b.model.learned.half_life);
         }
-        if (const Node* geoip = m.get("geoip")) map.geoip(*geoip, asked_of_clients(b.model));
+        if (const Node* geoip = m.get("geoip")) map.geoip(*geoip, asked_of_clients(b));
     }
     map.compile(b.model.clients);
 }

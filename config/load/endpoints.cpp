@@ -29,16 +29,6 @@ bool read_address(const Node& n, Addressed& out, Binding& b) {
     return m.read("address", out.address);
 }
 
-/// Services of one site name the same networks: these are one list.
-std::uint16_t list_of(std::vector<Prefix> networks, Binding& b) {
-    auto& lists = b.model.clients.lists;
-    std::sort(networks.begin(), networks.end());
-    const auto same = std::find(lists.begin(), lists.end(), networks);
-    const auto index = static_cast<std::uint16_t>(same - lists.begin());
-    if (same == lists.end()) lists.push_back(std::move(networks));
-    return index;
-}
-
 void read_addresses(const Node& list, Endpoint& e, Binding& b) {
     const bool one = list.is_scalar();
     if (!one && !list.is_sequence()) return wrong(list, key(".addresses"), b.problems);
@@ -50,7 +40,7 @@ void read_addresses(const Node& list, Endpoint& e, Binding& b) {
         if (!seen.insert(a).second)
             b.problems.error(item.place(), "the address " + a.to_string() + " is given twice");
         (said.unchecked ? e.unchecked_addresses : e.addresses).push_back(a);
-        if (!said.networks.empty()) e.only_for.emplace(a, list_of(std::move(said.networks), b));
+        if (!said.networks.empty()) e.only_for.emplace(a, b.list_of(std::move(said.networks)));
     }
     // Behind those that have a check: the members of a check go by the address' number.
     e.addresses.insert(e.addresses.end(), e.unchecked_addresses.begin(), e.unchecked_addresses.end());

@@ -31,14 +31,21 @@ class ExpressionReader {
         return e;
     }
 
+    /// A check in a template is read once, so a service that joins later does not depend on its files.
     std::optional<Expression> in_place(const Node& n) {
+        const std::string at = n.place().to_string();
+        if (const auto known = b_.checks_by_place.find(at); known != b_.checks_by_place.end())
+            return leaf(known->second, n.place(), true);
+        const std::size_t problems = b_.problems.all().size();
         const Mapping m(n, "checks.*", b_.problems);
         std::string name;
         if (m.has("name") && !m.read("name", name)) return std::nullopt;
         if (m.has("name")) plain_name(*m.get("name"), b_.problems);
         const Place place = m.has("name") ? m.get("name")->place() : m.place();
         const NamedCheck& check = add_check(m, name, place, true, b_);
-        return of(b_.model.checks[check.index]->name, check, true);
+        name = b_.model.checks[check.index]->name;
+        if (b_.problems.all().size() == problems) b_.checks_by_place.emplace(at, name);
+        return of(name, check, true);
     }
 
     std::optional<Expression> combination(const Node& n) {

@@ -1,7 +1,5 @@
 #include "config/load/files.hpp"
 
-#include "config/system/text_file.hpp"
-
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -39,13 +37,6 @@ std::string FileAccess::at(const std::string& path) {
     current->read_.emplace(named, FileStamp::of(path));
     errno = error;
     return in_copy ? kept : path;
-}
-
-std::string FileAccess::generated(const std::string& path) {
-    const std::string named = absolute(path), kept = copy() + named;
-    std::string text = read_text_file(FileStamp::of(kept) != FileStamp() ? kept : path).text;
-    if (current) current->generated_[named] = text;
-    return text;
 }
 
 std::string FileAccess::copy() { return current ? current->copy_.string() : std::string(); }

@@ -37,12 +37,6 @@ class FileAccess {
 
     /// Where to read this file now. Notes it.
     static std::string at(const std::string& path);
-    /// The text of a file that the daemon itself rewrites, from the copy if that has it. It is noted apart
-    /// from read(), because its changes are no changes of the configuration. Empty: it cannot be read.
-    static std::string generated(const std::string& path);
-    const std::map<std::string, std::string>& generated() const {
-        return generated_;
-    } ///< texts by whole path
     /// The folder of the copy that is read, to be put before a whole path; empty: there is none.
     static std::string copy();
 
@@ -50,7 +44,6 @@ class FileAccess {
     FileAccess* const before_;
     const std::filesystem::path copy_;
     std::map<std::string, FileStamp> read_;
-    std::map<std::string, std::string> generated_;
 };
 
 } // namespace fairway::load

@@ -14,7 +14,8 @@ struct Gathered {
     Group group;
     std::vector<Place> places; ///< as group.services
     Place place;
-    bool whole = true; ///< false: something of it was refused
+    bool whole = true;    ///< false: something of it was refused
+    bool left_out = false; ///< a member is absent, and may have joined before
 };
 
 const Service& member(const Gathered& g, std::size_t i, const Binding& b) {
@@ -37,8 +38,11 @@ void read_member(const Node& n, Gathered& g, Binding& b) {
         std::vector<std::string> all;
         for (std::size_t i = 0; b.suggests() && i < b.model.services.size(); ++i)
             all.push_back(b.model.services[i].name.to_string());
-        return refuse("there is no service " +
-                      with_nearest(name->to_string(), std::vector<std::string_view>(all.begin(), all.end())));
+        why = "there is no service " +
+              with_nearest(name->to_string(), std::vector<std::string_view>(all.begin(), all.end()));
+        if (b.patterns.empty()) return refuse(why);
+        g.left_out = true;
+        return b.problems.fault(n.place(), why);
     }
     Service& s = b.model.services[*index];
     if (!b.services[*index].usable) g.whole = false; // refused already: nothing more is said
@@ -198,6 +202,7 @@ void read_group(const Mapping::Entry& entry, Binding& b) {
     if (!list) return;
     if (!list->is_sequence()) return wrong(*list, *find_key("groups.*.services"), b.problems);
     for (const Node& item : list->items) read_member(item, g, b);
+    if (g.left_out) return;
     if (g.group.services.size() < 2 && g.whole)
         return b.problems.error(list->place(), "the group " + g.group.name + " needs at least two services");
     if (!together) return; // named, and each moves by itself

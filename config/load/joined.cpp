@@ -5,19 +5,12 @@
 #include "config/load/yaml.hpp"
 
 #include <algorithm>
-#include <optional>
-#include <span>
 #include <utility>
 
 namespace fairway::load {
 namespace {
 
-/// More that are wrong at once are a mistake of the rule, and finding each would take long.
-constexpr std::size_t most_refused = 256;
 constexpr std::string_view name_letters = "abcdefghijklmnopqrstuvwxyz0123456789-_.*";
-
-/// Those who join one service.
-using Party = std::vector<Join>;
 
 /// Anybody in a cluster can write these words, and none of them may spoil the file for the others.
 std::string harmless(std::string text) {
@@ -32,80 +25,37 @@ std::string taken(const std::string& datacenter, const std::string& place) {
     return "it has an endpoint in " + datacenter + " already, at " + place;
 }
 
-void ignored(const Join& j, const std::string& why, Diagnostics& problems) {
+/// Whether the configuration still listens to the source of this object.
+bool is_heard(const KubernetesObject& o, const std::vector<KubernetesCluster>& clusters) {
+    const auto cluster = std::ranges::find(clusters, o.cluster, &KubernetesCluster::name);
+    return cluster != clusters.end() && (o.kind == KubernetesObject::Kind::record || cluster->watched);
+}
+
+} // namespace
+
+void warn_of_ignored(const Join& j, const std::string& why, Diagnostics& problems) {
     const bool record = j.object.kind == KubernetesObject::Kind::record;
     problems.warning({j.object.to_string()},
                      (record ? "this record" : "the annotation `fairway.io/service: " + j.service + "`") +
                          " is ignored: " + why);
 }
 
-/// Whether the configuration still listens to the source of this object.
-bool is_heard(const KubernetesObject& o, const Node& document) {
-    const Node* cluster = document.find("kubernetes")->find(o.cluster);
-    if (!cluster) return false;
-    return o.kind == KubernetesObject::Kind::record || cluster->find("kubeconfig") || cluster->find("server");
-}
-
-/// Those who may join, by service. Of several in one datacenter the first counts.
-std::vector<Party> admitted(const std::vector<Join>& joins, const Node& document, const JoinRules& rules,
-                            Diagnostics& problems) {
-    std::map<std::string, std::map<std::string, Join>> by_service;
+std::map<std::string, Party> admitted(const std::vector<Join>& joins, const JoinRules& rules,
+                                      const std::vector<KubernetesCluster>& clusters, Diagnostics& problems) {
+    std::map<std::string, Party> parties;
     for (const Join& j : joins) {
-        std::string why =
-            is_heard(j.object, document) ? rules.refusal(j) : "its cluster is no longer watched";
-        if (why.empty())
-            if (const auto [first, fresh] = by_service[j.service].try_emplace(j.object.cluster, j); !fresh)
-                why = taken(j.object.cluster, first->second.object.to_string());
-        if (!why.empty()) ignored(j, why, problems);
-    }
-    std::vector<Party> parties;
-    for (auto& [service, by_datacenter] : by_service) {
-        parties.emplace_back();
-        for (auto& [datacenter, j] : by_datacenter) parties.back().push_back(std::move(j));
+        std::string why = is_heard(j.object, clusters) ? rules.refusal(j) : "its cluster is no longer watched";
+        if (why.empty()) {
+            Party& party = parties[j.service];
+            const auto at = std::ranges::find_if(
+                party, [&](const Join& other) { return other.object.cluster >= j.object.cluster; });
+            if (at == party.end() || at->object.cluster != j.object.cluster) party.insert(at, j);
+            else why = taken(j.object.cluster, at->object.to_string());
+        }
+        if (!why.empty()) warn_of_ignored(j, why, problems);
     }
     return parties;
 }
-
-/// Finds by halving who makes the configuration wrong, and keeps all the others.
-struct Sieve {
-    const Node& document;
-    const JoinRules& rules;
-    const Attempt& attempt;
-    Diagnostics& problems;
-    std::vector<Party> kept{};
-    std::size_t refused = 0;
-
-    Node with(std::span<const Party> parties, Diagnostics& told) const {
-        JoinedServices all(document);
-        for (const Party& p : parties) all.add(p, rules.template_for(p.front()), told);
-        return std::move(all).finish();
-    }
-
-    std::string fault(std::span<const Party> parties) const {
-        Diagnostics unheard;
-        return attempt(with(parties, unheard));
-    }
-
-    /// `together`: each is tried beside those that are kept. That takes longer, and finds those that collide.
-    void sift(std::span<const Party> parties, bool together) {
-        std::vector<Party> tried = together ? kept : std::vector<Party>();
-        tried.insert(tried.end(), parties.begin(), parties.end());
-        const std::string why = fault(tried);
-        if (why.empty()) {
-            kept.insert(kept.end(), parties.begin(), parties.end());
-        } else if (parties.size() > 1 && refused < most_refused) {
-            sift(parties.first(parties.size() / 2), together);
-            sift(parties.subspan(parties.size() / 2), together);
-        } else {
-            ++refused;
-            for (const Party& p : parties)
-                for (const Join& j : p)
-                    ignored(j, parties.size() == 1 ? why : "too many others are wrong", problems);
-        }
-    }
-};
-
-} // namespace
 
 std::string joins_file(const std::string& state_directory) { return state_directory + "/kubernetes.yaml"; }
 
@@ -229,18 +179,5 @@ std::string JoinRules::refusal(const Join& j) const {
 }
 
 const std::string& JoinRules::template_for(const Join& j) const { return rule_for(j)->use; }
-
-Node with_joined(const Node& document, const std::vector<Join>& joins, const Attempt& attempt,
-                 Diagnostics& problems) {
-    const JoinRules rules(document, problems);
-    if (!problems.ok()) return document;
-    Sieve sieve{document, rules, attempt, problems, admitted(joins, document, rules, problems)};
-    for (const bool together : {false, true}) {
-        if (sieve.kept.empty() || sieve.fault(sieve.kept).empty()) break;
-        const std::vector<Party> all = std::exchange(sieve.kept, {});
-        if (sieve.fault({}).empty()) sieve.sift(all, together); // else it is wrong without them
-    }
-    return sieve.with(sieve.kept, problems);
-}
 
 } // namespace fairway::load

@@ -1,29 +1,21 @@
 // Services that objects of Kubernetes clusters join by annotation (`fairway.io/service: NAME`), and records
 // of ExternalDNS by their names.
 //
-// The rules of `kubernetes.services` say who may join what. The daemon writes down who asks, in its state
-// directory, so a start while no cluster answers has the same services. What they say is added to the
-// configuration as if somebody had typed it, and one that makes it wrong is left out alone.
+// The rules of `kubernetes.services` say who may join what. The daemon stores the requests in its state
+// directory, so a start while no cluster answers has the same services.
 #pragma once
 
 #include "config/kubernetes.hpp"
 #include "config/load/node.hpp"
 
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
 
 namespace fairway::load {
 
-/// An object that asks to be an endpoint of a service, in the datacenter of its cluster.
-struct Join {
-    KubernetesObject object;
-    std::string service;
-    unsigned weight = 1; ///< 0: it is drained
-    std::string space{}; ///< of a record: the namespaces of what it is about, between commas
-    auto operator<=>(const Join&) const = default;
-};
+/// The objects that join one service: at most one for each datacenter, in the order of their names.
+using Party = std::vector<Join>;
 
 std::string joins_file(const std::string& state_directory);
 /// The order is kept: of several that ask for one service in one datacenter the first is its endpoint.
@@ -43,14 +35,17 @@ class JoinRules {
     std::string refusal(const Join& j) const;
     /// That of a service which is in no file. Only of what may join.
     const std::string& template_for(const Join& j) const;
+    bool is_configured(const std::string& service) const { return own_.contains(service); }
 
-  private:
     struct Rule {
         std::vector<std::string> clusters, namespaces, names;
         std::string use;
         bool covers(const std::string& service) const;
         bool allows(const Join& j, const std::string& space) const;
     };
+    const std::vector<Rule>& all() const { return rules_; }
+
+  private:
     struct Own { ///< a service that the files have
         bool open = false;
         std::map<std::string, std::string> endpoints; ///< by datacenter: where it stands
@@ -64,12 +59,10 @@ class JoinRules {
     std::map<std::string, Own> own_; ///< those that a rule covers
 };
 
-/// Tries a document. Empty: it is right; else its first error.
-using Attempt = std::function<std::string(const Node& document)>;
-
-/// The document with all that `joins` add to it and `attempt` finds right. What is ignored is a warning, with
-/// the object in place of a file.
-Node with_joined(const Node& document, const std::vector<Join>& joins, const Attempt& attempt,
-                 Diagnostics& problems);
+/// The parties that `rules` admit, by service. Of several objects in one datacenter the first counts. Each
+/// other request becomes a warning, with the object in place of a file.
+std::map<std::string, Party> admitted(const std::vector<Join>& joins, const JoinRules& rules,
+                                      const std::vector<KubernetesCluster>& clusters, Diagnostics& problems);
+void warn_of_ignored(const Join& j, const std::string& why, Diagnostics& problems);
 
 } // namespace fairway::load

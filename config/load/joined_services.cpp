@@ -103,70 +103,35 @@ bool is_open(const Node& document, const Node& service) {
     return said && said->text == "join";
 }
 
-JoinedServices::JoinedServices(Node document) : document_(std::move(document)) {
-    const Node* services = document_.find("services");
-    for (std::size_t i = 0; services && i < services->members.size(); ++i)
-        places_.emplace(service_name(services->members[i].key.text), i);
+bool has_weights(const Node& document, const Node& service) {
+    return gives_weights(service_key(document, service, "policy"));
 }
 
-Node& JoinedServices::service_of(const Join& j, const std::string& use) {
-    Node* services = value_at(document_, "services");
-    if (!services) services = &put_member(document_, "services", node_of(j, Node::Kind::mapping));
-    const auto [place, fresh] = places_.try_emplace(j.service, services->members.size());
-    if (!fresh) return services->members[place->second].value;
-    Node& added = put_member(*services, j.service, node_of(j, Node::Kind::mapping));
-    put_member(added, "use", word_of(j, use));
-    put_member(added, "kubernetes", word_of(j, "join"));
-    return added;
+Node service_from(const std::string& use, const Join& first) {
+    Node service = node_of(first, Node::Kind::mapping);
+    put_member(service, "use", word_of(first, use));
+    put_member(service, "kubernetes", word_of(first, "join"));
+    return service;
 }
 
-/// Whether the policy has something to answer without the endpoints that are drained.
-bool JoinedServices::answers(const Node& service, const std::vector<Join>& joins) const {
-    std::set<std::string> present;
-    for (const Join& j : joins)
-        if (j.weight > 0) present.insert(j.object.cluster);
-    for (const Node::Member& e : service.find("endpoints")->members)
-        if (const Node* weight = e.value.find("weight"); !weight || weight->text != "0")
-            present.insert(e.key.text);
-    const Node* policy = service_key(document_, service, "policy");
-    Node narrowed = policy ? *policy : Node();
-    return !present.empty() && narrow(narrowed, all_but(document_, present));
-}
-
-void JoinedServices::add(std::vector<Join> joins, const std::string& use, Diagnostics& problems) {
-    Node& service = service_of(joins.front(), use);
-    Node* endpoints = own_value(document_, service, "endpoints");
-    if (!endpoints)
-        endpoints = &put_member(service, "endpoints", node_of(joins.front(), Node::Kind::mapping));
-    const bool may_drain = answers(service, joins);
-    const bool weighed = gives_weights(service_key(document_, service, "policy"));
-    for (Join& j : joins) {
-        if (j.weight == 0 && !may_drain) {
-            problems.warning({j.object.to_string()}, "it is not drained, because " + j.service +
-                                                         " would have nothing left to answer");
-            j.weight = 1;
-        }
+bool add_party(const Node& document, Node& service, const Party& party) {
+    const bool weighed = has_weights(document, service);
+    for (const Join& j : party) {
+        Node* endpoints = own_value(document, service, "endpoints");
+        if (!endpoints) endpoints = &put_member(service, "endpoints", node_of(j, Node::Kind::mapping));
         // In a service that is in no file it takes the place of the template's endpoint.
         std::erase_if(endpoints->members,
                       [&](const Node::Member& e) { return e.key.text == j.object.cluster; });
-        if (weighed && j.weight == 0) continue; // beside `weights` an endpoint cannot have a weight
         Node& endpoint = put_member(*endpoints, j.object.cluster, node_of(j, Node::Kind::mapping));
         put_member(endpoint, "kubernetes", word_of(j, j.object.path()));
-        if (!weighed) put_member(endpoint, "weight", word_of(j, std::to_string(j.weight)));
+        if (!weighed) put_member(endpoint, "weight", word_of(j, std::to_string(std::max(j.weight, 1U))));
     }
-}
-
-Node JoinedServices::finish() && {
-    Node* services = value_at(document_, "services");
-    if (!services) return std::move(document_);
-    for (Node::Member& s : services->members) {
-        Node* policy = is_open(document_, s.value) ? own_value(document_, s.value, "policy") : nullptr;
-        if (!policy) continue;
-        Node narrowed = *policy;
-        if (narrow(narrowed, all_but(document_, keys_at(service_key(document_, s.value, "endpoints")))))
-            *policy = std::move(narrowed);
-    }
-    return std::move(document_);
+    const auto present = keys_at(service_key(document, service, "endpoints"));
+    Node* policy = own_value(document, service, "policy");
+    Node narrowed = policy ? *policy : Node();
+    if (present.empty() || !narrow(narrowed, all_but(document, present))) return false;
+    if (policy) *policy = std::move(narrowed);
+    return true;
 }
 
 } // namespace fairway::load

@@ -1,4 +1,4 @@
-// A configuration to which the endpoints of Kubernetes objects are added, as if somebody had typed them.
+// A service to which the endpoints of Kubernetes objects are added, as if somebody had typed them.
 //
 // Clusters join and leave a service one by one, so its policy is narrowed to the datacenters that are there.
 // Who may join is decided before, in joined.cpp.
@@ -6,10 +6,8 @@
 
 #include "config/load/joined.hpp"
 
-#include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace fairway::load {
 
@@ -19,22 +17,13 @@ std::string service_name(const std::string& written);
 const Node* service_key(const Node& document, const Node& service, std::string_view key);
 bool is_open(const Node& document, const Node& service); ///< it says `kubernetes: join`
 
-class JoinedServices {
-  public:
-    explicit JoinedServices(Node document);
+/// Whether the policy of the service has `weights`, which replace those that objects request.
+bool has_weights(const Node& document, const Node& service);
 
-    /// `joins` are those of one service, at most one for each datacenter. `use` is the template of a service
-    /// that is in no file.
-    void add(std::vector<Join> joins, const std::string& use, Diagnostics& problems);
-    Node finish() &&;
+/// A service that is in no file, as the template `use` makes it. Its messages name the object of `first`.
+Node service_from(const std::string& use, const Join& first);
 
-  private:
-    Node& service_of(const Join& j, const std::string& use);
-    bool answers(const Node& service, const std::vector<Join>& joins) const;
-
-    Node document_;
-    /// Where each service stands: looking through thousands of them for each would take long.
-    std::map<std::string, std::size_t> places_;
-};
+/// Adds the endpoints of `party`, and narrows the policy. Returns false if it has nothing to answer.
+bool add_party(const Node& document, Node& service, const Party& party);
 
 } // namespace fairway::load

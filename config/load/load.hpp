@@ -1,5 +1,4 @@
-// From a configuration file to a Model. Called by whoever starts or reloads; may block on files, keeps
-// nothing.
+// From a configuration file to a Model. Called by whoever starts or reloads; may block on files.
 #pragma once
 
 #include "config/diagnostics.hpp"
@@ -14,6 +13,8 @@
 
 namespace fairway::load {
 
+class Source;
+
 /// The whole model, or null if there is any error. Every problem is reported, in the order of the files'
 /// lines. Keys are described by keys() in config/load/schema.hpp. `written` gets what the files say,
 /// `web` what is of no interest but to the HTTP servers.
@@ -22,10 +23,10 @@ namespace fairway::load {
 /// did not notice do not refuse it: the smallest part at fault (a record, a branch) is left out of the model,
 /// and `problems` has each with Severity::left_out and its line.
 ///
-/// Objects of Kubernetes clusters may have joined services (config/load/joined.hpp): `joining` gets the
-/// rules.
+/// `joins` are the requests of Kubernetes objects (config/load/joined.hpp); null: those in the state directory.
+/// `kept` gets what binds later requests to this configuration.
 std::shared_ptr<Model> load(const std::filesystem::path& file, Diagnostics& problems,
                             Written* written = nullptr, WebSettings* web = nullptr,
-                            JoinRules* joining = nullptr);
+                            std::shared_ptr<Source>* kept = nullptr, const std::vector<Join>* joins = nullptr);
 
 } // namespace fairway::load

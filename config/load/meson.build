@@ -6,7 +6,7 @@ config_load_lib = static_library('config_load',
   'settings.cpp', 'stateful_kinds_http.cpp', 'stateful_kinds_sql.cpp', 'stateful_kinds_text.cpp', 'stateful_kinds_wire.cpp', 'shedding.cpp', 'switching.cpp', 'time_zone.cpp', 'values.cpp', 'yaml.cpp', 'zone_builder.cpp', 'zone_file.cpp', 'zone_lines.cpp',
   'whom.cpp', 'writing.cpp', 'zones.cpp', 'secret_file.cpp', 'text_file.cpp', 'user.cpp', 'web.cpp', 'cluster.cpp', 'key_file.cpp', 'zone_keys.cpp', 'transfer.cpp',
   'kubeconfig.cpp', 'kubernetes.cpp', 'joined.cpp', 'joined_services.cpp', 'answer_limits.cpp', 'check_conflicts.cpp',
-  'section_hashes.cpp',
+  'section_hashes.cpp', 'source.cpp',
   cpp_pch: '../pch/model.hpp',
   dependencies: [config_dep, dependency('yaml-cpp', include_type: 'system'), dependency('ldns', include_type: 'system'), dependency('libidn2', include_type: 'system'), dependency('openssl', include_type: 'system'),
     dependency('libmaxminddb', include_type: 'system'), dependency('libpcre2-8', include_type: 'system')])

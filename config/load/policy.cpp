@@ -196,25 +196,13 @@ template<class... P> bool has_policy(const Service& s) {
     return any_policy(s.policy, [](const Policy& p) { return (std::holds_alternative<P>(p) || ...); });
 }
 
-bool names(const Policy& p, EndpointIndex e) {
-    const auto weighs = [&](const std::vector<unsigned>& w) { return w.empty() || w[e] > 0; };
-    if (auto* order = std::get_if<ActivePassive>(&p))
-        return std::find(order->order.begin(), order->order.end(), e) != order->order.end();
-    if (auto* weighted = std::get_if<Weighted>(&p)) return weighs(weighted->weights);
-    if (auto* sticky = std::get_if<Sticky>(&p)) return weighs(sticky->weights);
-    auto* geo = std::get_if<Geo>(&p);
-    return !geo || geo->branches.empty() ||
-           std::any_of(geo->branches.begin(), geo->branches.end(),
-                       [&](const Branch& branch) { return names(branch.policy, e); });
-}
-
 /// Of a whole policy: what one branch leaves out another may name.
 void warn_of_left_out(const Node& policy, const Draft& d, Binding& b) {
     const Node* order = policy.find("order");
     const bool geo = std::holds_alternative<Geo>(d.service.policy);
     if (!order && !geo) return;
     for (std::size_t i = 0; i < d.service.endpoints.size(); ++i)
-        if (!names(d.service.policy, static_cast<EndpointIndex>(i)))
+        if (!includes(d.service.policy, static_cast<EndpointIndex>(i)))
             b.problems.warning(
                 order ? order->place() : policy.place(),
                 (geo ? "no branch names the endpoint in `" : "`order` does not name the endpoint in `") +

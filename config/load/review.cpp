@@ -309,23 +309,6 @@ void sites_are_apart(const Service& s, const ServiceNotes& notes, Binding& b) {
     }
 }
 
-void services(Binding& b) {
-    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
-        const Service& s = b.model.services[i];
-        negative_ttl(s, b.services[i], b);
-        if (!b.services[i].usable) continue;
-        strong_needs_three(s, b.services[i], b);
-        objectives_are_possible(s, b.services[i], b);
-        is_heeded(s, b.services[i], b);
-        servfail_is_cached(s, b.services[i], b);
-        families_are_everywhere(s, b.services[i], b);
-        sites_are_apart(s, b.services[i], b);
-        one_runs_the_runbook(s, b.services[i], b);
-        silence_needs_a_witness(s, b.services[i], b);
-        review_cluster(b, s, b.services[i].name);
-    }
-}
-
 /// Looks a second that one thread is good for. Measured: plain HTTP with a new connection each costs 90 us of
 /// a core, so 5,000 are less than half of one (tests/bench/health.py). The other half is for TLS, which costs
 /// some times as much, and for the day on which many fail at once and each is looked at three times in a
@@ -372,8 +355,26 @@ void ceiling_of_looks(Binding& b) {
 
 } // namespace
 
+void review_services(Binding& b) {
+    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
+        const Service& s = b.model.services[i];
+        negative_ttl(s, b.services[i], b);
+        if (!b.services[i].usable) continue;
+        strong_needs_three(s, b.services[i], b);
+        objectives_are_possible(s, b.services[i], b);
+        is_heeded(s, b.services[i], b);
+        servfail_is_cached(s, b.services[i], b);
+        families_are_everywhere(s, b.services[i], b);
+        sites_are_apart(s, b.services[i], b);
+        one_runs_the_runbook(s, b.services[i], b);
+        silence_needs_a_witness(s, b.services[i], b);
+        review_cluster(b, s, b.services[i].name);
+    }
+}
+
 void review(Binding& b) {
-    services(b);
+    b.dotted.report(b.model, b.problems);
+    review_services(b);
     if (b.node_witness && !b.model.cluster)
         b.problems.error(b.node_role, "a witness only votes, so it needs a `cluster`");
     cname_stands_alone(b);

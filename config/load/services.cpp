@@ -84,7 +84,9 @@ void read_tags(const Mapping& m, Service& s, Binding& b) {
     }
 }
 
-void read_service(const Name& name, const Node::Member& member, Binding& b) {
+} // namespace
+
+bool read_service(const Name& name, const Node::Member& member, Binding& b) {
     Draft d;
     d.service.name = name;
     d.notes.name = member.key.place();
@@ -137,9 +139,12 @@ void read_service(const Name& name, const Node::Member& member, Binding& b) {
     read_switching(m, d, b);
     b.model.services.push_back(std::move(s));
     b.services.push_back(std::move(d.notes));
+    return d.checks_usable;
 }
 
-void read_service(const Node::Member& member, std::map<Name, Place>& seen, Binding& b) {
+namespace {
+
+void read_member(const Node::Member& member, std::map<Name, Place>& seen, Binding& b) {
     const Place place = member.key.place();
     std::string why;
     auto name = parse_host(member.key.text, why);
@@ -186,7 +191,7 @@ void read_services(const Mapping& file, Binding& b) {
     if (!n) return;
     if (!n->is_mapping()) return wrong(*n, *find_key("services"), b.problems);
     std::map<Name, Place> seen;
-    for (const Node::Member& member : n->members) read_service(member, seen, b);
+    for (const Node::Member& member : n->members) read_member(member, seen, b);
     sort_by_name(b);
 }
 

@@ -86,10 +86,7 @@ Whom read_whom(const Node& n, Binding& b) {
     });
     read_words(m, "continent", whom.continents, to_continent);
     if (m.read("asn", asns)) whom.asns.assign(asns.begin(), asns.end());
-    if (m.read("networks", networks)) {
-        whom.networks = static_cast<std::uint16_t>(b.model.clients.lists.size());
-        b.model.clients.lists.push_back(std::move(networks));
-    }
+    if (m.read("networks", networks)) whom.networks = b.list_of(std::move(networks));
     return whom;
 }
 

@@ -290,11 +290,14 @@ void read_zones(const Mapping& file, Binding& b) {
         auto [it, fresh] = smallest.emplace(zone, s.ttl.min);
         if (!fresh) it->second = std::min(it->second, s.ttl.min);
     }
+    for (const Service& s : b.patterns) {
+        Duration& ttl = smallest.emplace(zone_of(s.name, zones), s.ttl.min).first->second;
+        ttl = std::min(ttl, s.ttl.min);
+    }
     for (const Named& z : zones) {
         const auto it = smallest.find(&z);
         ZoneBinder(z.name, *z.member, b).bind(services[&z], it == smallest.end() ? 1h : it->second);
     }
-    b.dotted.report(b.model, b.problems);
 }
 
 } // namespace fairway::load

@@ -1,33 +1,35 @@
 #include "daemon/cluster/shared_text.hpp"
 
-#include <algorithm>
 #include <random>
 #include <sstream>
 #include <utility>
 
 namespace fairway::daemon {
 
+std::optional<std::string> SharedText::assemble(const SharedStore::Entry& head, const Entries& entries) {
+    std::string generation, text;
+    std::size_t count = 0;
+    std::istringstream(head.value) >> generation >> count;
+    for (std::size_t i = 0; i < count; ++i) {
+        const auto found = entries.find(head.key + "/" + generation + "/" + std::to_string(i));
+        if (found == entries.end()) return std::nullopt;
+        text += found->second.value;
+    }
+    return text;
+}
+
 bool SharedText::read() {
     const auto answer =
         ask_([name = name_](SharedStore& s, SharedStore::Done done) { s.read(name, 0, std::move(done)); });
-    problem_ = answer.problem;
-    text_.clear();
     parts_.clear();
-    head_ = 0;
-    std::string generation;
-    std::size_t count = 0;
+    SharedStore::Entry head;
     for (const SharedStore::Entry& e : answer.entries)
-        if (e.key.starts_with(name_ + "/")) parts_.push_back(e);
-        else if (e.key == name_) {
-            std::istringstream(e.value) >> generation >> count;
-            head_ = e.changed;
-        }
-    for (std::size_t i = 0; i < count && problem_.empty(); ++i) {
-        const std::string key = name_ + "/" + generation + "/" + std::to_string(i);
-        const auto found = std::ranges::find(parts_, key, &SharedStore::Entry::key);
-        if (found == parts_.end()) problem_ = "the etcd lacks " + key;
-        else text_ += found->value;
-    }
+        if (e.key.starts_with(name_ + "/")) parts_[e.key] = e;
+        else if (e.key == name_) head = e;
+    head_ = head.changed;
+    auto text = assemble(head, parts_);
+    problem_ = text ? answer.problem : "the etcd lacks a part of " + name_;
+    text_ = std::move(text).value_or("");
     return problem_.empty();
 }
 
@@ -41,8 +43,8 @@ bool SharedText::write(const std::string& text) {
     // With it goes what nobody reads any more, also of writers that have died. What does not fit waits.
     std::vector<SharedStore::Write> last{{name_, generation + " " + std::to_string(count), head_}};
     constexpr std::size_t most = 100; // an etcd takes 128 operations at a time
-    for (std::size_t i = 0; i < std::min(parts_.size(), most); ++i)
-        last.push_back({parts_[i].key, "", parts_[i].changed});
+    for (const auto& [key, old] : parts_)
+        if (last.size() <= most) last.push_back({key, "", old.changed});
     return put(std::move(last));
 }
 

@@ -12,6 +12,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 
 namespace fairway::daemon {
@@ -27,6 +29,10 @@ class SharedText {
 
     SharedText(std::string name, Ask ask) : name_(std::move(name)), ask_(std::move(ask)) {}
 
+    using Entries = std::map<std::string, SharedStore::Entry>; ///< by key
+    /// The text that `head` names. Nothing: `entries` lack one of its parts.
+    static std::optional<std::string> assemble(const SharedStore::Entry& head, const Entries& entries);
+
     /// Reads it as it is now. False: problem() says why.
     bool read();
     const std::string& problem() const { return problem_; }
@@ -39,7 +45,7 @@ class SharedText {
     bool put(std::vector<SharedStore::Write> all);
     const std::string name_;
     const Ask ask_;
-    std::vector<SharedStore::Entry> parts_; ///< all that there are
+    Entries parts_; ///< all that there are
     std::uint64_t head_ = 0;                ///< Entry::changed of the entry
     std::string text_, problem_;
 };

@@ -35,16 +35,6 @@ const dns::Node* in(const dns::NameTable& table, const dns::Node& n) {
     return found && has_records(*found) ? found : nullptr;
 }
 
-std::string loss(const std::set<std::string>& running, const std::set<std::string>& next, const char* what) {
-    std::vector<std::string> gone;
-    std::ranges::set_difference(running, next, std::back_inserter(gone));
-    if (2 * gone.size() <= running.size()) return {};
-    std::string text = "it would remove " + std::to_string(gone.size()) + " of " +
-                       std::to_string(running.size()) + " " + what + ": ";
-    for (std::size_t i = 0; i < std::min(gone.size(), named_at_most); ++i) text += (i ? ", " : "") + gone[i];
-    return text + (gone.size() > named_at_most ? ", ..." : "");
-}
-
 } // namespace
 
 bool Candidate::may_be_read() const {
@@ -72,6 +62,16 @@ std::vector<NameChange> changed_names(const dns::Snapshot& before, const dns::Sn
     });
     std::ranges::sort(all, {}, &NameChange::name);
     return all;
+}
+
+std::string loss(const std::set<std::string>& running, const std::set<std::string>& next, const char* what) {
+    std::vector<std::string> gone;
+    std::ranges::set_difference(running, next, std::back_inserter(gone));
+    if (2 * gone.size() <= running.size()) return {};
+    std::string text = "it would remove " + std::to_string(gone.size()) + " of " +
+                       std::to_string(running.size()) + " " + what + ": ";
+    for (std::size_t i = 0; i < std::min(gone.size(), named_at_most); ++i) text += (i ? ", " : "") + gone[i];
+    return text + (gone.size() > named_at_most ? ", ..." : "");
 }
 
 std::string loss_by(const Model& running, const Model& next) {

@@ -11,6 +11,7 @@
 
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,8 @@ struct Prospect {
 /// Names with records that are the same for everybody, and are not so in both. Services are left out.
 std::vector<NameChange> changed_names(const dns::Snapshot& before, const dns::Snapshot& after);
 
+/// Names what `next` lacks of `running`, if that is more than half. `what` is their kind: "services".
+std::string loss(const std::set<std::string>& running, const std::set<std::string>& next, const char* what);
 /// More than half of the services, or of the zones, would be gone: "it would remove 7 of 12 services: ...".
 std::string loss_by(const Model& running, const Model& next);
 

@@ -146,13 +146,14 @@ std::string list(const std::vector<Record>& records) {
 
 std::string filter(const std::vector<std::string>& domains) { return Json{{"include", domains}}.dump(); }
 
-std::vector<Record> with(std::vector<Record> records, const Changes& changes) {
-    std::map<std::string, Record> all;
-    for (Record& r : records) all.insert_or_assign(r.key, std::move(r));
+std::vector<Record> with(const std::vector<Record>& records, const Changes& changes) {
+    std::map<std::string_view, const Record*> all;
+    for (const Record& r : records) all.insert_or_assign(all.end(), r.key, &r);
     for (const Record& r : changes.gone) all.erase(r.key);
-    for (const Record& r : changes.set) all.insert_or_assign(r.key, r);
+    for (const Record& r : changes.set) all[r.key] = &r;
     std::vector<Record> now;
-    for (auto& [key, r] : all) now.push_back(std::move(r));
+    now.reserve(all.size());
+    for (const auto& [key, r] : all) now.push_back(*r);
     return now;
 }
 

@@ -44,7 +44,7 @@ std::string list(const std::vector<Record>& records);
 std::string filter(const std::vector<std::string>& domains);
 
 /// The records after the changes, in the order of their keys.
-std::vector<Record> with(std::vector<Record> records, const Changes& changes);
+std::vector<Record> with(const std::vector<Record>& records, const Changes& changes);
 
 /// All records of a datacenter, as they are kept.
 std::string kept_text(const std::vector<Record>& records);

@@ -1,60 +1,65 @@
-// Watches the objects of one cluster, and the records that its ExternalDNS has set, in a thread of its own,
-// and tells what has changed of those that are wanted.
-//
-// Changes are gathered for 200 ms, so a hundred in a second are not a hundred decisions. Nothing is written
-// to the cluster. Tokens and certificates that are files are read for each connection: they are replaced
-// while they are used.
+// What is known of one Kubernetes cluster: the objects that its API server lists, and the records that its
+// ExternalDNS has set. Nothing is written to the cluster. Belongs to the control thread.
 #pragma once
 
-#include "config/kubernetes.hpp"
-#include "config/load/joined.hpp"
-#include "policies/health/inventory.hpp"
+#include "daemon/client/client.hpp"
+#include "daemon/kubernetes/feed_reader.hpp"
 #include "policies/observation.hpp"
 
-#include <cstddef>
 #include <functional>
-#include <memory>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace fairway::daemon {
 
-/// What is heard of a cluster.
-struct ClusterNews {
-    std::string cluster;
-    std::vector<NameObservation> objects;  ///< wanted ones that have changed; `at` is unset
-    std::string trouble;                   ///< why nothing is heard of it; empty: all is well
-    std::vector<KubernetesObject> missing; ///< kept until a person says that they are deleted
-    std::size_t known = 0;
-    std::vector<load::Join> joins{}; ///< all of the kinds in `listed`
-    std::set<KubernetesObject::Kind> listed{};
-    std::set<KubernetesObject> pending{}; ///< those of `joins` that have no address
-};
-
 class ClusterWatch {
   public:
-    static constexpr auto gathering = std::chrono::milliseconds(200);
+    using Kind = KubernetesObject::Kind;
     using Wanted = std::set<KubernetesObject>;
-    struct Orders {
-        Wanted wanted;        ///< whose addresses are answered
-        bool joining = false; ///< objects may ask to be endpoints
+    struct Changes {
+        std::vector<NameObservation> objects;        ///< wanted ones; `at` is unset
+        std::map<KubernetesObject, unsigned> weights; ///< of the changed objects that request a service
+        bool requests = false;                        ///< asking() or listed() may differ in more than weights
     };
-    using Sink = std::function<void(ClusterNews)>; ///< called in the thread
+    using Sink = std::function<void(const ClusterWatch&, Changes)>;
 
-    /// `known`: what wanted objects had when the last process ended. `records`: the file of DnsRecords.
-    ClusterWatch(KubernetesCluster cluster, Orders orders, std::vector<policies::ClusterObject> known,
-                 std::string records, Sink sink);
-    ~ClusterWatch();
+    /// `known`: what wanted objects had when the last process ended.
+    ClusterWatch(client::Client& client, KubernetesCluster cluster,
+                 std::vector<policies::ClusterObject> known, Sink sink);
+
+    /// `wanted`: the objects whose addresses are answered. `joining`: objects may request to be endpoints.
+    /// Reports all wanted objects again.
+    void order(Wanted wanted, bool joining);
+    void take(Kind kind, FeedReader::Report report);
+    void accept(); ///< what is missing is deleted
 
     const KubernetesCluster& cluster() const { return cluster_; }
-    void order(Orders orders); ///< from now on
-    void accept();             ///< what is missing is deleted
+    /// All objects of this kind have been read once, or the cluster has no such kind.
+    bool listed(Kind kind) const;
+    void add_asking(std::vector<const policies::ClusterObject*>& all) const;
+    std::vector<KubernetesObject> missing() const; ///< kept until an operator confirms their deletion
+    std::size_t size() const;
+    bool heard() const;          ///< some kind has been listed, and there is no trouble
+    std::string trouble() const; ///< why a needed source cannot be read; empty: all is well
 
   private:
-    class Thread;
+    struct Line {
+        policies::Inventory inventory;
+        bool wanted = false, listed = false, unknown = false;
+        std::string trouble;
+        std::unique_ptr<client::Job<FeedReader>> reader; ///< stays when no longer needed: a list is expensive
+    };
+    bool needed(const Line& line) const { return joining_ || line.wanted; }
+    void report(bool all, bool requests);
+
+    client::Client& client_;
     const KubernetesCluster cluster_;
-    std::unique_ptr<Thread> thread_;
+    const Sink sink_;
+    std::map<Kind, Line> lines_;
+    Wanted wanted_;
+    bool joining_ = false;
 };
 
 } // namespace fairway::daemon

@@ -3,7 +3,7 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "config/system/text_file.hpp"
-#include "daemon/base/replace_file.hpp"
+#include "policies/health/joins.hpp"
 
 #include <algorithm>
 #include <map>
@@ -30,7 +30,7 @@ ClusterWatch::Wanted wanted_of(const Model& model, const std::string& cluster) {
 
 /// What a list may miss: of a deleted one nothing is left to lose.
 std::vector<ClusterObject> known_of(const ClusterWatch::Wanted& wanted,
-                                    const std::vector<AliasRecord>& records, std::vector<load::Join> joins) {
+                                    const std::vector<AliasRecord>& records, std::vector<Join> joins) {
     std::ranges::sort(joins);
     std::map<std::string_view, const AliasRecord*> named;
     for (const AliasRecord& r : records) named.try_emplace(r.name, &r);
@@ -39,7 +39,7 @@ std::vector<ClusterObject> known_of(const ClusterWatch::Wanted& wanted,
         const auto r = named.find(id.to_string());
         if (r == named.end() || r->second->deleted) continue;
         known.push_back({.id = id, .addresses = r->second->addresses, .hosts = {}});
-        const auto j = std::ranges::lower_bound(joins, id, {}, &load::Join::object);
+        const auto j = std::ranges::lower_bound(joins, id, {}, &Join::object);
         if (j == joins.end() || j->object != id) continue;
         known.back().service = j->service;
         known.back().weight = j->weight;
@@ -47,26 +47,6 @@ std::vector<ClusterObject> known_of(const ClusterWatch::Wanted& wanted,
     }
     return known;
 }
-
-/// What an object has to offer as an endpoint; the best comes first.
-enum class Claim { address, released_address, none };
-
-/// Several objects of a cluster may ask for one service, and the loader takes the first. That is the one with
-/// the best claim, and of equals the one that was added first, so that a newcomer moves nobody.
-class Ranking {
-  public:
-    void add(const load::Join& j, Claim claim) {
-        all_.emplace(std::tuple(j.service, j.object.cluster, claim), j);
-    }
-    std::vector<load::Join> in_order() const {
-        std::vector<load::Join> joins;
-        for (const auto& [rank, j] : all_) joins.push_back(j);
-        return joins;
-    }
-
-  private:
-    std::multimap<std::tuple<std::string, std::string, Claim>, load::Join> all_;
-};
 
 std::string names_of(const std::vector<KubernetesObject>& missing) {
     constexpr std::size_t most = 3;
@@ -81,166 +61,194 @@ std::string names_of(const std::vector<KubernetesObject>& missing) {
     return listed(names);
 }
 
-std::string trouble_text(const ClusterNews& n) {
+std::string trouble_text(const ClusterWatch& watch) {
+    const std::string& cluster = watch.cluster().name;
     std::string text;
-    if (!n.trouble.empty())
-        text = "the Kubernetes cluster in " + n.cluster + " cannot be watched: " + n.trouble +
+    if (const std::string trouble = watch.trouble(); !trouble.empty())
+        text = "the Kubernetes cluster in " + cluster + " cannot be watched: " + trouble +
                ". DNS keeps answering with the addresses that are known";
-    if (!n.missing.empty())
+    if (const auto missing = watch.missing(); !missing.empty())
         add_sentence(
-            text, "the Kubernetes cluster in " + n.cluster + " suddenly has no " + names_of(n.missing) +
+            text, "the Kubernetes cluster in " + cluster + " suddenly has no " + names_of(missing) +
                       ". Fairway keeps their addresses until you confirm that they are deleted: fairwayctl "
                       "kubernetes accept " +
-                      n.cluster);
+                      cluster);
     return text;
 }
 
 } // namespace
 
-KubernetesClusters::KubernetesClusters(Loop& loop, const std::string& state_directory, Callbacks callbacks)
-    : loop_(loop),
-      callbacks_(std::move(callbacks)),
-      records_(state_directory, callbacks_.shared),
-      joins_file_(load::joins_file(state_directory)) {
-    joins_ = load::joins_in(read_text_file(joins_file_).text);
+KubernetesClusters::KubernetesClusters(const Parts& parts, const std::string& state_directory)
+    : parts_(parts),
+      joins_file_(load::joins_file(state_directory)),
+      joins_(std::make_shared<const std::vector<Join>>(load::joins_in(read_text_file(joins_file_).text))),
+      stored_(joins_),
+      records_(parts.loop, parts.storage, state_directory, [this](const std::string& datacenter, auto report) {
+          if (const auto watch = watches_.find(datacenter); watch != watches_.end())
+              watch->second.take(ClusterWatch::Kind::record, std::move(report));
+      }) {}
+
+void KubernetesClusters::configure(std::shared_ptr<const load::JoinRules> rules, SharedStore* etcd, bool forced) {
+    rules_ = std::move(rules);
+    configuring_ = true;
+    refusal_.clear();
+    watch_endpoints();
+    records_.configure(model(), etcd);
+    configuring_ = false;
+    choose(!forced);
+    parts_.loader.join(joins_); // the process that we replace may have stored more since the model was loaded
 }
 
-void KubernetesClusters::configure(const Model& model, const std::vector<AliasRecord>& known,
-                                   const load::JoinRules& joining) {
-    joining_ = std::make_shared<const load::JoinRules>(joining);
-    configured_ = model.kubernetes;
-    const bool heard = std::ranges::any_of(
-        model.kubernetes, [](const KubernetesCluster& c) { return !c.external_dns_token_file.empty(); });
-    records_.share(heard && model.cluster.etcd);
-    std::map<std::string, Followed> before = std::exchange(followed_, {});
-    for (const KubernetesCluster& c : model.kubernetes) {
-        const bool joins = std::ranges::find(joining.clusters(), c.name) != joining.clusters().end();
-        auto wanted = wanted_of(model, c.name);
+void KubernetesClusters::joined(const std::string& refusal) {
+    refusal_ = refusal;
+    if (refusal.empty()) watch_endpoints();
+    choose();
+}
+
+void KubernetesClusters::watch_endpoints() {
+    auto before = std::exchange(watches_, {});
+    std::vector<std::tuple<ClusterWatch*, ClusterWatch::Wanted, bool>> orders;
+    for (const KubernetesCluster& c : model().kubernetes) {
+        const bool joining = std::ranges::count(rules_->clusters(), c.name) > 0;
+        auto wanted = wanted_of(model(), c.name);
         const bool silent = c.server.empty() && c.external_dns_token_file.empty();
-        if (silent || (wanted.empty() && !joins)) continue;
-        auto old = before.find(c.name);
-        if (old != before.end() && old->second.watch->cluster() == c) {
-            old->second.watch->order({std::move(wanted), joins});
-            followed_.insert(before.extract(old));
-            continue;
-        }
-        auto had = known_of(wanted, known, joins_);
-        followed_[c.name].watch = std::make_unique<ClusterWatch>(
-            c, ClusterWatch::Orders{std::move(wanted), joins}, std::move(had), records_.file(c.name),
-            [this, alive = std::weak_ptr(alive_)](ClusterNews news) {
-                loop_.post([this, alive, news = std::move(news)] {
-                    if (alive.lock()) hear(news);
-                });
-            });
+        if (silent || (wanted.empty() && !joining)) continue;
+        if (const auto old = before.find(c.name); old != before.end() && old->second.cluster() == c)
+            watches_.insert(before.extract(old));
+        else
+            watches_.try_emplace(c.name, parts_.client, c,
+                                 known_of(wanted, parts_.controller.engine().aliases(), *joins_),
+                                 [this](const ClusterWatch& w, auto changes) { hear(w, std::move(changes)); });
+        orders.emplace_back(&watches_.at(c.name), std::move(wanted), joining);
     }
     for (const auto& [name, gone] : before)
-        if (!followed_.contains(name)) callbacks_.alarm(name, "");
+        if (!watches_.contains(name)) parts_.alarms.kubernetes(name, "");
+    for (auto& [watch, wanted, joining] : orders) watch->order(std::move(wanted), joining);
 }
 
-void KubernetesClusters::hear(ClusterNews news) {
-    const auto found = followed_.find(news.cluster);
-    if (found == followed_.end()) return;
-    for (NameObservation& seen : news.objects) seen.at = loop_.now().mono;
-    hold_back(news);
-    if (!news.objects.empty()) callbacks_.seen(std::exchange(news.objects, {}));
-    callbacks_.alarm(news.cluster, trouble_text(news));
-    found->second.last = std::move(news);
-    found->second.heard = true;
-    review();
+void KubernetesClusters::hear(const ClusterWatch& watch, ClusterWatch::Changes changes) {
+    for (NameObservation& seen : changes.objects) seen.at = parts_.loop.now().mono;
+    hold_back(watch, changes.objects);
+    if (!changes.objects.empty()) parts_.controller.resolved(changes.objects);
+    parts_.alarms.kubernetes(watch.cluster().name, trouble_text(watch));
+    if (configuring_) return;
+    if (changes.requests) return choose();
+    const auto differs = [&](const Join& j) {
+        const auto weight = changes.weights.find(j.object);
+        return weight != changes.weights.end() && weight->second != j.weight;
+    };
+    if (changes.weights.empty() || std::ranges::none_of(*joins_, differs)) return;
+    auto next = std::make_shared<std::vector<Join>>(*joins_);
+    for (Join& j : *next)
+        if (differs(j)) j.weight = changes.weights.at(j.object);
+    joins_ = std::move(next);
+    parts_.loader.note(joins_);
+    store();
 }
 
 /// A deletion drains a datacenter. Where another object is ready to take the place, the loader is given time
 /// to make it the endpoint first, so that nobody is moved.
-void KubernetesClusters::hold_back(ClusterNews& news) {
-    for (const NameObservation& seen : news.objects)
-        if (!seen.deleted) held_.erase(seen.name);
-    if (std::ranges::none_of(news.objects, &NameObservation::deleted)) return;
+void KubernetesClusters::hold_back(const ClusterWatch& watch, std::vector<NameObservation>& seen) {
+    for (const NameObservation& o : seen)
+        if (!o.deleted) held_.erase(o.name);
+    if (std::ranges::none_of(seen, &NameObservation::deleted)) return;
+    std::vector<const ClusterObject*> asking;
+    watch.add_asking(asking);
     std::set<std::string> offered, replaced;
-    for (const load::Join& j : news.joins)
-        if (!news.pending.contains(j.object) && joining_->refusal(j).empty()) offered.insert(j.service);
-    for (const load::Join& j : joins_)
+    for (const ClusterObject* o : asking)
+        if (o->has_address() && rules_->refusal(o->request()).empty()) offered.insert(o->service);
+    for (const Join& j : *joins_)
         if (offered.contains(j.service)) replaced.insert(j.object.to_string());
-    for (const NameObservation& seen : news.objects)
-        if (seen.deleted && replaced.contains(seen.name)) held_.try_emplace(seen.name, seen);
-    std::erase_if(news.objects, [&](const NameObservation& seen) { return held_.contains(seen.name); });
+    for (const NameObservation& o : seen)
+        if (o.deleted && replaced.contains(o.name)) held_.try_emplace(o.name, o);
+    std::erase_if(seen, [&](const NameObservation& o) { return held_.contains(o.name); });
 }
 
-/// Joining may wait for a person, and the files may name the deleted object, too.
-void KubernetesClusters::tell_held() {
-    constexpr Duration loaded_within = 5s;
-    std::vector<NameObservation> due;
-    for (const auto& [name, seen] : held_)
-        if (loop_.now().mono >= seen.at + loaded_within) due.push_back(seen);
-    for (const NameObservation& seen : due) held_.erase(seen.name);
-    if (!due.empty()) callbacks_.seen(due);
-}
-
-/// Whether all objects of this kind and cluster have been told. A source that has left the configuration has
-/// none.
-bool KubernetesClusters::all_told(const KubernetesObject& like) const {
-    if (!configured_) return false;
-    const auto c = std::ranges::find(*configured_, like.cluster, &KubernetesCluster::name);
+/// A source that has left the configuration has no objects. One that no rule names now keeps its requests.
+bool KubernetesClusters::listed(const KubernetesObject& like) const {
+    const auto c = std::ranges::find(model().kubernetes, like.cluster, &KubernetesCluster::name);
     const bool record = like.kind == KubernetesObject::Kind::record;
-    if (c == configured_->end() || (record ? c->external_dns_token_file.empty() : !c->watched)) return true;
-    const auto f = followed_.find(like.cluster);
-    return f != followed_.end() && f->second.last.listed.contains(like.kind);
+    if (c == model().kubernetes.end() || (record ? c->external_dns_token_file.empty() : !c->watched))
+        return true;
+    const auto watch = watches_.find(like.cluster);
+    return watch != watches_.end() && std::ranges::count(rules_->clusters(), like.cluster) > 0 &&
+           watch->second.listed(like.kind);
 }
 
-/// Of a cluster that has not told all, those that were known. Who is deleted stays as long as it is answered.
-std::vector<load::Join> KubernetesClusters::joins_now() const {
-    std::map<KubernetesObject, const load::Join*> asking;
-    for (const auto& [name, f] : followed_)
-        for (const load::Join& j : f.last.joins) asking.emplace(j.object, &j);
-    if (asking.empty() && joins_.empty()) return {};
-    std::map<std::string, bool> answered; // and whether it is deleted
-    for (const AliasRecord& r : callbacks_.aliases()) answered[r.name] |= r.deleted;
+void KubernetesClusters::choose(bool guarded) {
+    std::vector<const ClusterObject*> asking;
+    for (const auto& [name, watch] : watches_) watch.add_asking(asking);
+    policies::Joins chosen = policies::choose_joins(*joins_, asking, parts_.controller.engine().aliases(),
+                                                    [this](const KubernetesObject& o) { return listed(o); });
+    const std::string held = guarded ? guard(chosen.ranked) : "";
+    parts_.alarms.kubernetes_joins(held.empty() ? refusal_ : held);
+    waiting_ = chosen.releasing || !held.empty();
+    if (chosen.ranked == *joins_) return;
+    joins_ = std::make_shared<const std::vector<Join>>(std::move(chosen.ranked));
+    parts_.loader.join(joins_);
+    store();
+}
 
-    Ranking all;
-    const auto asks = [&](const load::Join& j) {
-        const bool pending = followed_.at(j.object.cluster).last.pending.contains(j.object);
-        all.add(j, !pending || answered.contains(j.object.to_string()) ? Claim::address : Claim::none);
-    };
-    for (const load::Join& j : joins_) {
-        const auto still = asking.find(j.object);
-        if (still != asking.end()) {
-            if (still->second->service == j.service) asks(*asking.extract(still).mapped());
-            continue;
+/// If most services would go at once, their requests stay in `next`, and the result says why. The file then has
+/// them too, so a restart keeps them.
+std::string KubernetesClusters::guard(std::vector<Join>& next) const {
+    std::set<std::string> running, requested;
+    for (const Service& s : model().services) running.insert(s.name.to_string());
+    for (const Join& j : next) requested.insert(j.service);
+    std::set<std::string> left = running;
+    std::vector<Join> leaving;
+    for (const Join& j : *joins_)
+        if (!requested.contains(j.service) && running.contains(j.service) &&
+            !rules_->is_configured(j.service) && rules_->refusal(j).empty()) {
+            left.erase(j.service);
+            leaving.push_back(j);
         }
-        const auto has = answered.find(j.object.to_string());
-        if (has != answered.end() && has->second) all.add(j, Claim::released_address);
-        else if (!all_told(j.object)) all.add(j, has != answered.end() ? Claim::address : Claim::none);
-    }
-    for (const auto& [object, j] : asking) asks(*j);
-    return all.in_order();
+    const std::string why = loss(running, left, "services");
+    if (why.empty()) return why;
+    next.insert(next.end(), leaving.begin(), leaving.end());
+    return why + ". If that is right: fairwayctl reload --force";
+}
+
+/// One write is under way at a time. The state store reports a disk that fails, and review() tries again.
+void KubernetesClusters::store() {
+    if (storing_ || stored_ == joins_) return;
+    storing_ = true;
+    stored_ = joins_;
+    const auto done = [this](const std::string& error) {
+        storing_ = false;
+        if (error.empty()) store();
+        else stored_ = nullptr;
+    };
+    parts_.storage.replace(joins_file_, [all = joins_] { return load::joins_text(*all); }, done);
 }
 
 void KubernetesClusters::review() {
-    tell_held();
-    std::vector<load::Join> now = joins_now();
-    if (now == joins_) return;
-    // The loader reads that file: services would lose their endpoints if it were cut off. The state store
-    // tells of a disk that fails.
-    if (!replace_file(joins_file_, load::joins_text(now)).empty()) return;
-    joins_ = std::move(now);
-    callbacks_.joined();
+    constexpr Duration replaced_within = 5s; // the files may name the deleted object, too
+    std::vector<NameObservation> due;
+    for (const auto& [name, seen] : held_)
+        if (parts_.loop.now().mono >= seen.at + replaced_within) due.push_back(seen);
+    for (const NameObservation& seen : due) held_.erase(seen.name);
+    if (!due.empty()) parts_.controller.resolved(due);
+    if (waiting_ || !due.empty()) choose();
+    store();
 }
 
 CommandResult KubernetesClusters::accept(const std::string& cluster) {
-    const auto found = followed_.find(cluster);
-    if (found == followed_.end()) return {false, "No Kubernetes cluster in " + cluster + " is watched.", {}};
-    const auto& missing = found->second.last.missing;
+    const auto found = watches_.find(cluster);
+    if (found == watches_.end()) return {false, "No Kubernetes cluster in " + cluster + " is watched.", {}};
+    const auto missing = found->second.missing();
     if (missing.empty()) return {false, "The Kubernetes cluster in " + cluster + " misses nothing.", {}};
     CommandResult done{
         true, "Fairway takes " + counted(missing.size(), "object") + " of " + cluster + " as deleted.", {}};
     for (const KubernetesObject& o : missing) done.details.push_back(o.to_string());
-    found->second.watch->accept();
+    found->second.accept();
     return done;
 }
 
 std::vector<KubernetesVitals> KubernetesClusters::vitals() const {
     std::vector<KubernetesVitals> all;
-    for (const auto& [name, f] : followed_)
-        all.push_back({name, f.heard && f.last.trouble.empty(), f.last.known, f.last.missing.size()});
+    for (const auto& [name, watch] : watches_)
+        all.push_back({name, watch.heard(), watch.size(), watch.missing().size()});
     return all;
 }
 

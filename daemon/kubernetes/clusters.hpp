@@ -1,20 +1,17 @@
-// The Kubernetes clusters that are watched: what they say goes to the decision, and their trouble to a
-// person.
+// The Kubernetes clusters that are watched. Addresses, weights and drains of their objects go to the engine,
+// and objects that join or leave services go to the loader.
 //
 // Belongs to the control thread. A cluster that cannot be asked takes no address away: it only says nothing.
 #pragma once
 
-#include "config/model.hpp"
+#include "daemon/controller.hpp"
 #include "daemon/kubernetes/cluster_watch.hpp"
 #include "daemon/kubernetes/dns_records.hpp"
-#include "policies/command.hpp"
-#include "probes/async/loop.hpp"
+#include "daemon/loader.hpp"
+#include "daemon/own_alarms.hpp"
 
-#include <functional>
 #include <map>
 #include <memory>
-#include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -28,50 +25,52 @@ struct KubernetesVitals {
 
 class KubernetesClusters {
   public:
-    struct Callbacks {
-        std::function<void(std::span<const NameObservation>)> seen;
-        /// Of a cluster; without a text it is over.
-        std::function<void(const std::string& cluster, const std::string& text)> alarm;
-        std::function<void()> joined; ///< other objects are endpoints of services: the loader makes them
-        std::function<std::vector<policies::AliasRecord>()> aliases; ///< whose addresses are answered now
-        DnsRecords::Shared shared{}; ///< what the name servers of a cluster have in common
+    struct Parts {
+        Loop& loop;
+        client::Client& client;
+        Storage& storage;
+        Controller& controller;
+        OwnAlarms& alarms;
+        Loader& loader;
     };
+    /// The requests to join are stored in `state_directory`.
+    KubernetesClusters(const Parts& parts, const std::string& state_directory);
 
-    /// Who has joined is kept in `state_directory`.
-    KubernetesClusters(Loop& loop, const std::string& state_directory, Callbacks callbacks);
-
-    /// `known`: what the objects had so far. `joining`: which of them may join services.
-    void configure(const Model& model, const std::vector<policies::AliasRecord>& known,
-                   const load::JoinRules& joining);
-    std::shared_ptr<const load::JoinRules> joining() const { return joining_; }
-    DnsRecords& records() { return records_; } ///< of ExternalDNS; any thread
-    void review();                             ///< whether who has left may go; now and then
-    /// A person says that what a cluster no longer lists is deleted.
+    /// The engine has a new configuration, with these rules. `etcd` is valid until the next call.
+    /// `forced`: an operator agrees that most services go.
+    void configure(std::shared_ptr<const load::JoinRules> rules, SharedStore* etcd, bool forced);
+    /// Objects have joined or left the engine's services; or they cannot, and `refusal` says why.
+    void joined(const std::string& refusal);
+    void review();            ///< ends what waits for time; call it now and then
+    /// An operator says that what a cluster no longer lists is deleted.
     policies::CommandResult accept(const std::string& cluster);
+
+    std::shared_ptr<const load::JoinRules> joining() const { return rules_; }
+    DnsRecords& records() { return records_; }
     std::vector<KubernetesVitals> vitals() const;
 
   private:
-    struct Followed {
-        std::unique_ptr<ClusterWatch> watch;
-        ClusterNews last{}; ///< without its objects
-        bool heard = false; ///< anything
-    };
-    void hear(ClusterNews news);
-    void hold_back(ClusterNews& news);
-    void tell_held();
-    bool all_told(const KubernetesObject& like) const;
-    std::vector<load::Join> joins_now() const;
+    const Model& model() const { return parts_.controller.engine().model(); }
+    void watch_endpoints();
+    void hear(const ClusterWatch& watch, ClusterWatch::Changes changes);
+    void hold_back(const ClusterWatch& watch, std::vector<NameObservation>& seen);
+    bool listed(const KubernetesObject& like) const;
+    void choose(bool guarded = true);
+    std::string guard(std::vector<Join>& next) const;
+    void store();
 
-    Loop& loop_;
-    const Callbacks callbacks_;
-    std::optional<std::vector<KubernetesCluster>> configured_; ///< nothing before the first configuration
-    std::map<std::string, Followed> followed_;
-    std::shared_ptr<const load::JoinRules> joining_ = std::make_shared<const load::JoinRules>();
-    DnsRecords records_;
+    const Parts parts_;
+    std::map<std::string, ClusterWatch> watches_;
+    std::shared_ptr<const load::JoinRules> rules_ = std::make_shared<const load::JoinRules>();
     const std::string joins_file_;
-    std::vector<load::Join> joins_;               ///< as they are written there
-    std::map<std::string, NameObservation> held_; ///< deletions that the decision has not been told yet
-    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+    std::shared_ptr<const std::vector<Join>> joins_;
+    std::shared_ptr<const std::vector<Join>> stored_; ///< what the file has, or is about to have
+    std::string refusal_; ///< of the loader
+    bool storing_ = false;
+    bool configuring_ = false;                    ///< some watches may not exist yet
+    bool waiting_ = false;                        ///< the choice can change without news from a cluster
+    std::map<std::string, NameObservation> held_; ///< deletions that the engine has not been told yet
+    DnsRecords records_;
 };
 
 } // namespace fairway::daemon

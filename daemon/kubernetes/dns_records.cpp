@@ -1,15 +1,9 @@
 #include "daemon/kubernetes/dns_records.hpp"
 
 #include "config/system/text_file.hpp"
-#include "daemon/base/replace_file.hpp"
 
-#include <pthread.h>
-
-#include <condition_variable>
 #include <filesystem>
 #include <future>
-#include <memory>
-#include <set>
 #include <utility>
 
 namespace fairway::daemon {
@@ -20,110 +14,150 @@ const std::string shared_names = "external-dns/";
 /// ExternalDNS gives up after 15 s (webhook.go, newProvider), and then it ends. Several questions fit in.
 constexpr std::chrono::seconds answered_within{3};
 
+using Records = std::shared_ptr<const DnsRecords::List>;
+
+Records records_in(const std::string& text, std::string& why) {
+    auto records = external_dns::kept_records(text, why);
+    return records ? std::make_shared<const DnsRecords::List>(std::move(*records)) : nullptr;
+}
+
+/// Calls `begin` with a function that takes the result, and waits for that.
+template<class T, class Begin> T await_result(Begin begin, T too_late) {
+    const auto promise = std::make_shared<std::promise<T>>();
+    auto result = promise->get_future();
+    begin([promise](T value) { promise->set_value(std::move(value)); });
+    return result.wait_for(answered_within) == std::future_status::ready ? result.get() : too_late;
+}
+
 } // namespace
 
 std::string DnsRecords::file(const std::string& datacenter) const {
     return directory_ + "/external-dns." + datacenter + ".json";
 }
 
-SharedText DnsRecords::text_of(const std::string& datacenter) {
-    return {shared_names + datacenter, [this](SharedText::Question q) { return ask(std::move(q)); }};
-}
-
-std::optional<DnsRecords::List> DnsRecords::kept(const std::string& datacenter, std::string& why) const {
+/// A file that cannot be read is tried again, so that its repair needs no restart.
+DnsRecords::Kept DnsRecords::kept(const std::string& datacenter) {
+    const std::lock_guard hold(mutex_);
+    const auto [known, fresh] = kept_.try_emplace(datacenter);
+    Kept& k = known->second;
+    if (!fresh && k.trouble.empty()) return k;
     const std::string name = file(datacenter);
-    if (std::error_code error; !std::filesystem::exists(name, error) && !error)
-        return List(); // nobody has set any
-    const TextFile text = read_text_file(name);
-    why = text.error;
-    auto records = text.ok() ? external_dns::kept_records(text.text, why) : std::nullopt;
-    if (!records) why = name + ": " + why;
-    return records;
+    k = {};
+    if (std::error_code error; std::filesystem::exists(name, error) || error) {
+        const TextFile text = read_text_file(name);
+        std::string why = text.error;
+        k.list = text.ok() ? records_in(text.text, why) : nullptr;
+        if (!k.list) k.trouble = name + ": " + why;
+    }
+    if (!fresh && k.trouble.empty()) loop_.post([this, datacenter] { report(datacenter); });
+    return k;
 }
 
-std::string DnsRecords::keep(const std::string& datacenter, const std::string& text) {
-    return replace_file(file(datacenter), text);
+void DnsRecords::report(const std::string& datacenter) {
+    const Kept k = kept(datacenter);
+    FeedReader::Report r{.trouble = k.trouble};
+    std::vector<const policies::DnsRecord*> all;
+    if (k.list) {
+        for (const external_dns::Record& record : *k.list) all.push_back(&record.is);
+        r.news.list = policies::objects_of(all, datacenter);
+    }
+    sink_(datacenter, std::move(r));
+}
+
+void DnsRecords::configure(const Model& model, SharedStore* etcd) {
+    std::vector<std::string> datacenters;
+    for (const KubernetesCluster& c : model.kubernetes)
+        if (!c.external_dns_token_file.empty()) datacenters.push_back(c.name);
+    etcd_ = etcd;
+    shared_ = !datacenters.empty() && model.cluster.etcd;
+    follower_.reset();
+    for (const std::string& datacenter : datacenters) report(datacenter); // this may replace `model`
+    if (!shared_ || !etcd) return;
+    if (!parser_) parser_.emplace("external-dns");
+    constexpr unsigned full_read_every = 30; // polls; it frees the parts of older lists
+    follower_.emplace(loop_, *etcd, shared_names, full_read_every, [this](const auto& u) { follow(u); });
+    follower_->poll_after(0s);
+}
+
+SharedText DnsRecords::text_of(const std::string& datacenter) {
+    return {shared_names + datacenter, [this](const SharedText::Question& question) {
+                const auto begin = [&](const SharedStore::Done& done) {
+                    loop_.post([this, question, done] { etcd_ ? question(*etcd_, done) : void(); });
+                };
+                return await_result(begin, SharedStore::Answer{.problem = "the etcd does not answer"});
+            }};
 }
 
 /// An etcd that has none yet gets those of the name server that is told first.
-std::optional<DnsRecords::List> DnsRecords::read(const std::string& datacenter, std::string& why) {
-    if (!shared_) return kept(datacenter, why);
+Records DnsRecords::current(const std::string& datacenter, SharedText& shared, std::string& why) {
+    if (shared_ && !shared.read()) return why = shared.problem(), nullptr;
+    if (shared.there()) return records_in(shared.text(), why);
+    const Kept k = kept(datacenter);
+    why = k.trouble;
+    return k.list || !why.empty() ? k.list : std::make_shared<const List>();
+}
+
+Records DnsRecords::read(const std::string& datacenter, std::string& why) {
     SharedText shared = text_of(datacenter);
-    if (!shared.read()) return why = shared.problem(), std::nullopt;
-    return shared.there() ? external_dns::kept_records(shared.text(), why) : kept(datacenter, why);
+    return current(datacenter, shared, why);
 }
 
 std::string DnsRecords::change(const std::string& datacenter, const external_dns::Changes& changes) {
-    const std::unique_lock hold(writing_, answered_within);
+    const std::unique_lock hold(changing_, answered_within);
     if (!hold) return "others are writing";
     std::string why;
     SharedText shared = text_of(datacenter);
     const bool in_etcd = shared_;
-    if (in_etcd && !shared.read()) return shared.problem();
-    const auto before =
-        in_etcd && shared.there() ? external_dns::kept_records(shared.text(), why) : kept(datacenter, why);
+    const Records before = current(datacenter, shared, why);
     if (!before) return why;
-    const List after = external_dns::with(*before, changes);
-    if (after.size() > most && after.size() > before->size())
+    const auto after = std::make_shared<const List>(external_dns::with(*before, changes));
+    if (after->size() > most && after->size() > before->size())
         return "a datacenter has at most " + std::to_string(most) + " records";
-    const std::string text = external_dns::kept_text(after);
-    if (in_etcd && !shared.write(text)) return shared.problem();
-    const std::string not_kept = keep(datacenter, text);
-    return in_etcd ? "" : not_kept; // else the follower tries again
-}
-
-SharedStore::Answer DnsRecords::ask(SharedText::Question question) {
-    auto said = std::make_shared<std::promise<SharedStore::Answer>>();
-    auto answer = said->get_future();
-    const bool asked =
-        shared_with_.in_control([this, question = std::move(question), said = std::move(said)] {
-            if (SharedStore* store = shared_with_.store())
-                question(*store, [said](SharedStore::Answer a) { said->set_value(std::move(a)); });
-        }); // whoever drops the question breaks its promise
-    try {
-        if (asked && answer.wait_for(answered_within) == std::future_status::ready) return answer.get();
-    } catch (const std::future_error&) {}
-    return {.problem = "the etcd does not answer", .history = {}, .entries = {}};
-}
-
-void DnsRecords::share(bool shared) {
-    shared_ = shared;
-    if (!shared || follower_.joinable()) return;
-    follower_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
-    pthread_setname_np(follower_.native_handle(), "external-dns"); // for whoever looks at one that hangs
-}
-
-void DnsRecords::follow(const std::stop_token& stop) {
-    std::mutex mutex;
-    std::condition_variable_any ended;
-    std::unique_lock hold(mutex);
-    while (!stop.stop_requested()) {
-        if (shared_) hear_of_changes();
-        ended.wait_for(hold, stop, every, [] { return false; });
+    if (in_etcd) {
+        if (!shared.write(external_dns::kept_text(*after))) return shared.problem();
+        loop_.post([this] { follower_ ? follower_->poll_soon() : void(); });
+        return {};
     }
+    const auto begin = [&](auto done) {
+        store(datacenter, after, [this, datacenter, after, done](const std::string& error) {
+            if (error.empty()) take(datacenter, after);
+            done(error);
+        });
+    };
+    return await_result<std::string>(begin, "the records cannot be stored now");
 }
 
-void DnsRecords::hear_of_changes() {
-    const std::uint64_t after = revision_;
-    const auto answer = ask(
-        [after](SharedStore& s, SharedStore::Done done) { s.read(shared_names, after, std::move(done)); });
-    if (!answer.problem.empty()) return; // the alarm `shared_records` says so
-    if (answer.history != std::exchange(history_, answer.history) || answer.revision < after) {
-        revision_ = 0; // restored from a backup, or built anew: all of it is read next time
-        if (after != 0) return;
+void DnsRecords::store(const std::string& datacenter, const Records& list, Storage::Done done) {
+    storage_.replace(file(datacenter), [list] { return external_dns::kept_text(*list); }, std::move(done));
+}
+
+void DnsRecords::take(const std::string& datacenter, const Records& list) {
+    {
+        const std::lock_guard hold(mutex_);
+        kept_[datacenter] = {list};
     }
-    bool well = true;
-    for (const SharedStore::Entry& e : answer.entries) {
-        const std::string datacenter = e.key.substr(shared_names.size());
-        if (datacenter.find('/') != datacenter.npos) continue; // a part
-        const std::lock_guard hold(writing_);
-        SharedText shared = text_of(datacenter);
-        std::string why;
-        well &= shared.read() && external_dns::kept_records(shared.text(), why) &&
-                (read_text_file(file(datacenter)).text == shared.text() ||
-                 keep(datacenter, shared.text()).empty());
+    report(datacenter);
+}
+
+/// A copy that cannot be stored is answered all the same, and is stored again after the next poll.
+void DnsRecords::follow(const Follower::Update& update) {
+    if (!update.problem.empty()) return; // the alarm `shared_records` says so
+    for (const auto& [key, head] : follower_->entries()) {
+        const std::string datacenter = key.substr(shared_names.size());
+        if (datacenter.find('/') != datacenter.npos || copied_[datacenter] == head.value) continue;
+        auto text = SharedText::assemble(head, follower_->entries());
+        if (!text) continue;
+        copied_[datacenter] = head.value;
+        parser_->post([this, datacenter, text = std::move(*text)] {
+            std::string why;
+            const Records list = records_in(text, why);
+            if (!list) return;
+            loop_.post([this, datacenter, list] { take(datacenter, list); });
+            store(datacenter, list, [this, datacenter](const std::string& error) {
+                if (!error.empty()) copied_.erase(datacenter);
+            });
+        });
     }
-    if (well) revision_ = answer.revision;
 }
 
 } // namespace fairway::daemon

@@ -1,22 +1,22 @@
-// The records that ExternalDNS has set, all of a datacenter in one list: in a file, and where the name
-// servers of a cluster share an etcd, there.
+// The records that ExternalDNS has set, in one list for each datacenter.
 //
-// What change() has taken is on disk, or in the etcd. There every name server reads the same, and keeps a
-// copy in its own file, which the watch of the cluster follows (record_feed.hpp). read() and change() wait,
-// and are called by the HTTP servers' threads.
+// A list is read from its file once, and written by the storage thread. If the name servers share an etcd,
+// changes go there, and each name server follows it and keeps a copy in its file. Belongs to the control
+// thread, except for read() and change(), which wait and are called by the HTTP threads.
 #pragma once
 
+#include "config/model.hpp"
+#include "daemon/base/work_queue.hpp"
+#include "daemon/cluster/follower.hpp"
 #include "daemon/cluster/shared_text.hpp"
 #include "daemon/json/external_dns_words.hpp"
+#include "daemon/kubernetes/feed_reader.hpp"
+#include "daemon/store/storage.hpp"
 
 #include <atomic>
-#include <cstddef>
-#include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
-#include <string>
-#include <thread>
-#include <vector>
 
 namespace fairway::daemon {
 
@@ -24,44 +24,48 @@ class DnsRecords {
   public:
     /// Of a datacenter: 10,000 names with their ownership.
     static constexpr std::size_t most = 20'000;
-    /// Changes that another name server has taken are heard of so often.
-    static constexpr auto every = std::chrono::seconds(2);
-
-    struct Shared {
-        /// Runs it in the control thread. False: that does not answer.
-        std::function<bool(std::function<void()>)> in_control;
-        std::function<SharedStore*()> store; ///< there; null: there is none
-    };
-
-    DnsRecords(std::string state_directory, Shared shared)
-        : directory_(std::move(state_directory)), shared_with_(std::move(shared)) {}
-
-    std::string file(const std::string& datacenter) const;
-    void share(bool shared); ///< whether there is an etcd; control thread
-
     using List = std::vector<external_dns::Record>;
-    /// Nothing: they are not known now, and `why` says why. That is never an empty list: ExternalDNS would
-    /// set all of them anew.
-    std::optional<List> read(const std::string& datacenter, std::string& why);
-    /// Why nothing has changed; empty: all has, and stays.
+    using Sink = std::function<void(const std::string& datacenter, FeedReader::Report)>;
+
+    DnsRecords(Loop& loop, Storage& storage, std::string state_directory, Sink sink)
+        : loop_(loop), storage_(storage), directory_(std::move(state_directory)), sink_(std::move(sink)) {}
+
+    /// Reports the records of each datacenter that has an ExternalDNS. `etcd` is valid until the next call.
+    void configure(const Model& model, SharedStore* etcd);
+
+    /// Null: they are not known now, and `why` says why. That is never an empty list: ExternalDNS would set
+    /// all of them anew.
+    std::shared_ptr<const List> read(const std::string& datacenter, std::string& why);
+    /// Why nothing has changed; empty: all has, and is stored.
     std::string change(const std::string& datacenter, const external_dns::Changes& changes);
 
   private:
-    std::optional<List> kept(const std::string& datacenter, std::string& why) const;
-    std::string keep(const std::string& datacenter, const std::string& text);
+    struct Kept {
+        std::shared_ptr<const List> list; ///< null: nobody has set any, or the file cannot be read
+        std::string trouble{};
+    };
+    std::string file(const std::string& datacenter) const;
+    Kept kept(const std::string& datacenter);
+    void report(const std::string& datacenter);
+    std::shared_ptr<const List> current(const std::string& datacenter, SharedText& shared, std::string& why);
+    void take(const std::string& datacenter, const std::shared_ptr<const List>& list);
+    void store(const std::string& datacenter, const std::shared_ptr<const List>& list, Storage::Done done);
     SharedText text_of(const std::string& datacenter);
-    SharedStore::Answer ask(SharedText::Question question);
-    void follow(const std::stop_token& stop);
-    void hear_of_changes();
+    void follow(const Follower::Update& update);
 
+    Loop& loop_;
+    Storage& storage_;
     const std::string directory_;
-    const Shared shared_with_;
+    const Sink sink_;
+    std::mutex mutex_;
+    std::map<std::string, Kept> kept_; ///< under the mutex
+    std::timed_mutex changing_;
+
     std::atomic<bool> shared_ = false;
-    std::timed_mutex writing_; ///< whoever changes the list or its copy
-    // Of the thread that follows the etcd:
-    std::uint64_t revision_ = 0;
-    std::string history_;
-    std::jthread follower_; ///< the last member: it ends first
+    SharedStore* etcd_ = nullptr;
+    std::optional<Follower> follower_;
+    std::map<std::string, std::string> copied_; ///< by datacenter: the generation in etcd that the file has
+    std::optional<WorkQueue> parser_;           ///< a list in etcd may have megabytes
 };
 
 } // namespace fairway::daemon

@@ -1,8 +1,8 @@
 #include "daemon/kubernetes/feed.hpp"
 
+#include "config/encoding.hpp"
 #include "daemon/json/kubernetes_words.hpp"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -14,19 +14,6 @@ constexpr long gone = 410;
 /// A watch that has lived so long is well, even if nothing has happened.
 constexpr Duration settled_after = 5s;
 
-std::string escaped(std::string_view text) { // RFC 3986 section 2.1
-    constexpr std::string_view digits = "0123456789ABCDEF";
-    std::string out;
-    for (const char c : text) {
-        const auto octet = static_cast<unsigned char>(c);
-        const bool plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                           c == '-' || c == '_' || c == '.' || c == '~';
-        if (plain) out += c;
-        else (out += '%').append({digits[octet >> 4], digits[octet & 15]});
-    }
-    return out;
-}
-
 std::string_view place_of(KubernetesObject::Kind kind) {
     constexpr std::array<std::string_view, 3> places{"/api/v1/services",
                                                      "/apis/networking.k8s.io/v1/ingresses",
@@ -36,19 +23,15 @@ std::string_view place_of(KubernetesObject::Kind kind) {
 
 } // namespace
 
-Feed::Feed(KubernetesObject::Kind kind, std::string cluster, std::vector<policies::ClusterObject> known)
-    : kind_(kind), cluster_(std::move(cluster)), inventory_(std::move(known)) {}
-
 std::string Feed::path() const {
     const std::string place(place_of(kind_));
     if (watches())
         return place + "?watch=1&allowWatchBookmarks=true&timeoutSeconds=" + std::to_string(watch_time / 1s) +
-               "&resourceVersion=" + escaped(version_);
-    return place + "?limit=500" + (more_.empty() ? "" : "&continue=" + escaped(more_));
+               "&resourceVersion=" + percent_encode(version_);
+    return place + "?limit=500" + (more_.empty() ? "" : "&continue=" + percent_encode(more_));
 }
 
 bool Feed::line(std::string_view json, Instant now) {
-    ++heard_;
     auto e = kubernetes::event(json, kind_, cluster_);
     using Type = kubernetes::Event::Type;
     if (!e || e->type == Type::error) {
@@ -61,20 +44,19 @@ bool Feed::line(std::string_view json, Instant now) {
         return false;
     }
     version_ = e->version;
-    if (e->type == Type::put) inventory_.put(std::move(e->object));
-    if (e->type == Type::deleted) inventory_.remove(e->object.id);
+    e->object.deleted |= e->type == Type::deleted;
+    if (e->type != Type::bookmark) news_.changed.push_back(std::move(e->object));
     settle();
     return true;
 }
 
-void Feed::ended(const Answer& a, Instant now) {
-    ++heard_;
+void Feed::ended(const client::Response& a, Instant now) {
     if (std::exchange(broken_off_, false)) return; // that was told already
     const bool well = a.status == 200 && a.problem.empty();
     unknown_ = a.status == 404;
     if (well && !watches()) return page(a.body, now);
     if (well) {
-        due_ = now - begun_ < first_pause ? now + first_pause : now;
+        due_ = now - begun_ < backoff.first ? now + backoff.first : now;
         return settle();
     }
     const std::string said = kubernetes::problem(a.body);
@@ -99,9 +81,8 @@ void Feed::page(const std::string& json, Instant now) {
     more_ = std::move(page->more);
     due_ = now;
     if (!more_.empty()) return;
-    inventory_.replace(std::exchange(pages_, {}));
+    news_ = {std::exchange(pages_, {}), {}};
     version_ = std::move(page->version);
-    listed_ = true;
 }
 
 void Feed::start_anew() {
@@ -115,7 +96,7 @@ void Feed::fail(std::string why, Instant now, unsigned times) {
     failing_since_ = failing_since_.value_or(now);
     opened_.reset();
     why_ = std::move(why);
-    due_ = now + std::min<Duration>(longest_pause, first_pause * (1 << std::min(times - 1, 10U)));
+    due_ = now + backoff.after(times);
 }
 
 void Feed::settle() {

@@ -10,12 +10,13 @@
 #pragma once
 
 #include "config/time.hpp"
+#include "daemon/client/request.hpp"
 #include "policies/health/inventory.hpp"
 
-#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace fairway::daemon {
@@ -24,32 +25,27 @@ class Feed {
   public:
     /// The server ends a watch after so long, so whatever was lost on the way is found by then.
     static constexpr Duration watch_time = 300s;
-    /// After a failure, doubled with each more, up to the longest.
-    static constexpr Duration first_pause = 1s, longest_pause = 30s;
+    static constexpr client::Backoff backoff{1s, 30s};
     /// A server that is restarted, or a line that is cut, for less is nothing that a person has to know.
     static constexpr Duration patience = 30s;
 
-    /// `known`: from an earlier process.
-    Feed(KubernetesObject::Kind kind, std::string cluster, std::vector<policies::ClusterObject> known);
+    Feed(KubernetesObject::Kind kind, std::string cluster) : kind_(kind), cluster_(std::move(cluster)) {}
 
     std::string path() const; ///< what is asked next
     bool watches() const { return !version_.empty(); }
     Instant due() const { return due_; } ///< when it is
 
-    struct Answer {
-        long status = 0;     ///< of HTTP; 0: there was none
-        std::string body;    ///< of a list, or of an error
-        std::string problem; ///< it was not answered to the end; empty: it was
-    };
     void begun(Instant now) { begun_ = now, opened_.reset(); }
     void opened(Instant now) { opened_ = opened_.value_or(now); } ///< a watch has been granted
     bool line(std::string_view json, Instant now); ///< of a watch. False: it is not to be read any further
-    void ended(const Answer& a, Instant now);
+    void ended(const client::Response& a, Instant now);
 
-    std::size_t heard() const { return heard_; } ///< grows with all that comes in
-    bool listed() const { return listed_; }      ///< the whole list was there once
-    const policies::Inventory& inventory() const { return inventory_; }
-    void accept() { inventory_.accept(); }
+    struct News {
+        std::optional<std::vector<policies::ClusterObject>> list; ///< all objects
+        std::vector<policies::ClusterObject> changed;             ///< after that list, in order
+    };
+    News take_news() { return std::exchange(news_, {}); } ///< since the previous call
+
     bool unknown() const { return unknown_; } ///< the cluster has no such kind of objects
     /// Why nothing is heard, once a person has to know; empty: all is well.
     std::string trouble(Instant now);
@@ -62,14 +58,13 @@ class Feed {
 
     const KubernetesObject::Kind kind_;
     const std::string cluster_;
-    policies::Inventory inventory_;
+    News news_;
     std::vector<policies::ClusterObject> pages_; ///< of a list that is not whole yet
     std::string more_;                           ///< asks for its next page
     std::string version_;                        ///< a watch goes on from there; empty: a list is needed
     Instant due_{}, begun_{};
     std::optional<Instant> opened_;
-    bool listed_ = false, broken_off_ = false, unknown_ = false;
-    std::size_t heard_ = 0;
+    bool broken_off_ = false, unknown_ = false;
 
     unsigned failures_ = 0; ///< since a watch was well
     unsigned anew_ = 0;     ///< how often it has begun again since a watch was well

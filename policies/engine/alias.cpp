@@ -31,6 +31,16 @@ void put_addresses(Endpoint& e, std::vector<IpAddress> addresses, std::optional<
     e.object.reset();
 }
 
+bool requests_another_weight(const Model& model, const AliasState& a) {
+    const auto& has = model.services[a.service].endpoints[a.endpoint].requested_weight;
+    return has && a.weight && has != a.weight;
+}
+
+void put_weight(Model& model, const AliasState& a) {
+    model.services[a.service].endpoints[a.endpoint].requested_weight = a.weight;
+    model.services[a.service].weigh_joined();
+}
+
 /// The configuration with what its aliases have; itself where there are none.
 ModelPtr with_addresses(const ModelPtr& configured, const std::map<AliasKey, AliasState>& aliases) {
     if (aliases.empty()) return configured;
@@ -39,6 +49,7 @@ ModelPtr with_addresses(const ModelPtr& configured, const std::map<AliasKey, Ali
         Endpoint& e = model->services[a.service].endpoints[a.endpoint];
         e.deleted = a.alias.deleted;
         put_addresses(e, a.alias.addresses(), model->services[a.service].family);
+        if (requests_another_weight(*model, a)) put_weight(*model, a);
     }
     return model;
 }
@@ -72,7 +83,9 @@ AliasState* state_before(Aliases& before, const AliasKey& key, bool object) {
     const auto at = before.lower_bound({key.service, key.datacenter, {}});
     if (at == before.end() || at->first.service != key.service || at->first.datacenter != key.datacenter)
         return nullptr;
-    return at->first.name == key.name || (object && at->second.alias.object) ? &at->second : nullptr;
+    if (at->first.name == key.name) return &at->second;
+    at->second.weight.reset();
+    return object && at->second.alias.object ? &at->second : nullptr;
 }
 
 /// What the host names have that are followed already. They are told again only after their TTL, and many
@@ -131,6 +144,7 @@ std::optional<NameObservation> AliasState::all(const std::string& name, const Na
     if (!alias.object) return whole;
     if (name == seen.name) {
         own = seen.addresses;
+        if (seen.weight) weight = seen.weight;
         std::map<std::string, std::vector<IpAddress>> named;
         for (const std::string& host : seen.hosts) named[host] = hosts[host];
         hosts = std::move(named);
@@ -172,6 +186,7 @@ void Engine::State::note(std::span<const NameObservation> seen, Effects& out, No
     std::map<std::string, std::vector<IpAddress>> known;
     if (std::ranges::any_of(seen, [](const NameObservation& n) { return !n.hosts.empty(); }))
         known = known_hosts(aliases);
+    std::shared_ptr<Model> reweighed; // a weight needs no new members, so it does not wait for rebind()
     for (auto& [key, a] : aliases) {
         const auto tell = [&, &key = key, &a = a](const std::string& name) {
             for (auto [n, end] = named.equal_range(name); n != end; ++n) {
@@ -183,6 +198,10 @@ void Engine::State::note(std::span<const NameObservation> seen, Effects& out, No
         std::vector<std::string> hosts; // which what is told of the object may change
         for (const auto& [host, has] : a.hosts) hosts.push_back(host);
         for (const std::string& host : hosts) tell(host);
+        if (!requests_another_weight(*model, a)) continue;
+        if (!reweighed) model = reweighed = std::make_shared<Model>(*model);
+        put_weight(*reweighed, a);
+        mark(a.service);
     }
 }
 
@@ -263,6 +282,7 @@ Effects Engine::resolved(std::span<const NameObservation> seen, Now now) {
     Effects out;
     state_->note(seen, out, now);
     out.append(state_->settle(now));
+    state_->review_drill(out, now);
     return out;
 }
 

@@ -29,6 +29,15 @@ bool answers_in(const Service& service, const Model& model, const std::string& d
                                [&](auto& e) { return model.datacenters[e.datacenter].name == datacenter; });
 }
 
+/// The transition is about a joined endpoint whose object is drained or deleted, which is no failure.
+bool withdrawn_by_its_object(const Model& model, const Transition& t) {
+    const auto s = model.find_titled(t.service);
+    const auto e = s ? model.endpoint_in(model.services[*s], t.datacenter) : std::nullopt;
+    if (!e) return false;
+    const Endpoint& endpoint = model.services[*s].endpoints[*e];
+    return endpoint.requested_weight && (endpoint.weight == 0 || endpoint.deleted || endpoint.addresses.empty());
+}
+
 /// Why the service keeps the site from being played lost; empty: it does not.
 std::string refuses(const ServiceState& s, const ServiceContext& c, const std::string& datacenter,
                     bool with_hooks) {
@@ -129,15 +138,15 @@ void Engine::State::end_drill(Effects& out, const std::string& why, Severity sev
     drill->report.running = false;
     drill->report.ended = why;
     drill->report.until = now.wall;
-    drill->over = true;
     for (MemberState& m : members) {
-        if (m.spec.datacenter != drill->report.datacenter) continue;
+        if (!played_lost(m)) continue;
         const auto truth = drill->truth.find(m.id);
         m.health = truth == drill->truth.end() ? MemberHealth{} : std::move(truth->second);
         auto record = record_of(m, now);
         record.decided = m.health.works.verdict != Readiness::undecided;
         out.members.push_back(std::move(record));
     }
+    drill->over = true;
     drill->truth.clear();
     recount_all(out, now);
     std::erase_if(
@@ -161,12 +170,15 @@ std::string Engine::State::guard_of_drill(const Effects& out) const {
     if (doubt.active) return "nearly everything is silent";
     for (const Transition& t : out.transitions) {
         const bool elsewhere = !t.datacenter.empty() && t.datacenter != drill->report.datacenter;
-        if (elsewhere && (t.change == Change::member_down || t.change == Change::endpoint_unfit))
+        if (elsewhere && (t.change == Change::member_down ||
+                          (t.change == Change::endpoint_unfit && !withdrawn_by_its_object(*model, t))))
             return t.datacenter + " really fails: " + (t.subject.empty() ? t.service : t.subject) + ". " +
                    as_sentence(t.reason);
     }
     for (const ServiceState& s : services) {
         const std::string name = model->services[s.index].title();
+        const Service& service = model->services[s.index];
+        if (drill->spared.contains(service.name) || !answers_in(service, *model, drill->report.datacenter)) continue;
         if (s.all_down && !drill->down_before.contains(name)) return "no other site of " + name + " is well";
     }
     return {};
@@ -192,6 +204,7 @@ void Engine::State::mark_drill(Effects& out) {
     const std::string& dc = drill->report.datacenter;
     for (Transition& t : out.transitions) {
         const auto s = model->find_titled(t.service);
+        if (s && drill->spared.contains(model->services[*s].name)) continue;
         const bool of_service = t.datacenter.empty() && s && answers_in(model->services[*s], *model, dc);
         const bool leaves = s && t.from == dc; // of a move, whose datacenter is where it goes
         if (t.drill || (t.datacenter != dc && !of_service && !leaves)) continue;
@@ -203,7 +216,9 @@ void Engine::State::mark_drill(Effects& out) {
 }
 
 bool Engine::State::played_lost(const MemberState& m) const {
-    return drill && !drill->over && m.spec.datacenter == drill->report.datacenter;
+    if (!drill || drill->over || m.spec.datacenter != drill->report.datacenter) return false;
+    return std::ranges::any_of(m.services,
+                               [&](ServiceIndex s) { return !drill->spared.contains(model->services[s].name); });
 }
 
 bool Engine::in_drill() const { return state_->drill && !state_->drill->over; }

@@ -18,6 +18,7 @@ struct DrillState {
     DrillReport report;
     std::map<MemberId, MemberHealth> truth; ///< what the site's members really are
     std::set<std::string> down_before;      ///< services that had nothing fit when it began
+    std::set<Name> spared;                  ///< services that have joined since: nobody checked that they can bear it
     bool over = false;
 };
 

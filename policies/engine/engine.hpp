@@ -41,6 +41,9 @@ class Engine {
     Effects tick(Now now);                                            ///< call at next_due() or later
     Effects hook_ended(const HookResult& result, Now now);
     Effects reload(ModelPtr model, Now now); ///< what did not change keeps its history
+    /// The same configuration with other joined services or other clients. Unlike reload(), it leaves drills,
+    /// timers and the services that it does not concern as they are.
+    Effects update(ModelPtr model, Now now);
     /// Whether what is decided can be stored. As long as it cannot, no switch starts by itself (L17).
     Effects store(bool writes, Now now);
 

@@ -102,9 +102,11 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
         if (m.health.claim.known) roles.emplace(place_in(key), grown_old(m.health.claim));
         known.emplace(key, &m);
     }
-    // Doubt lasts, with the witnesses that are left, and so does what waits for them.
-    std::vector<MemberId> doubted;
-    for (MemberSlot slot : doubt.witnesses) doubted.push_back(old_members[slot].id);
+    const auto gone = [&](MemberSlot& slot) { // else it gets its new slot
+        const std::int32_t next = slot_of[old_members[slot].id];
+        slot = static_cast<MemberSlot>(next);
+        return next < 0;
+    };
 
     members.clear();
     members.reserve(bound->probes.size());
@@ -143,15 +145,20 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
     for (ServiceIndex s = 0; s < model->services.size(); ++s)
         for (const BoundEndpoint& e : binding->services[s]) depend(members, e, s);
 
-    about_to_fall.clear(); // the next look at each brings it back
-    doubt.witnesses.clear();
-    for (MemberId id : doubted)
-        if (slot_of[id] >= 0) doubt.witnesses.push_back(static_cast<MemberSlot>(slot_of[id]));
+    for (AboutToFall& b : std::exchange(about_to_fall, {})) {
+        if (gone(b.slot)) continue;
+        for (MemberSlot slot : std::exchange(b.asked, {}))
+            if (!gone(slot)) b.asked.push_back(slot);
+        about_to_fall.push_back(std::move(b));
+    }
+    // Doubt lasts, with the witnesses that are left.
+    for (MemberSlot slot : std::exchange(doubt.witnesses, {}))
+        if (!gone(slot)) doubt.witnesses.push_back(slot);
 }
 
 void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
                           std::vector<MemberState> old_members, const std::vector<ServiceState>& old_services,
-                          const Model* old_model) {
+                          const Model* old_model, bool reload) {
     configured = std::move(next);
     adopt_aliases(restored, now);
     bind_members(std::move(old_members));
@@ -163,7 +170,7 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
     std::optional<Handover> models;
     if (old_model)
         models.emplace(Handover{*old_model, *model, heirs(old_model->clients, model->clients),
-                                renamed(*old_model, *model)});
+                                renamed(*old_model, *model), reload});
     for (ServiceIndex s = 0; s < model->services.size(); ++s) {
         services.push_back(fresh_state(s, *model, now.mono));
         if (models)

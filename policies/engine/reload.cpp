@@ -1,4 +1,4 @@
-// A reload: what an unchanged service knew, decided and answered goes over to the new model.
+// A reload or an update: what an unchanged service knew, decided and answered goes over to the new model.
 #include "policies/engine/state.hpp"
 
 #include <algorithm>
@@ -68,7 +68,7 @@ std::string joined(const std::set<std::string>& sites) {
 
 /// A reload that takes a site out of a service changes its answer: that has a transition too.
 void tell_reloaded(Effects& out, const Model& old_model, const std::vector<ServiceState>& old_services,
-                   const Model& model, const std::vector<ServiceState>& services, Now now) {
+                   const Model& model, const std::vector<ServiceState>& services, bool reload, Now now) {
     std::set<std::string> told;
     for (const Transition& t : out.transitions)
         if (t.change == Change::plan_changed) told.insert(t.service);
@@ -84,9 +84,9 @@ void tell_reloaded(Effects& out, const Model& old_model, const std::vector<Servi
                  .service = name,
                  .from = joined(before),
                  .to = joined(after),
-                 .reason = s.frozen
-                               ? "the configuration does not have this answer any more. A freeze keeps it"
-                               : "the configuration has changed",
+                 .reason = s.frozen ? "the configuration does not have this answer any more. A freeze keeps it"
+                           : reload ? "the configuration has changed"
+                                    : "an object has joined or left the service",
                  .decided = now.mono});
     }
 }
@@ -95,6 +95,16 @@ void tell_reloaded(Effects& out, const Model& old_model, const std::vector<Servi
 
 void carry_over(ServiceState& to, const ServiceState& from, const Handover& models, Now now) {
     const Service& before = models.before.services[from.index];
+    if (!models.reload && before.revision == models.after.services[to.index].revision) {
+        const ServiceIndex index = to.index;
+        to = from;
+        to.index = index;
+        to.due.reset(); // its next turn sets it
+        to.previous = inherited(from.previous, models);
+        to.plan.by_client = inherited(from.plan.by_client, models);
+        if (to.frozen) to.frozen->by_client = inherited(from.frozen->by_client, models);
+        return;
+    }
     std::vector<std::optional<EndpointIndex>> number; // of each endpoint now
     for (EndpointIndex e = 0; e < from.endpoints.size(); ++e)
         number.push_back(same_site(models, before, e, to.index));
@@ -139,8 +149,9 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
     }
     next.hook_running &= next.running.has_value();
     next.rejoin_running &= next.rejoin.has_value();
-    next.shedding = {
-        .limits = std::vector<double>(next.endpoints.size(), 1), .acted = now.mono, .lag = from.shedding.lag};
+    next.shedding = {.limits = std::vector<double>(next.endpoints.size(), 1),
+                     .acted = models.reload ? now.mono : from.shedding.acted,
+                     .lag = from.shedding.lag};
     for (EndpointIndex e = 0; e < from.shedding.limits.size(); ++e)
         if (number[e]) next.shedding.limits[*number[e]] = from.shedding.limits[e];
     if (std::ranges::count(next.shedding.limits, 1.0) == std::ssize(next.shedding.limits))
@@ -165,29 +176,42 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
     to = std::move(next);
 }
 
+void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now) {
+    const ModelPtr old = model;
+    const auto old_services = std::move(services);
+    adopt(std::move(next), {}, now, std::move(members), old_services, old.get(), reload);
+    join_cluster(out, now);
+    out.aliases = !aliases.empty();
+    for (const MemberState& m : members) // what is looked at in another way from now on has its old role
+        if (m.health.claim.known && m.health.last.begun == Instant{}) out.members.push_back(record_of(m, now));
+    for (const Service& s : model->services)
+        if (drill && !drill->over && !old->find_service(s.name)) drill->spared.insert(s.name);
+    review_doubt(out, now);
+    out.append(settle(now));
+    tell_reloaded(out, *old, old_services, *model, services, reload, now);
+    out.plans.clear();
+    for (ServiceIndex s = 0; s < services.size(); ++s) out.plans.push_back(s);
+}
+
 Effects Engine::reload(ModelPtr model, Now now) {
     auto& st = *state_;
     Effects out;
     if (st.drill && !st.drill->over)
         st.end_drill(out, "the configuration was read again", Severity::info, now);
-    ModelPtr old = st.model;
-    auto old_members = std::move(st.members);
-    auto old_services = st.services;
-    const Renamed names = renamed(*old, *model);
+    const Renamed names = renamed(*st.model, *model);
     st.rename_overrides(names, out, now);
     for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
     for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
-    st.adopt(std::move(model), {}, now, std::move(old_members), old_services, old.get());
-    st.join_cluster(out, now);
-    out.aliases = !st.aliases.empty();
-    for (const MemberState& m : st.members) // what is looked at in another way from now on has its old role
-        if (m.health.claim.known && m.health.last.begun == Instant{})
-            out.members.push_back(record_of(m, now));
-    st.review_doubt(out, now);
-    out.append(st.settle(now));
-    tell_reloaded(out, *old, old_services, *st.model, st.services, now);
-    out.plans.clear();
-    for (ServiceIndex s = 0; s < st.services.size(); ++s) out.plans.push_back(s);
+    st.about_to_fall.clear(); // the next look at each brings it back
+    st.take_over(std::move(model), true, out, now);
+    return out;
+}
+
+Effects Engine::update(ModelPtr model, Now now) {
+    Effects out;
+    state_->take_over(std::move(model), false, out, now);
+    state_->review_drill(out, now);
+    state_->quiet_maintenance(out, now);
     return out;
 }
 

@@ -45,6 +45,7 @@ struct AliasState {
     /// Of an object: its own addresses, and those of each name that it has.
     std::vector<IpAddress> own{};
     std::map<std::string, std::vector<IpAddress>> hosts{};
+    std::optional<unsigned> weight{}; ///< that the object requests; unset: as the model says
 
     /// All that is known of an object, once this is seen of it or of one of its names; nothing: it is of neither.
     std::optional<NameObservation> all(const std::string& name, const NameObservation& seen);
@@ -91,7 +92,8 @@ struct Engine::State {
 
     // ---- making (make.cpp, reload.cpp)
     void adopt(ModelPtr next, const Restored& restored, Now now, std::vector<MemberState> old_members,
-               const std::vector<ServiceState>& old_services, const Model* old_model);
+               const std::vector<ServiceState>& old_services, const Model* old_model, bool reload = true);
+    void take_over(ModelPtr next, bool reload, Effects& out, Now now);
     void restore(const Restored& restored, Now now);
     void bind_members(std::vector<MemberState> old_members); ///< to `model`; what is known keeps its history
 
@@ -296,6 +298,7 @@ struct Handover {
     const Model &before, &after;
     std::vector<ClientClassIndex> heirs; ///< by class of `after`: the one of `before` that it goes on from
     Renamed names{};                     ///< of datacenters
+    bool reload = true;                  ///< false: both models are of one configuration
 };
 /// Carries the latch, the followed claim, the running switch and the rest over to the same service of a new
 /// model.

@@ -48,10 +48,10 @@ std::string unfit(const DnsRecord& r) {
     return {};
 }
 
-std::vector<ClusterObject> objects_of(const std::vector<DnsRecord>& records, const std::string& cluster) {
+std::vector<ClusterObject> objects_of(const std::vector<const DnsRecord*>& records, const std::string& cluster) {
     std::map<std::string, std::vector<const DnsRecord*>> named;
-    for (const DnsRecord& r : records)
-        if (unfit(r).empty()) named[r.name].push_back(&r);
+    for (const DnsRecord* r : records)
+        if (unfit(*r).empty()) named[r->name].push_back(r);
     std::vector<ClusterObject> objects;
     objects.reserve(named.size());
     for (const auto& [name, all] : named) objects.push_back(object_of(all, cluster));

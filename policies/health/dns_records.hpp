@@ -22,6 +22,6 @@ std::string unfit(const DnsRecord& r);
 
 /// Of the records of one cluster. Several of one name are one object with all their addresses, and the
 /// largest of their weights. A drained one gives no address while another one is not drained.
-std::vector<ClusterObject> objects_of(const std::vector<DnsRecord>& records, const std::string& cluster);
+std::vector<ClusterObject> objects_of(const std::vector<const DnsRecord*>& records, const std::string& cluster);
 
 } // namespace fairway::policies

@@ -26,11 +26,21 @@ Inventory::Inventory(std::vector<ClusterObject> known) {
 void Inventory::put(ClusterObject o) {
     if (o.deleted) return remove(o.id);
     Known& known = all_[o.id];
-    known.object = std::move(o);
     known.missing = false;
+    const ClusterObject& was = known.object;
+    if (was == o) return;
+    changes_.objects.insert(o.id);
+    changes_.requests |= was.service != o.service ||
+                         (!o.service.empty() && (was.space != o.space || was.has_address() != o.has_address()));
+    known.object = std::move(o);
 }
 
-void Inventory::remove(const KubernetesObject& id) { all_.erase(id); }
+void Inventory::remove(const KubernetesObject& id) {
+    const auto removed = all_.extract(id);
+    if (!removed) return;
+    changes_.objects.insert(id);
+    changes_.requests |= !removed.mapped().object.service.empty();
+}
 
 void Inventory::replace(std::vector<ClusterObject> all, std::size_t certain) {
     std::set<KubernetesObject> gone;
@@ -55,7 +65,7 @@ std::vector<KubernetesObject> Inventory::missing() const {
 }
 
 void Inventory::accept() {
-    std::erase_if(all_, [](const auto& k) { return k.second.missing; });
+    for (const KubernetesObject& id : missing()) remove(id);
 }
 
 std::vector<const ClusterObject*> Inventory::asking() const {

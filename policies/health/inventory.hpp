@@ -10,8 +10,10 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace fairway::policies {
@@ -25,6 +27,9 @@ struct ClusterObject {
     unsigned weight = 1;            ///< there
     std::string space{};            ///< of a record: the namespaces of what it is about, between commas
     bool operator==(const ClusterObject&) const = default;
+
+    bool has_address() const { return !addresses.empty() || !hosts.empty(); }
+    Join request() const { return {id, service, weight, space}; }
 };
 
 /// What the annotations for weight and drain ask for. A weight that is no whole number counts as none.
@@ -48,12 +53,19 @@ class Inventory {
     std::vector<const ClusterObject*> asking() const;            ///< for a service
     std::size_t size() const { return all_.size(); }
 
+    struct Changes {
+        std::set<KubernetesObject> objects; ///< added, changed or removed
+        bool requests = false;              ///< some request for a service differs in more than its weight
+    };
+    Changes take_changes() { return std::exchange(changes_, {}); } ///< since the previous call
+
   private:
     struct Known {
         ClusterObject object;
         bool missing = false;
     };
     std::map<KubernetesObject, Known> all_;
+    Changes changes_;
 };
 
 } // namespace fairway::policies

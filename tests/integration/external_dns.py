@@ -136,7 +136,6 @@ def _(world: World) -> None:
     left = [r for r in east.records() if r["recordType"] == "A" and r["dnsName"] not in (SHOP, API)]
     for r in left:
         east.apply({"delete": [r, {**r, "dnsName": f"a-{r['dnsName']}", "recordType": "TXT"}]})
-        time.sleep(1.2)  # each is heard of by itself
     equal(len(east.records()), 4, "records")
     wait_until("an alarm about the service", lambda: "kubernetes" in world.fairway.alarms(f"big.{ZONE}"), 10)
     world.answers(f"big.{ZONE}", world.east, within=2)
@@ -221,10 +220,12 @@ def _(world: World) -> None:
     fails(east)
     equal(len(east.records()), 4, "records")
     in_the_way.rmdir()
+    world.fairway.stop()
     file.write_text(text[:-20])
+    world.fairway.start()
     fails(east)
     wait_until("the alarm names the file", lambda: file.name in world.alarm(), 10)
-    world.answers(SHOP, world.east, within=0)
+    world.answers(SHOP, world.east)
     file.write_text(text)
     equal(east.round(), 1, "changes")
     world.answers(f"new.{ZONE}", world.east)

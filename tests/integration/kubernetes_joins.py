@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Objects of a Kubernetes cluster that have joined services: how they leave, and when joining waits for a person."""
+"""Objects of a Kubernetes cluster that have joined services: how they are drained, and how they leave."""
 
 from __future__ import annotations
 
@@ -77,14 +77,10 @@ def _(world: World) -> None:
     wait_until("the service is gone", lambda: world.fairway.addresses(ALONE) == ["<NXDOMAIN>"], 30)
 
 
-@story("while the file is not what is in force, joining waits for a reload, and an alarm says so")
+@story("an object joins the configuration in force, whatever is on disk")
 def _(world: World) -> None:
-    file = world.fairway.config
-    file.write_text(file.read_text() + "\n# A change that nobody has loaded.\n")
+    world.fairway.config.write_text("services: [half of an edit")
     world.joins("shop/late", LATE, world.west)
-    wait_until("an alarm", lambda: "fairwayctl reload" in world.alarm("kubernetes_joins"), 10)
-    equal(world.fairway.addresses(LATE), ["<NXDOMAIN>"], "before the reload")
-    world.fairway.reload()
     world.answers(LATE, world.west)
     equal(world.alarm("kubernetes_joins"), "", "alarm")
 

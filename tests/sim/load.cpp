@@ -32,11 +32,12 @@ class File {
 
 } // namespace
 
-ModelPtr load_story(std::string_view yaml) {
+ModelPtr load_story(std::string_view yaml, std::shared_ptr<load::Source>* source) {
     bool has_zone = yaml.starts_with("zones:") || yaml.find("\nzones:") != yaml.npos;
     File file(has_zone ? std::string(yaml) : std::string(one_zone).append(yaml));
     Diagnostics problems;
-    auto model = load::load(file.path(), problems);
+    const std::vector<Join> none;
+    auto model = load::load(file.path(), problems, nullptr, nullptr, source, &none);
     if (!model) throw std::invalid_argument(problems.to_string());
     return model;
 }

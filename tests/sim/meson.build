@@ -1,7 +1,7 @@
 # The simulated world, and random faults in it.
 sim_lib = static_library('sim_world',
-  'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'prober.cpp', 'store.cpp', 'story.cpp', 'timeline.cpp', 'world.cpp',
-  'swarm/data_watch.cpp', 'swarm/faults.cpp', 'swarm/life.cpp', 'swarm/settings.cpp', 'swarm/shrink.cpp', 'swarm/watch.cpp',
+  'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'prober.cpp', 'store.cpp', 'story.cpp', 'teams.cpp', 'timeline.cpp', 'world.cpp',
+  'swarm/data_watch.cpp', 'swarm/faults.cpp', 'swarm/joiners.cpp', 'swarm/life.cpp', 'swarm/settings.cpp', 'swarm/shrink.cpp', 'swarm/watch.cpp',
   dependencies: [controller_dep, push_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [controller_dep, push_dep])
 
@@ -19,7 +19,7 @@ sim_schedules_dep = declare_dependency(dependencies: sim_cluster_dep, link_with:
 # One scenario a file, named by the rule or the situation that it shows.
 scenarios = files(
   'drills/clock_step.cpp', 'drills/clock_steps.cpp', 'drills/degraded.cpp', 'drills/drill.cpp', 'drills/eventual.cpp',
-  'drills/geo.cpp', 'drills/groups.cpp', 'drills/guarantees.cpp', 'drills/incidents.cpp', 'drills/kubernetes.cpp', 'drills/l01_healthy_standby.cpp',
+  'drills/geo.cpp', 'drills/groups.cpp', 'drills/guarantees.cpp', 'drills/incidents.cpp', 'drills/joins.cpp', 'drills/kubernetes.cpp', 'drills/l01_healthy_standby.cpp',
   'drills/l01_quorum_lost.cpp', 'drills/l01_requirement_lost.cpp', 'drills/l01_role_gained.cpp', 'drills/l01a_about_us.cpp', 'drills/l01a_inconclusive.cpp',
   'drills/l02_alternating.cpp', 'drills/l02_time_to_down.cpp', 'drills/l02_time_to_up.cpp', 'drills/l02_watch.cpp',
   'drills/l03_own_interface.cpp', 'drills/l03_push.cpp', 'drills/l03_stalled.cpp', 'drills/l03_unreachable.cpp',

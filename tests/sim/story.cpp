@@ -1,5 +1,7 @@
 #include "tests/sim/story.hpp"
 
+#include "config/load/source.hpp"
+
 #include "probes/push.hpp"
 
 #include <algorithm>
@@ -59,7 +61,7 @@ struct Story::Daemon {
         };
         out.happened = [&story](const auto& what) { story.happened(what); };
         out.last_id = story.last_id_;
-        controller.emplace(loop, reports, store, hooks, std::move(out), story.model_, story.disk_.restored());
+        controller.emplace(loop, reports, store, hooks, std::move(out), story.joined_, story.disk_.restored());
     }
 
     SimLoop loop;
@@ -71,7 +73,7 @@ struct Story::Daemon {
 };
 
 Story::Story(std::string_view yaml, std::uint64_t seed)
-    : seed_(seed), random_(seed), model_(load_story(yaml)), world_(time_, model_), runbook_(time_, world_) {}
+    : seed_(seed), random_(seed), model_(load_story(yaml, &source_)), world_(time_, model_), runbook_(time_, world_) {}
 
 Story::~Story() = default;
 
@@ -135,16 +137,35 @@ void Story::step_clock(Duration by) {
 }
 
 void Story::reload(std::string_view yaml) {
-    model_ = load_story(yaml);
-    last_report_.reset();
-    if (daemon_) daemon_->controller->reload(model_); // else it is read at the next start
+    model_ = load_story(yaml, &source_);
+    bind_joins();
+    if (daemon_) daemon_->controller->reload(joined_); // else it is read at the next start
 }
 
 void Story::learns(const Learned& all) {
     auto model = std::make_shared<Model>(*model_);
     model->clients = over(*model_, model_->clients, all);
     model_ = model;
-    daemon_->controller->reload(model_);
+    bind_joins();
+    daemon_->controller->update(joined_);
+}
+
+void Story::joins(std::vector<Join> all) {
+    joins_ = std::move(all);
+    bind_joins();
+    std::erase_if(answers_, [&](const auto& a) { return !joined_->find_titled(a.first); });
+    daemon_->controller->update(joined_);
+}
+
+void Story::bind_joins() {
+    last_report_.reset();
+    joined_ = model_;
+    if (source_->rules().all().empty()) return;
+    auto model = std::make_shared<Model>(*model_);
+    Diagnostics problems;
+    source_->join(*model, joins_, problems);
+    if (!problems.ok()) problem(problems.to_string());
+    joined_ = model;
 }
 
 // ---- the world
@@ -344,7 +365,7 @@ std::string Story::waiting_switch(const std::string& name) {
 // ---- what clients were told
 
 const Service& Story::service(const std::string& label) const {
-    for (const auto& s : model_->services)
+    for (const auto& s : joined_->services)
         if (label_of(s.name) + Title{{}, s.family}.to_string().substr(1) == label) return s;
     throw std::out_of_range("no service " + label);
 }

@@ -11,6 +11,7 @@
 // simulated.
 #pragma once
 
+#include "config/load/load.hpp"
 #include "daemon/controller.hpp"
 #include "policies/choose/latency_book.hpp"
 #include "tests/sim/answers.hpp"
@@ -50,7 +51,8 @@ class Story {
     void stall_daemon(Duration d);    ///< SIGSTOP for so long
     void step_clock(Duration by);     ///< somebody sets the machine's clock, forth or back
     void reload(std::string_view yaml);
-    void learns(const policies::Learned& all); ///< as if measured; a reload of where clients are
+    void learns(const policies::Learned& all); ///< as if measured
+    void joins(std::vector<Join> all);         ///< these objects of clusters request services from now on
     bool running() const { return daemon_ != nullptr; }
 
     // ---- what happens to the world; each returns the moment
@@ -143,7 +145,7 @@ class Story {
     policies::ServiceReport report(const std::string& service) const;
     policies::EndpointReport endpoint(const std::string& service, const std::string& site) const;
     bool alarm(const std::string& id) const;
-    const Model& model() const { return *model_; }
+    const Model& model() const { return *model_; } ///< without what has joined
     const policies::Engine& engine() const;
     std::size_t members() const;
     std::uint64_t looks() const { return looks_before_ + (daemon_ ? looks_now() : 0); }
@@ -158,6 +160,7 @@ class Story {
     void published(std::span<const ServiceIndex> changed, const policies::Engine& engine,
                    std::uint64_t generation);
     void happened(const daemon::LoggedTransition& what);
+    void bind_joins();
     void problem(const std::string& text);
     bool explained(const std::string& service) const;
     std::uint64_t looks_now() const;
@@ -170,7 +173,10 @@ class Story {
     std::uint64_t seed_;
     Random random_;
     Timeline time_;
+    std::shared_ptr<load::Source> source_;
     ModelPtr model_;
+    std::vector<Join> joins_;
+    ModelPtr joined_ = model_; ///< what the daemon is given
     World world_;
     Disk disk_;
     std::shared_ptr<const policies::Report> last_report_;
@@ -188,6 +194,6 @@ class Story {
 };
 
 /// The model of a story's YAML. Throws with every problem if it has one.
-ModelPtr load_story(std::string_view yaml);
+ModelPtr load_story(std::string_view yaml, std::shared_ptr<load::Source>* source = nullptr);
 
 } // namespace fairway::sim

@@ -232,3 +232,15 @@ TEST_CASE(
     REQUIRE_FALSE(told.empty());
     CHECK(told.back() == "West would bear 1050 of 1000, which is 105% of its capacity. Now it bears 150.");
 }
+
+TEST_CASE("load is shed step by step while latencies are learned") {
+    Drill s{three(loaded, "400")};
+    s.runs(5s);
+    Clients c(s, "www", 2000);
+    for (unsigned round = 1; round <= 30; ++round) {
+        c.live(10s);
+        s.learns({{.network = *fairway::Prefix::parse("203.0.113.0/24"),
+                   .sites = {{.datacenter = "eu", .used_ms = 10 * round}}}});
+    }
+    CHECK(c.share("east") * 2000 <= 0.81 * 400);
+}

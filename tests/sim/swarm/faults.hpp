@@ -16,6 +16,7 @@ class Faults {
     std::function<void()> before_restart; ///< called when a daemon is about to be killed
 
     void strike(Random random); ///< one thing happens
+    void note(const std::string& what);
     void wrong(const std::string& what) { wrong_ += what + "\n"; }
     const std::string& wrong() const { return wrong_; } ///< what an operator was told that cannot be
     void mend_all(); ///< everything works again, each database with one primary; drains are lifted
@@ -56,7 +57,6 @@ class Faults {
     void measures(const std::string& site);
     void programs();
     void restart();
-    void note(const std::string& what);
 
     Story& story_;
     const Settings& settings_;

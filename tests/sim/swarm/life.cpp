@@ -1,5 +1,7 @@
 #include "tests/sim/swarm/life.hpp"
 
+#include "tests/sim/swarm/joiners.hpp"
+
 #include <algorithm>
 
 namespace fairway::sim {
@@ -34,12 +36,15 @@ Lived live(const Script& script, const Watch::Invariant& invariant) {
     for (Cluster& cluster : story.world().clusters()) cluster.synchronous = script.seed % 3 == 0;
     Faults faults(story, settings);
     Watch watch(story, settings, faults, invariant);
+    Joiners joiners(story, settings, faults, random.fork());
+    bool troubled = true;
     faults.before_restart = [&] { watch.before_restart(); };
     Lived out{.yaml = settings.yaml, .services = settings.services.size()};
     const auto problems = [&] { return watch.problems() + story.problems() + faults.wrong(); };
     const auto live_until = [&](Moment end) { // the worst of one second is seen at its end
         while (story.now() < end) {
             story.runs(std::min<Duration>(1s, end - story.now()));
+            joiners.look(troubled);
             faults.look();
             watch.look();
             if (!out.broken && watch.problems().size() + story.problems().size() + faults.wrong().size() > 0)
@@ -62,8 +67,10 @@ Lived live(const Script& script, const Watch::Invariant& invariant) {
         live_until(std::max<Moment>(script.lasts, story.now() + 1min));
         if (script.mended) {
             faults.mend_all();
+            troubled = false;
             live_until(story.now() + recovery);
             watch.converged();
+            joiners.converged();
         }
     } catch (const std::exception& e) { broken = std::string("exception: ") + e.what() + "\n"; }
     out.problems = broken + problems();

@@ -4,8 +4,8 @@
 //     FAIRWAY_SWARM_SEEDS=5000     so many worlds instead; FAIRWAY_SWARM_FIRST=n begins at seed n
 //     FAIRWAY_SWARM_JOURNALS=FILE  writes there a line for each world: its seed and a fingerprint of its journal.
 //                                  Two versions that decide alike write the same file.
-//     swarm --seed N [--minutes 31] [--strikes 3,17|none] [--without s1,groups,rules,mending]    one world,
-//     told in full
+//     swarm --seed N [--minutes 31] [--strikes 3,17|none] [--without s1,groups,rules,joins,mending]
+//                                  one world, told in full
 //
 // A world that fails is told as the smallest story that fails in the same way, with the arguments that tell
 // it.
@@ -50,6 +50,7 @@ Script script_of(int argc, char** argv) {
         for (const auto& what : parts(value)) {
             if (what == "groups") s.without.groups = true;
             else if (what == "rules") s.without.rules = true;
+            else if (what == "joins") s.without.joins = true;
             else if (what == "mending") s.mended = false;
             else s.without.services.insert(what);
         }

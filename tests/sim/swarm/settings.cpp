@@ -1,5 +1,7 @@
 #include "tests/sim/swarm/settings.hpp"
 
+#include "tests/sim/teams.hpp"
+
 #include <optional>
 
 namespace fairway::sim {
@@ -179,6 +181,8 @@ Settings draw_settings(Random& random, const Without& without) {
     Random groups = random.fork(), rules = random.fork();
     if (!without.groups) draw_group(groups, drawn);
     if (!without.rules) draw_rules(rules, drawn);
+    drawn.joins = random.chance(0.4) && !without.joins;
+    if (drawn.joins) yaml += Teams::yaml(drawn.sites);
     return drawn;
 }
 

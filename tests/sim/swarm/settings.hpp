@@ -28,12 +28,13 @@ struct Settings {
     std::vector<std::string> together; ///< services of one group that answer one site: the first leads
     bool inside = false;               ///< the node stands in the first site
     bool references = false;
+    bool joins = false; ///< objects of Kubernetes clusters may join services
 };
 
 /// What a world is drawn without: what a failure does not need is left out of its story.
 struct Without {
     std::set<std::string> services; ///< by first label
-    bool groups = false, rules = false;
+    bool groups = false, rules = false, joins = false;
     bool operator==(const Without&) const = default;
 };
 

@@ -32,6 +32,7 @@ class Shrinker {
             smaller = fewer_strikes();
             smaller |= attempt([](Script& s) { s.without.groups = true; });
             smaller |= attempt([](Script& s) { s.without.rules = true; });
+            smaller |= attempt([](Script& s) { s.without.joins = true; });
             for (unsigned i = 0; i < 4; ++i)
                 smaller |= attempt([&](Script& s) { s.without.services.insert("s" + std::to_string(i)); });
         }
@@ -102,6 +103,7 @@ std::string arguments(const Script& script) {
     for (const auto& s : script.without.services) add(s);
     if (script.without.groups) add("groups");
     if (script.without.rules) add("rules");
+    if (script.without.joins) add("joins");
     if (!script.mended) add("mending");
     return list.empty() ? text : text + " --without " + list;
 }

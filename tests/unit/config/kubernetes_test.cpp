@@ -1,4 +1,4 @@
-#include "config/load/joined.hpp"
+#include "config/load/source.hpp"
 #include "tests/unit/config/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -114,6 +114,7 @@ struct Joined {
     Folder files;
     ModelPtr model;
     Diagnostics problems;
+    std::shared_ptr<Source> source;
 
     /// `changes`: texts of the configuration, and what stands in their place.
     explicit Joined(const std::vector<Join>& joins, const std::map<std::string, std::string>& changes = {}) {
@@ -122,7 +123,19 @@ struct Joined {
         yaml.replace(yaml.find("STATE"), 5, files.path("state"));
         files.write("state/kubernetes.yaml", joins_text(joins));
         files.write("east.json", kubeconfig);
-        model = load::load(files.write("fairway.yaml", yaml), problems);
+        model = load::load(files.write("fairway.yaml", yaml), problems, nullptr, nullptr, &source);
+    }
+    /// As the daemon does at run time. No file of the configuration is left.
+    void rejoin(const std::vector<Join>& joins) {
+        REQUIRE(model);
+        std::filesystem::remove_all(files.path(""));
+        auto next = std::make_shared<Model>(*model);
+        source->join(*next, joins, problems);
+        REQUIRE(problems.ok());
+        model = next;
+    }
+    const Service& service(const std::string& name) const {
+        return model->services.at(model->find_titled(name + ".gtm.example.com").value());
     }
     std::string endpoints(const std::string& name) const {
         const auto s = model ? model->find_service(*Name::parse(name + ".gtm.example.com")) : std::nullopt;
@@ -198,9 +211,10 @@ TEST_CASE("the rules say beforehand who may not join, and why") {
     std::string yaml = joining;
     yaml.replace(yaml.find("STATE"), 5, files.path("state"));
     files.write("east.json", kubeconfig);
-    JoinRules rules;
+    std::shared_ptr<Source> source;
     Diagnostics problems;
-    REQUIRE(load::load(files.write("fairway.yaml", yaml), problems, nullptr, nullptr, &rules));
+    REQUIRE(load::load(files.write("fairway.yaml", yaml), problems, nullptr, nullptr, &source));
+    const JoinRules& rules = source->rules();
     CHECK(rules.clusters() == std::vector<std::string>{"east"});
     struct Row {
         Join join;
@@ -259,7 +273,7 @@ TEST_CASE("a service outlives a cluster that leaves or is drained, whatever its 
     for (const Row& row :
          {Row{order, {{"east", 1}}, "east=1 "}, Row{geo, {{"east", 1}}, "east=1 "},
           Row{weights, {{"east", 1}, {"west", 1}}, "east=70 west=30 "},
-          Row{weights, {{"east", 0}, {"west", 1}}, "west=30 "}, Row{weights, {{"east", 0}}, "east=70 "},
+          Row{weights, {{"east", 0}, {"west", 1}}, "east=0 west=30 "}, Row{weights, {{"east", 0}}, "east=70 "},
           Row{"weighted", {{"east", 0}, {"west", 1}}, "east=0 west=1 "},
           Row{"weighted", {{"east", 0}, {"west", 0}}, "east=1 west=1 "},
           Row{"{type: active_passive, order: [wets, east]}", {{"east", 1}}, ""}}) {
@@ -321,4 +335,53 @@ TEST_CASE("records of one name may come from several namespaces, if each is allo
 TEST_CASE("a rule for a cluster that does not exist is a notice") {
     CHECK(Joined({}, {{"[east]", "[eats]"}}).problems.to_string().find("no cluster in eats") !=
           std::string::npos);
+}
+
+TEST_CASE("objects join and leave without the files, and other services keep their binding") {
+    Joined j({asks("www.gtm.example.com")});
+    const unsigned revision = j.service("www").revision;
+    j.rejoin({asks("www.gtm.example.com"), record("new.gtm.example.com"), record("ns1.gtm.example.com")});
+    CHECK(j.endpoints("new") == "east=2 ");
+    CHECK(j.endpoints("ns1") == "");
+    CHECK(j.service("www").revision == revision);
+    j.rejoin({});
+    CHECK(j.endpoints("new") == "");
+    CHECK(j.endpoints("www") == "west=1 ");
+    CHECK(j.service("www").revision != revision);
+}
+
+TEST_CASE("checks, client networks and the negative TTL are ready for a template that nobody has used yet") {
+    Joined j({}, {{"web: {policy: weighted, application: web}",
+                   "web: {ttl: 2s, application: {type: tcp, port: 81}, policy: {type: geo, branches: ["
+                   "{when: {networks: [10.0.0.0/8]}, policy: weighted}, {policy: weighted}]}}"}});
+    const Model before = *j.model;
+    j.rejoin({asks("new.gtm.example.com")});
+    CHECK(j.endpoints("new") == "east=3 ");
+    CHECK(j.model->checks == before.checks);
+    CHECK(j.model->clients.lists == before.clients.lists);
+    CHECK(before.clients.networks.size() == 1);
+    for (std::size_t i = 0; i < before.zones[0].records.size(); ++i)
+        if (const RecordView r = before.zones[0].records[i]; r.type == rrtype::soa) CHECK(r.rdata.back() == 2);
+}
+
+TEST_CASE("a service of the file without endpoints exists while an object has joined it") {
+    Joined j({}, {{"join, endpoints: {west: {addresses: [192.0.2.1]}}", "join"}});
+    j.rejoin({asks("www.gtm.example.com")});
+    CHECK(j.endpoints("www") == "east=3 ");
+    j.rejoin({});
+    CHECK(j.model->services.size() == 1);
+}
+
+TEST_CASE("services of a group get a datacenter together, and hold up no other service") {
+    const std::string open = "{policy: active_passive, application: web, kubernetes: join, endpoints: {west: "
+                             "{addresses: [192.0.2.1]}}}\n";
+    Joined j({}, {{"services:\n  www", "groups: {both: {services: [b.gtm.example.com, c.gtm.example.com]}}\n"
+                                       "services:\n  b.gtm.example.com: " +
+                                           open + "  c.gtm.example.com: " + open + "  www"}});
+    j.rejoin({record("a.gtm.example.com"), record("b.gtm.example.com")});
+    CHECK(j.endpoints("a") == "east=2 ");
+    CHECK(j.endpoints("b") == "west=1 ");
+    j.rejoin({record("a.gtm.example.com"), record("b.gtm.example.com"), record("c.gtm.example.com")});
+    CHECK(j.endpoints("b") == "west=1 east=2 ");
+    CHECK(j.model->groups.at(0).services == std::vector<ServiceIndex>{1, 2});
 }

@@ -40,14 +40,14 @@ struct Reloading {
         Loaded first = load_all(file, problems);
         INFO(problems.to_string());
         REQUIRE(first.model);
-        auto take = [this](Loaded l) {
+        auto take = [this](Loaded l, bool) {
             in_between();
             adopted.push_back(std::move(l));
             return in_time;
         };
         loader =
             std::make_unique<Loader>(first, policies::Learned{},
-                                     Loader::Callbacks{take, take, [this](const Asker& asker, const auto& r) {
+                                     Loader::Callbacks{take, [this](const Asker& asker, const auto& r) {
                                                            askers.push_back(asker.who);
                                                            if (!r.accepted) refused.push_back(r);
                                                        }});
@@ -190,7 +190,7 @@ TEST_CASE("signatures are renewed without a reload, and only when it is time") {
     INFO(problems.to_string());
     REQUIRE(first.model);
     std::vector<dns::SnapshotPtr> renewed; // the loader thread's, until an answer
-    Loader loader(first, {}, {.renewed = [&](const Loaded& l) {
+    Loader loader(first, {}, {.update = [&](const Loaded& l, Loader::Update) {
                       renewed.push_back(l.names);
                       return true;
                   }});
@@ -215,7 +215,7 @@ TEST_CASE("what is learned of clients leaves the rest of a configuration as it i
     const Loaded with = with_learned(configured, learned);
     CHECK(with.model != configured.model);
     CHECK(with.serials == configured.serials);
-    CHECK(with.stamps.size() == configured.stamps.size());
+    CHECK(with.source == configured.source);
     CHECK_FALSE(with.files);
 }
 

@@ -1,16 +1,18 @@
 #include "daemon/json/external_dns_words.hpp"
-#include "daemon/kubernetes/record_feed.hpp"
-#include "tests/unit/daemon/scratch.hpp"
 
 #include <doctest/doctest.h>
-
-#include <fstream>
 
 using namespace fairway;
 using namespace fairway::daemon;
 using policies::DnsRecord;
 
 namespace {
+
+auto objects_from(const std::vector<DnsRecord>& records, const std::string& cluster) {
+    std::vector<const DnsRecord*> all;
+    for (const DnsRecord& r : records) all.push_back(&r);
+    return policies::objects_of(all, cluster);
+}
 
 /// A record as endpoint.Endpoint writes itself.
 std::string endpoint(const std::string& name, const std::string& type, const std::string& target,
@@ -139,7 +141,7 @@ TEST_CASE("what is no list of records is refused, and says why") {
 }
 
 TEST_CASE("a name with addresses or hosts is an object, whatever its records are") {
-    const auto objects = policies::objects_of({{"a.example.com", "AAAA", "shop", {"2001:db8::1"}, 2},
+    const auto objects = objects_from({{"a.example.com", "AAAA", "shop", {"2001:db8::1"}, 2},
                                                {"a.example.com", "A", "shop", {"192.0.2.2", "192.0.2.1"}, 1},
                                                {"b.example.com", "CNAME", "mail", {"lb.example.net"}, 0},
                                                {"b.example.com", "CNAME", "shop", {"lb2.example.net"}, 0},
@@ -175,59 +177,17 @@ TEST_CASE("a record that makes no endpoint says why") {
     }
 }
 
-namespace {
-
-struct Followed {
-    Scratch files;
-    RecordFeed feed{(files.path / "records.json").string(), "east", {}};
-
-    void write(const std::string& text) {
-        std::ofstream(files.path / "next") << text;
-        std::filesystem::rename(files.path / "next", files.path / "records.json");
-        feed.look();
-    }
-    void has(int count) {
-        std::string list;
-        for (int n = 0; n < count; ++n)
-            list += (n ? "," : "") + endpoint("n" + std::to_string(n) + ".example.com", "A", "192.0.2.1");
-        write(external_dns::kept_text(read("[" + list + "]")));
-    }
-};
-
-} // namespace
-
-TEST_CASE("one name that ExternalDNS deletes goes, and half of them or more wait for a person") {
-    Followed f;
-    f.feed.look();
-    CHECK_FALSE(f.feed.listed());
-    f.has(6);
-    CHECK(f.feed.listed());
-    CHECK(f.feed.inventory().size() == 6);
-    f.has(5);
-    CHECK(f.feed.inventory().size() == 5);
-    f.has(1);
-    CHECK(f.feed.inventory().missing().size() == 4);
-    f.has(0); // the last one, and those that wait go on waiting
-    CHECK(f.feed.inventory().missing().size() == 4);
-    f.feed.accept();
-    CHECK(f.feed.inventory().size() == 0);
-}
-
-TEST_CASE("a file that cannot be read takes nothing away") {
-    Followed f;
-    f.has(3);
+TEST_CASE("a list that is damaged or of a later format is not read") {
     for (const std::string text : {"", "{\"format\": 1", "{}", R"({"format": 999, "records": []})"}) {
         CAPTURE(text);
-        f.write(text);
-        CHECK_FALSE(f.feed.trouble().empty());
-        CHECK(f.feed.inventory().size() == 3);
+        std::string why;
+        CHECK_FALSE(external_dns::kept_records(text, why));
+        CHECK_FALSE(why.empty());
     }
-    f.has(3);
-    CHECK(f.feed.trouble().empty());
 }
 
 TEST_CASE("of several records of one name a drained one gives no address") {
-    const auto objects = policies::objects_of(
+    const auto objects = objects_from(
         {{"a.example.com", "A", "shop", {"192.0.2.1"}, 0}, {"a.example.com", "A", "shop", {"192.0.2.2"}, 1}},
         "east");
     CHECK(objects.at(0).addresses == std::vector{*IpAddress::parse("192.0.2.2")});

@@ -28,21 +28,34 @@ std::string page(const std::string& items, const std::string& version = "10", co
 
 /// A feed that time passes for.
 struct Asked {
-    Feed feed{KubernetesObject::Kind::ingress, "east", {}};
+    Feed feed{KubernetesObject::Kind::ingress, "east"};
+    policies::Inventory known;
+    bool listed = false;
     Instant now{100s};
 
-    void answers(Feed::Answer a, Duration after = 0s) {
+    void answers(client::Response a, Duration after = 0s) {
         now = std::max(now, feed.due());
         feed.begun(now);
         now += after;
         feed.ended(a, now);
+        take_news();
+    }
+    void take_news() {
+        Feed::News news = feed.take_news();
+        listed |= news.list.has_value();
+        if (news.list) known.replace(*news.list);
+        for (const policies::ClusterObject& o : news.changed) known.put(o);
     }
     std::string address(const std::string& name) const {
-        const auto* o = feed.inventory().find({KubernetesObject::Kind::ingress, "shop", name, "east"});
+        const auto* o = known.find({KubernetesObject::Kind::ingress, "shop", name, "east"});
         return o && !o->addresses.empty() ? o->addresses.front().to_string() : "";
     }
     void lists(const std::string& items = ingress("web", "192.0.2.1")) { answers({200, page(items), ""}); }
-    bool says(const std::string& line) { return feed.line(line, now); }
+    bool says(const std::string& line) {
+        const bool more = feed.line(line, now);
+        take_news();
+        return more;
+    }
 };
 
 } // namespace
@@ -51,10 +64,10 @@ TEST_CASE("a list comes in pages, and the watch begins where it ended") {
     Asked a;
     CHECK(a.feed.path() == list);
     a.answers({200, page(ingress("web", "192.0.2.1"), "10", "next=="), ""});
-    CHECK_FALSE(a.feed.listed()); // half a list says nothing of what it lacks
+    CHECK_FALSE(a.listed); // half a list says nothing of what it lacks
     CHECK(a.feed.path() == list + "&continue=next%3D%3D");
     a.answers({200, page(ingress("api", "192.0.2.2")), ""});
-    CHECK(a.feed.listed());
+    CHECK(a.listed);
     CHECK(a.address("web") == "192.0.2.1");
     CHECK(a.address("api") == "192.0.2.2");
     CHECK(a.feed.path() ==
@@ -103,13 +116,13 @@ TEST_CASE(
     a.lists();
     for (const Instant back = a.now + 1min; a.now < back;) a.answers({0, "", "Couldn't connect to server"});
     a.answers({410, "", ""});
-    CHECK(a.feed.due() - a.now == Feed::first_pause);
+    CHECK(a.feed.due() - a.now == Feed::backoff.first);
 }
 
 TEST_CASE("an error is told once it lasts, and takes nothing away") {
     struct Row {
         const char* what;
-        Feed::Answer answer;
+        client::Response answer;
         std::string told;
     };
     const std::string status = R"({"kind":"Status","message":"sorry"})";
@@ -130,7 +143,7 @@ TEST_CASE("an error is told once it lasts, and takes nothing away") {
         while (a.now < begun + 1h) a.answers(row.answer);
         CHECK(a.feed.trouble(a.now) == row.told);
         CHECK(a.address("web") == "192.0.2.1");
-        CHECK(a.feed.due() - a.now == Feed::longest_pause);
+        CHECK(a.feed.due() - a.now == Feed::backoff.longest);
         a.feed.begun(a.feed.due());
         CHECK(a.feed.trouble(a.feed.due() + 10s) == row.told); // it has not answered yet
         a.feed.opened(a.feed.due() + 10s);
@@ -141,7 +154,7 @@ TEST_CASE("an error is told once it lasts, and takes nothing away") {
 TEST_CASE("a refused token is told the second time: the first one may have been replaced meanwhile") {
     Asked a;
     a.lists();
-    const Feed::Answer refused{401, R"({"kind":"Status","message":"Unauthorized"})", ""};
+    const client::Response refused{401, R"({"kind":"Status","message":"Unauthorized"})", ""};
     a.answers(refused);
     CHECK(a.feed.trouble(a.now) == "");
     a.answers(refused);
@@ -171,10 +184,10 @@ TEST_CASE("the addresses of each kind stand where Kubernetes has them") {
                     R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.1"},{"hostname":"lb.cloud.test"}]}})"),
           std::pair(Kind::gateway, R"({"addresses":[{"type":"IPAddress","value":"192.0.2.1"},
                                                    {"type":"Hostname","value":"lb.cloud.test"}]})")}) {
-        Feed feed(kind, "east", {});
+        Feed feed(kind, "east");
         feed.ended({200, page(named + status + "}"), ""}, Instant(1s));
-        const auto* o = feed.inventory().find({kind, "shop", "web", "east"});
-        REQUIRE(o);
+        const auto listed = feed.take_news().list.value();
+        const auto* o = &listed.at(0);
         CHECK(o->addresses == std::vector{*IpAddress::parse("192.0.2.1")});
         CHECK(o->hosts == std::vector<std::string>{"lb.cloud.test"});
     }
@@ -204,7 +217,7 @@ TEST_CASE("a server that lists and refuses to watch is asked with growing pauses
         if (!a.feed.watches()) a.lists();
         a.answers({403, "", ""});
     }
-    CHECK(a.feed.due() - a.now == Feed::longest_pause);
+    CHECK(a.feed.due() - a.now == Feed::backoff.longest);
     CHECK(a.feed.trouble(a.now) == "HTTP 403");
 }
 
@@ -229,7 +242,7 @@ TEST_CASE("annotations are read as people write them, and a slip drains nothing"
         a.lists(R"({"metadata":{"namespace":"shop","name":"web","annotations":{"fairway.io/service":")" +
                 row.service + R"(","fairway.io/weight":")" + row.weight + R"(","fairway.io/drain":")" +
                 row.drain + R"("}}})");
-        const auto* o = a.feed.inventory().find({KubernetesObject::Kind::ingress, "shop", "web", "east"});
+        const auto* o = a.known.find({KubernetesObject::Kind::ingress, "shop", "web", "east"});
         REQUIRE(o);
         CHECK(o->service == name);
         CHECK(o->weight == row.read);
@@ -244,6 +257,6 @@ TEST_CASE("a name beside an address is not resolved, and neither is what a contr
         a.lists(R"({"metadata":{"namespace":"shop","name":"web"},"status":)" + status + "}");
         REQUIRE(a.address("web") == "192.0.2.1");
         CHECK(
-            a.feed.inventory().find({KubernetesObject::Kind::ingress, "shop", "web", "east"})->hosts.empty());
+            a.known.find({KubernetesObject::Kind::ingress, "shop", "web", "east"})->hosts.empty());
     }
 }

@@ -1,0 +1,223 @@
+#include "config/load/source.hpp"
+
+#include "config/load/joined_services.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace fairway::load {
+namespace {
+
+std::string_view owner_text(std::span<const std::uint8_t> wire) {
+    return {reinterpret_cast<const char*>(wire.data()), wire.size()};
+}
+
+/// A request that stands for any object of the cluster.
+Join any_object(const std::string& cluster) { return {{KubernetesObject::Kind::record, {}, "any", cluster}, {}}; }
+
+/// Weights are left out: the engine applies them without a new binding.
+bool same_objects(const Party& a, const Party& b) {
+    return std::ranges::equal(
+        a, b, [](const Join& x, const Join& y) { return x.object == y.object && x.space == y.space; });
+}
+
+} // namespace
+
+Source::Source(Node document, const std::filesystem::path& file, Diagnostics found)
+    : document_(std::move(document)), found_(std::move(found)), rules_(document_, found_) {
+    b_.file = file.string();
+    b_.model.file = std::filesystem::absolute(file).lexically_normal().string();
+}
+
+template<class F> Diagnostics Source::apart(Diagnostics::Faults faults, F step) {
+    Diagnostics outer = std::exchange(found_, Diagnostics(faults));
+    step();
+    return std::exchange(found_, std::move(outer));
+}
+
+/// An open service stays in the document as it is without joins. If it then has nothing to answer, it exists
+/// only while an object has joined it.
+void Source::set_open_services_aside() {
+    if (!document_.find("kubernetes")) return;
+    for (Node::Member& section : document_.members)
+        if (section.key.text == "services")
+            for (Node::Member& s : std::exchange(section.value.members, {})) {
+                const std::string text = service_name(s.key.text);
+                const auto name = Name::parse(text);
+                const bool open = is_open(document_, s.value);
+                const bool joinable = open && name && rules_.is_configured(text);
+                if (joinable) open_.emplace(*name, s);
+                if (!open || add_party(document_, s.value, {}) || !joinable)
+                    section.value.members.push_back(std::move(s));
+            }
+}
+
+void Source::add_pattern(const Name& name, Node service) {
+    const Node* endpoints = service_key(document_, service, "endpoints");
+    Party all;
+    for (const std::string& cluster : rules_.clusters())
+        if (!endpoints || !endpoints->find(cluster)) all.push_back(any_object(cluster));
+    add_party(document_, service, all);
+    apart(found_.faults(), [&] { read_service(name, {{}, std::move(service)}, b_); });
+    b_.patterns.push_back(std::move(b_.model.services.back()));
+    b_.model.services.pop_back();
+    b_.services.pop_back();
+}
+
+std::shared_ptr<Model> Source::bind(const std::vector<Join>& joins, Diagnostics& problems) {
+    set_open_services_aside();
+    const Mapping file(document_, "", found_);
+    read_datacenters(file, b_); // everything else refers to them
+    read_settings(file, b_);
+    read_checks(file, b_);
+    note_zone_names(file, b_);
+    note_private_countries(file, b_);
+    read_services(file, b_);
+    read_rules(file, b_);
+    for (const auto& [name, member] : open_) add_pattern(name, member.value);
+    for (const JoinRules::Rule& rule : rules_.all())
+        for (const std::string& text : rule.names)
+            if (const auto name = Name::parse(text)) add_pattern(*name, service_from(rule.use, any_object("")));
+    read_clients(file, b_); // after the services: only what their policies ask about tells clients apart
+    read_zones(file, b_);   // after the services: they must not collide, and the smallest TTL bounds the SOA's
+    if (b_.patterns.empty()) {
+        read_groups(file, b_);
+    } else {
+        for (std::size_t i = 0; i < b_.services.size(); ++i)
+            configured_.try_emplace(b_.model.services[i].name, Bound{b_.model.services[i], b_.services[i]});
+        index_records();
+        admit(found_.ok() ? joins : std::vector<Join>());
+    }
+    review(b_);
+    split_families(b_); // from here on `b_.services` is of other services than the model's
+    for (Node::Member& section : document_.members)
+        if (section.key.text == "services" || section.key.text == "zones") section.value = {};
+    problems = std::exchange(found_, Diagnostics(found_.faults()));
+    return problems.ok() ? std::make_shared<Model>(std::exchange(b_.model, {})) : nullptr;
+}
+
+void Source::join(Model& model, const std::vector<Join>& joins, Diagnostics& problems) {
+    std::swap(b_.model, model);
+    problems = apart(Diagnostics::Faults::leave_out, [&] {
+        admit(joins);
+        split_families(b_);
+    });
+    std::swap(b_.model, model);
+}
+
+void Source::read_data_files(Model& model, Diagnostics& problems) {
+    std::swap(b_.model, model);
+    b_.model.clients = {.lists = std::move(b_.model.clients.lists)};
+    problems = apart(found_.faults(), [&] { read_clients(Mapping(document_, "", found_), b_); });
+    std::swap(b_.model, model);
+}
+
+void Source::index_records() {
+    for (const Zone& zone : b_.model.zones) {
+        auto& index = by_owner_.emplace_back(zone.records.size());
+        std::iota(index.begin(), index.end(), 0U);
+        std::ranges::sort(index, {}, [&](std::uint32_t i) { return owner_text(zone.records[i].owner); });
+    }
+}
+
+/// Why the zones have no room for the service; empty if they have.
+std::string Source::collision(const Service& s) const {
+    const auto z = b_.zone_of(s.name);
+    if (!z) return s.name.to_string() + " lies in none of the zones";
+    const Zone& zone = b_.model.zones[*z];
+    const auto owner = [&](std::uint32_t i) { return owner_text(zone.records[i].owner); };
+    const bool cname = std::ranges::any_of(s.endpoints, [](const Endpoint& e) { return e.cname.has_value(); });
+    for (Name n = s.name;; n = n.parent()) {
+        for (const std::uint32_t i : std::ranges::equal_range(by_owner_[*z], owner_text(n.wire()), {}, owner)) {
+            const std::uint16_t type = zone.records[i].type;
+            if (type == rrtype::ns && n != zone.name)
+                return s.name.to_string() + " lies under the delegation " + n.to_string();
+            if (n == s.name && (cname || type == rrtype::a || type == rrtype::aaaa || type == rrtype::cname))
+                return s.name.to_string() + " has records of its own in the zone " + zone.name.to_string();
+        }
+        if (n == zone.name) return {};
+    }
+}
+
+std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& party) {
+    const auto open = open_.find(name);
+    Node::Member member = open != open_.end()
+                              ? open->second
+                              : Node::Member{{}, service_from(rules_.template_for(party[0]), party[0])};
+    if (open == open_.end()) member.key.file = member.value.file;
+    add_party(document_, member.value, party);
+    b_.model.services.clear();
+    b_.services.clear();
+    bool usable = false;
+    const Diagnostics read = apart(Diagnostics::Faults::refuse, [&] { usable = read_service(name, member, b_); });
+    Bound bound{b_.model.services.back(), b_.services.back()};
+    const Diagnostics reviewed = apart(Diagnostics::Faults::refuse, [&] {
+        if (const std::string why = collision(bound.service); !why.empty()) found_.error({}, why);
+        if (!usable) found_.error({}, "one of its checks is refused");
+        if (read.ok()) review_services(b_), split_families(b_);
+    });
+    for (const Diagnostics* problems : {&read, &reviewed})
+        for (const Diagnostic& d : problems->all())
+            if (d.severity == Diagnostic::Severity::error) {
+                for (const Join& j : party) warn_of_ignored(j, d.message, found_);
+                return std::nullopt;
+            }
+    for (const Diagnostic& d : read.all()) found_.warning(d.place, d.message);
+
+    Service& s = bound.service;
+    s.revision = ++revision_;
+    for (const Join& j : party) {
+        Endpoint& e = s.endpoints[*b_.model.endpoint_in(s, j.object.cluster)];
+        e.requested_weight = j.weight;
+        if (has_weights(document_, member.value)) e.policy_weight = e.weight;
+    }
+    if (!s.weigh_joined())
+        for (const Join& j : party)
+            if (j.weight == 0)
+                found_.warning({j.object.to_string()},
+                               "it is not drained, because " + j.service + " would have nothing left to answer");
+    return bound;
+}
+
+void Source::admit(const std::vector<Join>& joins) {
+    auto before = std::exchange(joined_, {});
+    for (auto& [text, party] : admitted(joins, rules_, b_.model.kubernetes, found_)) {
+        const auto name = Name::parse(text);
+        if (!name) {
+            warn_of_ignored(party[0], "it must be a single host name", found_);
+        } else if (auto known = before.extract(*name); known && same_objects(known.mapped().party, party)) {
+            joined_.insert(std::move(known));
+        } else if (!configured_.contains(*name) || open_.contains(*name)) {
+            joined_.emplace(*name, Joined{party, bind_party(*name, party)});
+        }
+    }
+    // Members of a group have to fit each other. Until they do, they keep the endpoints of the files.
+    std::set<Name> unjoined;
+    if (document_.find("groups") && !apart(Diagnostics::Faults::leave_out, [&] { assemble({}); }).ok())
+        for (const Service& s : b_.model.services)
+            if (s.group && s.revision != 0) {
+                unjoined.insert(s.name);
+                for (const Join& j : joined_.at(s.name).party)
+                    warn_of_ignored(j, "the services of the group " + b_.model.groups[*s.group].name +
+                                           " would not fit each other", found_);
+            }
+    assemble(unjoined);
+}
+
+void Source::assemble(const std::set<Name>& unjoined) {
+    std::map<Name, const Bound*> all;
+    for (const auto& [name, bound] : configured_) all[name] = &bound;
+    for (const auto& [name, joined] : joined_)
+        if (joined.bound && !unjoined.contains(name)) all[name] = &*joined.bound;
+    b_.model.services.clear();
+    b_.services.clear();
+    b_.model.groups.clear();
+    for (const auto& [name, bound] : all) {
+        b_.model.services.push_back(bound->service);
+        b_.services.push_back(bound->notes);
+    }
+    read_groups(Mapping(document_, "", found_), b_);
+}
+
+} // namespace fairway::load
