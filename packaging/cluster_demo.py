@@ -9,8 +9,7 @@ import signal
 import sys
 import time
 
-import demo
-from demo import WWW, say
+from stage import WWW, main, say
 from lab import Failure, Fairwayd, Lab, Nginx, check, equal, wait_until
 from lab.fairwayd import program
 from lab.etcd import Etcd
@@ -151,4 +150,4 @@ def show(lab: Lab, tour: bool) -> None:
 if __name__ == "__main__":
     ports = [(f"{network}.{host}", port) for _, network in PLACES.values()
              for host, port in ((1, WEB), (53, DNS), (53, HTTP), (53, CLUSTER))]
-    sys.exit(demo.main(show, ports))
+    sys.exit(main(show, ports))

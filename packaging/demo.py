@@ -4,32 +4,20 @@
 packaging/quickstart calls it. Everything lives in one temporary directory that is gone afterwards, like every process.
 """
 
-import argparse
 import os
-import pathlib
 import signal
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "packaging")]
-from lab import Failure, Fairwayd, Lab, Process, Site, wait_until  # noqa: E402
-from lab.fairwayd import SANITIZERS, program  # noqa: E402
-from lab.world import port_is_free  # noqa: E402
+from stage import DNS, HTTP, ROOT, SHOP, WWW, main, say
+from tour import play
+from lab import Failure, Fairwayd, Process, Site, wait_until
+from lab.fairwayd import SANITIZERS, program
 
 CONFIG = ROOT / "packaging" / "examples" / "quickstart.yaml"
 ADDRESSES = {"east": "127.0.1.1", "west": "127.0.2.1"}
 WEB, DATABASE = 8080, 5432
-DNS, HTTP = ("127.0.0.1", 5300), ("127.0.0.1", 9553)
 PORTS = [DNS, HTTP] + [(address, port) for address in ADDRESSES.values() for port in (WEB, DATABASE)]
-SHOP, WWW = "shop.gtm.example.com", "www.gtm.example.com"
-
-_began = time.monotonic() - float(os.environ.get("FAIRWAY_SECONDS", "0"))
-
-
-def say(text):
-    seconds = int(time.monotonic() - _began)
-    print(f"[{seconds // 60:2}:{seconds % 60:02}] {text}", flush=True)
 
 
 class Demo(Fairwayd):
@@ -110,47 +98,10 @@ def stay(demo):
 def show(lab, tour):
     demo = Demo(lab).open()
     if tour:
-        from tour import play
         play(demo)
     else:
         stay(demo)
 
 
-def perform(lab, show, tour):
-    try:
-        show(lab, tour)
-        return 0
-    except (Failure, OSError) as problem:
-        say(f"FAILED: {problem}")
-        for process in lab.processes:
-            if process.name.startswith("fairwayd"):
-                print(f"--- the end of {process.name}'s log\n{process.tail(40)}", flush=True)
-        return 1
-
-
-def main(show=show, ports=PORTS):
-    """Another stage has another show, at other ports."""
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--tour", action="store_true")
-    parser.add_argument("--check-ports", action="store_true")
-    options = parser.parse_args()
-
-    taken = [f"{address}:{port}" for address, port in ports if not port_is_free(address, port)]
-    if taken:
-        print(f"quickstart: already in use: {', '.join(taken)}. Stop the program that listens there (ss -lnptu shows it) and retry.", file=sys.stderr)
-        return 1
-    if options.check_ports:
-        return 0
-    try:
-        with Lab(prefix="fairway-demo.") as lab:
-            status = perform(lab, show, options.tour)
-    except SystemExit as signalled:
-        status = 0 if signalled.code == 128 + signal.SIGINT and not options.tour else signalled.code
-        print()
-    say("Stopped. All processes and files are removed.")
-    return status
-
-
 if __name__ == "__main__":
-    import demo  # the module that tour.py knows: one clock, one class
-    sys.exit(demo.main())
+    sys.exit(main(show, PORTS))

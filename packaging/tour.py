@@ -4,7 +4,7 @@ import collections
 import subprocess
 import time
 
-from demo import DNS, SHOP, WWW, say
+from stage import DNS, SHOP, WWW, say
 from lab import Failure, Timings, check, equal, wait_until, within_points
 
 # What the configuration promises, for the table: 2 s interval, 250 ms re-tests, 30 s hold-down.
