@@ -77,6 +77,7 @@ def east_dies_whole(demo, watch, timings):
     equal(dig(SHOP), west.address, "dig shop")
     check(west.database.is_primary(), "the database of west is the primary")
     check(west.database.has(1), "the row acknowledged before the disaster is there after it")
+    wait_until("east is out of rotation for www", lambda: not demo.endpoint(WWW, "east")["in_plan"], REFUSED)  # www has its own probe
     equal({" ".join(demo.addresses(WWW)) for _ in range(200)}, {west.address}, "www without east")
     say(f"  Fenced east and promoted west. shop failed over to {west.address} after {moved:.1f} s; the acknowledged row is there.")
 
