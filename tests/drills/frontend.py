@@ -10,13 +10,18 @@
 """
 
 import base64
-import http.server
 import json
+import pathlib
 import re
+import signal
 import subprocess
 import sys
 import urllib.error
 import urllib.request
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from lab.web import WebServer  # noqa: E402
 
 PATIENCE = 2  # seconds that a request may wait for the store
 
@@ -84,46 +89,31 @@ class MariaDB(Sql):
             raise OSError("read only")
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    store = None
+def status_of(store, request):
+    if request.path == "/healthz":
+        return 200
+    if request.path == "/ready":
+        return store.takes_writes() or 200
+    match = re.fullmatch(r"/records/(\d+)", request.path)
+    if match and request.command == "PUT":
+        return store.write(match[1]) or 200
+    return 200 if match and store.has(match[1]) else 404
 
-    def do_GET(self):
-        if self.path == "/healthz":
-            return self._answer(200)
-        if self.path == "/ready":
-            return self._attempt(lambda: self.store.takes_writes() or 200)
-        return self._record(lambda n: 200 if self.store.has(n) else 404)
 
-    def do_PUT(self):
-        return self._record(lambda n: self.store.write(n) or 200)
-
-    def _record(self, act):
-        match = re.fullmatch(r"/records/(\d+)", self.path)
-        return self._attempt(lambda: act(match[1])) if match else self._answer(404)
-
-    def _attempt(self, act):
-        try:
-            self._answer(act())
-        except (OSError, ValueError, subprocess.SubprocessError) as problem:
-            self._answer(503, str(problem))
-
-    def _answer(self, status, text=""):
-        body = f"{text}\n".encode()
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
+def respond(store, request):
+    try:
+        status, text = status_of(store, request), ""
+    except (OSError, ValueError, subprocess.SubprocessError) as problem:
+        status, text = 503, str(problem)
+    request.reply(status, f"{text}\n".encode())
 
 
 def main():
     address, port, store = sys.argv[1:]
     kind, _, where = store.partition(":")
-    Handler.store = {"etcd": Etcd, "postgres": Postgres, "mariadb": MariaDB}[kind](where)
-    http.server.ThreadingHTTPServer((address, int(port)), Handler).serve_forever()
+    backend = {"etcd": Etcd, "postgres": Postgres, "mariadb": MariaDB}[kind](where)
+    WebServer(address, int(port), lambda request: respond(backend, request), keep_alive=True)
+    signal.pause()
 
 
 if __name__ == "__main__":

@@ -4,12 +4,13 @@
 Every row of CHECKS is a check and what must be seen of it: outcome, reason, and a part of what is told to people.
 """
 
-import subprocess
 import time
 import urllib.error
 import urllib.request
 
 from world import HEAD, Failure, Fairwayd, check, equal, story, tell, wait_until
+from lab.pki import authority, issue
+from lab.resolver import Resolver
 from lab.world import Process, accepts
 
 # name: (what the check is told, outcome, reason, part of the detail)
@@ -125,24 +126,11 @@ http {{
 """
 
 UNBOUND = """
-server:
-  directory: "{home}"
-  chroot: ""
-  username: ""
-  pidfile: "{home}/unbound.pid"
-  use-syslog: no
-  interface: {site}@{ns}
-  access-control: 127.0.0.0/8 allow
   module-config: "iterator"
-  num-threads: 1
-  do-ip6: no
   local-zone: "shop.test." static
   local-data: "shop.test. A 192.0.2.7"
   local-data: "shop.test. MX 10 mail.shop.test."
-{large}
-remote-control:
-  control-enable: no
-"""
+""" + "\n".join(f'  local-data: \'large.shop.test. TXT "{i} of a reply that no datagram of 512 bytes holds"\'' for i in range(40))
 
 PROMETHEUS = """
 scrape_configs:
@@ -152,15 +140,9 @@ scrape_configs:
 
 def certificates(directory):
     """An authority, a certificate for every service of the zone that ends in 10 days, and one of our own."""
-    def openssl(*arguments):
-        subprocess.run(["openssl", *map(str, arguments)], cwd=directory, check=True, capture_output=True)
-    key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
-    openssl("req", "-x509", *key, "-subj", "/CN=test authority", "-days", 30, "-keyout", "ca.key", "-out", "ca.pem")
+    authority(directory)
     for name, subject in (("site", "*.gtm.example.com"), ("own", "ns1")):
-        openssl("req", *key, "-subj", f"/CN={subject}", "-addext", f"subjectAltName=DNS:{subject}", "-keyout", f"{name}.key",
-                "-out", f"{name}.csr")
-        openssl("x509", "-req", "-in", f"{name}.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-days", 10, "-copy_extensions", "copy",
-                "-out", f"{name}.pem")
+        issue(directory, name, f"subjectAltName=DNS:{subject}", subject=f"/CN={subject}", days=10)
 
 
 class World:
@@ -187,23 +169,22 @@ class World:
 
     def servers(self):
         home = self.lab.directory
-        large = "\n".join(f'  local-data: \'large.shop.test. TXT "{i} of a reply that no datagram of 512 bytes holds"\'' for i in range(40))
-        files = {"nginx": NGINX, "unbound": UNBOUND, "prometheus": PROMETHEUS, "proxy": TINYPROXY}
+        Resolver(self.lab, "unbound", self.site, UNBOUND, "shop.test", port=self.ports["ns"])
+        files = {"nginx": NGINX, "prometheus": PROMETHEUS, "proxy": TINYPROXY}
         for name, text in files.items():
             (home / name).mkdir()
-            (home / name / "conf").write_text(text.format(home=home / name, large=large, **self.ports))
+            (home / name / "conf").write_text(text.format(home=home / name, **self.ports))
         ports = self.ports
         commands = {
             "nginx": ["/usr/sbin/nginx", "-p", home / "nginx", "-e", home / "nginx" / "error.log", "-c", home / "nginx" / "conf"],
             "tinyproxy": ["tinyproxy", "-d", "-c", home / "proxy" / "conf"],
-            "unbound": ["/usr/sbin/unbound", "-d", "-c", home / "unbound" / "conf"],
             "nghttpd": ["nghttpd", "--no-tls", "-a", self.site, "-d", home / "nginx", ports["h2c"]],
             "grpc": ["/usr/bin/python3", "-B", __file__.replace("checks.py", "grpc_health.py"), f"{self.site}:{ports['grpc']}"],
             "prometheus": ["prometheus", f"--config.file={home}/prometheus/conf", f"--storage.tsdb.path={home}/prometheus/data",
                            f"--web.listen-address={self.site}:{ports['prometheus']}"],
         }
         self.processes = {name: Process(self.lab, name, command) for name, command in commands.items()}
-        for name, port in {"nginx": "plain", "tinyproxy": "proxy", "nghttpd": "h2c", "unbound": "ns", "grpc": "grpc", "prometheus": "prometheus"}.items():
+        for name, port in {"nginx": "plain", "tinyproxy": "proxy", "nghttpd": "h2c", "grpc": "grpc", "prometheus": "prometheus"}.items():
             wait_until(f"{name} listens\n{self.processes[name].tail()}", lambda p=port: accepts(self.site, ports[p]), 20)
         query = f"http://{self.site}:{ports['prometheus']}/api/v1/query?query=up"
         wait_until("Prometheus has its first sample", lambda: '"1"' in fetched(query), 20)

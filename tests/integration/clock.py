@@ -1,12 +1,11 @@
 #!/usr/bin/python3
 """A single name server whose clock is wrong: those that it checks tell."""
 
-import http.server
-import threading
 import time
 
 from world import Fairwayd, check, equal, story, tell, wait_until
 from lab import Lab
+from lab.web import WebServer
 
 CONFIG = """
 dns: {listen: ["$dns"]}
@@ -25,36 +24,11 @@ services:
 TWO_WEEKS = 14 * 86400
 
 
-class Web(http.server.ThreadingHTTPServer):
-    """Its clock is `behind` by so many seconds."""
-
-    behind = 0
-
-    def __init__(self, address: str, port: int) -> None:
-        super().__init__((address, port), Page)
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-
-class Page(http.server.BaseHTTPRequestHandler):
-    server: Web
-
-    def do_GET(self) -> None:
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def date_time_string(self, timestamp: float | None = None) -> str:
-        return super().date_time_string((timestamp or time.time()) - self.server.behind)
-
-    def log_message(self, *_: object) -> None:
-        pass
-
-
 class World:
     def __init__(self, lab: Lab) -> None:
         addresses = [lab.address(host) for host in (1, 2)]
         port = lab.free_port(*addresses)
-        self.web = [Web(address, port) for address in addresses]
+        self.web = [WebServer(address, port) for address in addresses]
         self.fairway = Fairwayd(lab, CONFIG, port=port, east=addresses[0], west=addresses[1]).start()
 
     def alarm(self) -> tuple[str, str] | None:
@@ -66,12 +40,12 @@ def _(world: World) -> None:
     time.sleep(2)
     equal(world.alarm(), None, "the alarm of a clock that is right")
     for web in world.web:
-        web.behind = TWO_WEEKS
+        web.clock_offset = -TWO_WEEKS
     severity, text = wait_until("the alarm", world.alarm, 10)
     equal(severity, "critical", "severity")
     check("14 days ahead" in text, text)
     for web in world.web:
-        web.behind = 0
+        web.clock_offset = 0
     wait_until("it is over", lambda: world.alarm() is None, 10)
 
 

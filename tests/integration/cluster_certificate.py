@@ -12,7 +12,7 @@ from world import WWW, Fairwayd, Lab, check, equal, story, tell, wait_until
 from lab.etcd import Etcd
 from lab.fairwayd import SANITIZERS, program
 from lab.hook_log import HookLog
-from lab.pki import EC, authority, openssl
+from lab.pki import authority, issue, openssl
 
 SERVICES = """
   www.gtm.example.com:
@@ -44,11 +44,7 @@ class World(Cluster):
         self.issue("subjectAltName=DNS:intermediate", "basicConstraints=critical,CA:true", name="intermediate")
 
     def issue(self, *extensions: str, name: str = "ns3", subject: str = "", by: str = "ca", days: int = 90) -> None:
-        request = self.pki / "request.csr"
-        openssl("req", *EC, "-subj", f"/CN={subject or name}", *(word for e in extensions for word in ("-addext", e)),
-                "-keyout", self.pki / f"{name}.key", "-out", request)
-        openssl("x509", "-req", "-in", request, "-CA", self.pki / f"{by}.pem", "-CAkey", self.pki / f"{by}.key", "-days", days,
-                "-copy_extensions", "copy", "-out", self.pki / f"{name}.pem")
+        issue(self.pki, name, *extensions, subject=f"/CN={subject or name}", by=by, days=days)
 
     def append(self, file: pathlib.Path, name: str) -> None:
         file.write_bytes(file.read_bytes() + (self.pki / name).read_bytes())

@@ -1,12 +1,10 @@
 """Machines on which the commands of docs/cluster-operations.md run, with an etcd and the targets of their services."""
 
-import http.server
 import json
 import os
 import pathlib
 import shutil
 import subprocess
-import threading
 from typing import Any
 
 from cluster_procedures_watcher import Watcher
@@ -14,6 +12,7 @@ from world import ROOT, WWW, ZONE, Fairwayd, Lab, check, equal, wait_until
 from lab.etcd import Etcd, EtcdMember
 from lab.fairwayd import SANITIZERS, program
 from lab.manual import Page
+from lab.web import Request, WebServer
 
 PLACES = {"ns1": "east", "ns2": "west", "ns3": "eu", "ns4": "cloud"}
 BATCH = f"batch.{ZONE}"
@@ -27,37 +26,16 @@ echo "$FAIRWAY_STEP $FAIRWAY_SERVICE $FAIRWAY_TOKEN" >> {log}
 """
 
 
-class Target(http.server.ThreadingHTTPServer):
+class Target(WebServer):
     """Responds to every path with the state of a database. It is the primary of epoch 2 once the file `promoted` exists."""
 
-    request_queue_size = 64
-
     def __init__(self, address: str, port: int, promoted: pathlib.Path, role: str = "standby") -> None:
-        super().__init__((address, port), State)
         self.promoted, self.role = promoted, role
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        super().__init__(address, port, self.report)
 
-    def stop(self) -> None:
-        self.shutdown()
-        self.server_close()
-
-    def handle_error(self, *_: object) -> None:
-        """A reload or a stop cancels probes."""
-
-
-class State(http.server.BaseHTTPRequestHandler):
-    server: Target
-
-    def do_GET(self) -> None:
-        role, epoch = ("primary", 2) if self.server.promoted.exists() else (self.server.role, 1)
-        body = json.dumps({"role": role, "epoch": epoch, "system": self.server.promoted.stem, "lag": 0}).encode()
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_: object) -> None:
-        pass
+    def report(self, request: Request) -> None:
+        role, epoch = ("primary", 2) if self.promoted.exists() else (self.role, 1)
+        request.reply(200, {"role": role, "epoch": epoch, "system": self.promoted.stem, "lag": 0})
 
 
 class World:

@@ -2,7 +2,6 @@
 
 import base64
 import http.client
-import http.server
 import json
 import os
 import pathlib
@@ -21,6 +20,7 @@ import typing
 
 from world import Failure, Skip, needs_namespaces
 from lab.pki import authority, certificate
+from lab.web import Request, WebServer
 
 Json = typing.Any
 
@@ -82,36 +82,13 @@ class Sites:
         return {"role": "primary" if promoted else "standby", "epoch": 4 if promoted else 3, "system": "s1", "lag": 0.25, "load": 20}
 
     def serve(self, address: str, port: int) -> None:
-        sites = self
+        def respond(request: Request) -> None:
+            if request.command == "POST":
+                self.posts.setdefault(request.path, []).append(json.loads(request.body))
+            body = self.database(address) if request.path == "/db" else {}
+            request.reply(503 if body is None else 200, body)
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def answer(self, body: Json) -> None:
-                text = json.dumps(body).encode()
-                self.send_response(503 if body is None else 200)
-                self.send_header("Content-Length", str(len(text)))
-                self.end_headers()
-                self.wfile.write(text)
-
-            def do_GET(self) -> None:
-                self.answer(sites.database(address) if self.path == "/db" else {})
-
-            def do_POST(self) -> None:
-                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                sites.posts.setdefault(self.path, []).append(body)
-                self.answer({})
-
-            def log_message(self, *_: object) -> None:
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            request_queue_size = 256  # all probes come at once after a start
-
-            def handle_error(self, *_: object) -> None:
-                pass  # a probe that did not wait
-
-        threading.Thread(target=Server((address, port), Handler).serve_forever, daemon=True).start()
+        WebServer(address, port, respond, keep_alive=True)
 
 
 def refuse_names() -> None:

@@ -8,7 +8,7 @@ import subprocess
 import urllib.request
 
 from world import HEAD, WWW, Fairwayd, Lab, Process, story, tell, wait_until
-from lab.pki import EC, authority, certificate, openssl
+from lab.pki import authority, certificate, issue
 
 ALONE = HEAD + """
 node: {name: ns1}
@@ -117,9 +117,7 @@ def _(world: World) -> None:
     server.require_login()
     world.use(server.url, more=f"cert: ../ns1.pem, key: ../ns1.key, {LOGIN}")
     world.wait_alarm("CommonName of client sending a request against gateway", "use one without a common name")
-    openssl("req", *EC, "-subj", "/O=fairway", "-keyout", world.lab.directory / "client.key", "-out", world.lab.directory / "client.csr")
-    openssl("x509", "-req", "-in", world.lab.directory / "client.csr", "-CA", world.lab.directory / "ca.pem",
-            "-CAkey", world.lab.directory / "ca.key", "-out", world.lab.directory / "client.pem")
+    issue(world.lab.directory, "client", subject="/O=fairway")
     world.use(server.url, more=f"cert: ../client.pem, key: ../client.key, {LOGIN}")
     wait_until("the advice works", lambda: not world.alarm(), 10, every=0.1)
     server.process.kill()

@@ -1,11 +1,9 @@
 #!/usr/bin/python3
 """`families: independent` on the wire: a site whose IPv6 is down leaves AAAA answers, and A ones never notice (L11)."""
 
-import http.server
-import socket
-import threading
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until
+from lab.web import WebServer
 
 NAME = "both.gtm.example.com"
 WEST_V4, WEST_V6 = "198.51.100.1", "2001:db8:2::1"
@@ -24,34 +22,10 @@ services:
 """
 
 
-class Site:
-    """A web server on one address; the first takes any port, the other the same."""
-
-    def __init__(self, address, port=0):
-        class Server(http.server.ThreadingHTTPServer):
-            address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.send_response(204)
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-
-        self.server = Server((address, port), Handler)
-        self.port = self.server.server_port
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def stop(self):
-        self.server.shutdown()
-        self.server.server_close()
-
-
 class World:
     def __init__(self, lab):
-        self.v6 = Site("::1")  # whatever listens there does so on no address of the lab's
-        self.v4 = Site(lab.address(1), self.v6.port)
+        self.v6 = WebServer("::1")  # whatever listens there does so on no address of the lab's
+        self.v4 = WebServer(lab.address(1), self.v6.port)
         self.east = lab.address(1)
         self.fairway = Fairwayd(lab, CONFIG, east=self.east, web_port=self.v6.port).start()
 
@@ -78,7 +52,7 @@ def _(world):
     check(f"{NAME} A" in lost, lost)
     said = fairway.ctl("failback", NAME, expect=1)
     check(f'"{NAME} AAAA"' in said, f"which of them is asked: {said}")
-    world.v6 = Site("::1", world.v4.port)
+    world.v6 = WebServer("::1", world.v4.port)
     world.are(world.east, "::1")
     equal(len([line for line in fairway.ctl("history", "--service", f"{NAME} A").splitlines() if "failover" in line]), 0, "moves of A")
 

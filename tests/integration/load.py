@@ -1,12 +1,11 @@
 #!/usr/bin/python3
 """Load, what-if and a drill: Prometheus says what each datacenter bears, traffic goes where there is room."""
 
-import http.server
 import json
-import threading
 import urllib.parse
 
 from world import HEAD, WWW, WWW_SERVICE, Fairwayd, check, equal, story, tell, two_sites, wait_until, words
+from lab.web import WebServer
 
 CHECKS = """
 checks:
@@ -23,24 +22,13 @@ class Prometheus:
     """Answers one query: a value a datacenter, by its label."""
 
     def __init__(self, address):
-        self.loads, prometheus = {}, self
+        self.loads = {}
+        self.address = f"{address}:{WebServer(address, 0, self.respond).port}"
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                asked = urllib.parse.parse_qs(urllib.parse.urlparse(self.path).query)["query"][0]
-                samples = [{"metric": {"dc": dc}, "value": [1, str(load)]} for dc, load in prometheus.loads.items() if "by (dc)" in asked]
-                body = json.dumps({"status": "success", "data": {"resultType": "vector", "result": samples}}).encode()
-                self.send_response(200)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer((address, 0), Handler)
-        self.address = f"{address}:{self.server.server_port}"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+    def respond(self, request):
+        asked = urllib.parse.parse_qs(urllib.parse.urlparse(request.path).query)["query"][0]
+        samples = [{"metric": {"dc": dc}, "value": [1, str(load)]} for dc, load in self.loads.items() if "by (dc)" in asked]
+        request.reply(200, {"status": "success", "data": {"resultType": "vector", "result": samples}})
 
 
 class World:

@@ -3,10 +3,10 @@
 
 import re
 import socket
-import subprocess
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until
 from lab.mariadb import MariaDB, PASSWORD
+from lab.pki import authority, issue
 
 CONFIG = HEAD + """
 checks:
@@ -33,12 +33,8 @@ SHOP, READS = "shop.gtm.example.com", "reads.gtm.example.com"
 
 def certificates(directory, address):
     """An authority, and the primary's certificate for its address."""
-    def openssl(*arguments):
-        subprocess.run(["openssl", *map(str, arguments)], cwd=directory, check=True, capture_output=True)
-    key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
-    openssl("req", "-x509", *key, "-subj", "/CN=test authority", "-days", 30, "-keyout", "ca.key", "-out", "ca.pem")
-    openssl("req", *key, "-subj", "/CN=db", "-addext", f"subjectAltName=IP:{address}", "-keyout", "db.key", "-out", "db.csr")
-    openssl("x509", "-req", "-in", "db.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-days", 10, "-copy_extensions", "copy", "-out", "db.pem")
+    authority(directory)
+    issue(directory, "db", f"subjectAltName=IP:{address}", days=10)
     (directory / "db.key").chmod(0o644)  # the server runs as another user
 
 

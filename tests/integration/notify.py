@@ -1,16 +1,14 @@
 #!/usr/bin/python3
 """Who is told: a real Alertmanager hears of alarms, webhooks of transitions, streams of everything; and nobody waits for them."""
 
-import http.server
 import json
-import ssl
-import subprocess
-import threading
 import time
 import urllib.request
 
 from world import HEAD, WEB_CHECKS, WWW, WWW_SERVICE, Fairwayd, Process, check, equal, story, tell, two_sites, wait_until, words
 from lab.fairwayd import SANITIZERS, program
+from lab.pki import issue, server_context
+from lab.web import WebServer
 from lab.world import ROOT
 
 TOKEN = "a-token-of-the-webhook-0123456789"
@@ -29,36 +27,20 @@ class Webhook:
     """An HTTPS server with a certificate of its own making; refuses everything while `fails`."""
 
     def __init__(self, home):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "3", "-subj", "/CN=localhost",
-                        "-addext", "subjectAltName=DNS:localhost", "-keyout", home / "hook.key", "-out", home / "hook.pem"], check=True, capture_output=True)
+        issue(home, "hook", "subjectAltName=DNS:localhost", subject="/CN=localhost", by=None, days=3)
         (home / "hook.token").write_text(TOKEN + "\n")
         self.fails, self.refused, self.told, self.incidents = False, 0, [], set()
-        webhook = self
+        self.server = WebServer("127.0.0.1", 0, self.respond, tls=server_context(home, "hook"))
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                body = self.rfile.read(int(self.headers["Content-Length"]))
-                good = not webhook.fails and self.headers["Authorization"] == f"Bearer {TOKEN}" and self.path == "/token-in-a-path"
-                if good:
-                    message = json.loads(body)
-                    webhook.told += message["transitions"]
-                    webhook.incidents |= {(i["id"], i["text"].partition(" since")[0]) for i in message["incidents"]}
-                else:
-                    webhook.refused += 1
-                self.send_response(204 if good else 503)
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(home / "hook.pem", home / "hook.key")
-
-        class Server(http.server.ThreadingHTTPServer):
-            def handle_error(self, *_):
-                pass  # a client that does not believe us
-        self.server = Server(("localhost", 0), Handler)
-        self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+    def respond(self, request):
+        good = not self.fails and request.headers["Authorization"] == f"Bearer {TOKEN}" and request.path == "/token-in-a-path"
+        if good:
+            message = json.loads(request.body)
+            self.told += message["transitions"]
+            self.incidents |= {(i["id"], i["text"].partition(" since")[0]) for i in message["incidents"]}
+        else:
+            self.refused += 1
+        request.reply(204 if good else 503)
 
     def changes(self):
         return [t["change"] for t in self.told]
@@ -69,19 +51,11 @@ class Pager:
 
     def __init__(self):
         self.told = []
-        pager = self
+        self.url = f"http://127.0.0.1:{WebServer('127.0.0.1', 0, self.respond).port}/"
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                pager.told.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-                self.send_response(200)
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{server.server_port}/"
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    def respond(self, request):
+        self.told.append(json.loads(request.body))
+        request.reply()
 
 
 class Alertmanager:
@@ -101,7 +75,7 @@ class World:
         self.alertmanager = Alertmanager(lab, "alertmanager", ALERTMANAGER).address
         self.fairway = Fairwayd(lab, "{}", alertmanager=self.alertmanager, **words(self.east, self.west))
         self.hook = Webhook(self.fairway.home)
-        self.fairway.configure(CONFIG, hook=self.hook.server.server_port).start()
+        self.fairway.configure(CONFIG, hook=self.hook.server.port).start()
         wait_until("both are fit", lambda: all(e["fit"] for e in self.fairway.service(WWW)["endpoints"]), 20)
 
     def alerts(self):
@@ -151,7 +125,7 @@ def _(world):
 @story("a certificate that nobody vouches for is not believed; failures are counted and told, and no secret is")
 def _(world):
     fairway = world.fairway
-    host = f"127.0.0.1:{world.hook.server.server_port}"
+    host = f"127.0.0.1:{world.hook.server.port}"
     wait_until("failures are counted", lambda: (fairway.metric("fairway_notifications_failed_total", via="webhook", host=host) or 0) > 0, 20)
     equal(fairway.metric("fairway_notifications_sent_total", via="webhook", host=host), 0, "what was sent there")
     check(fairway.metric("fairway_notifications_sent_total", via="alertmanager", host=world.alertmanager) > 0, "Alertmanager's are counted")

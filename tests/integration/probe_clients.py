@@ -126,10 +126,7 @@ def _(world: World) -> None:
 def chain_of_two_days(home: pathlib.Path) -> ssl.SSLContext:
     """A server's certificate of 90 days, by an intermediate CA that expires in two."""
     pki.authority(home)
-    pki.openssl("req", *pki.EC, "-subj", "/CN=issuing", "-addext", "basicConstraints=critical,CA:TRUE", "-keyout", home / "issuing.key",
-                "-out", home / "issuing.csr")
-    pki.openssl("x509", "-req", "-in", home / "issuing.csr", "-CA", home / "ca.pem", "-CAkey", home / "ca.key", "-days", 2,
-                "-copy_extensions", "copy", "-out", home / "issuing.pem")
+    pki.issue(home, "issuing", "basicConstraints=critical,CA:TRUE", days=2)
     pki.certificate(home, "site.test", by="issuing")
     (home / "chain.pem").write_text((home / "site.test.pem").read_text() + (home / "issuing.pem").read_text())
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -13,12 +13,12 @@ import warnings
 from world import HEAD, WEB_CHECKS, WWW, WWW_SERVICE, Fairwayd, check, equal, story, tell, wait_until
 from lab.fairwayd import SANITIZERS, program
 from lab.nginx import Nginx
+from lab.pki import EC, ED25519, issue
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ANN, BOT = "ann-0123456789abcdef0123", "bot-0123456789abcdef0123"
 EAST, WEST = "east-0123456789abcdef012", "west-0123456789abcdef012"
 SITE = "site.gtm.example.com"
-EC = ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]  # a key of this kind, to openssl-req
 CONFIG = HEAD.replace('control: {socket: "$socket"}', """
 control:
   socket: "$socket"
@@ -38,9 +38,7 @@ services:""") + WWW_SERVICE + """
 
 def certificate(directory, serial, days=90, key=EC):
     """Its own authority, for localhost."""
-    subprocess.run(["openssl", "req", "-x509", "-newkey", *key, "-nodes", "-days", str(days),
-                    "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost", "-set_serial", str(serial),
-                    "-keyout", directory / "own.key", "-out", directory / "own.pem"], check=True, capture_output=True)
+    issue(directory, "own", "subjectAltName=DNS:localhost", subject="/CN=localhost", by=None, days=days, key=key, serial=serial)
 
 
 def write_tokens(path, *lines):
@@ -269,7 +267,7 @@ def _(world):
     (world.home / "served.pem").write_text((world.home / "own.pem").read_text())
     (world.home / "own.pem").write_text("not a certificate\n")
     refused("no certificate in PEM")
-    for kind in (["ed25519"], EC):
+    for kind in (ED25519, EC):
         certificate(world.home, 4, key=kind)
         other = (world.home / "own.key").read_text()
         certificate(world.home, 3, key=kind)

@@ -3,14 +3,13 @@
 can answer. Debian has neither server; the clients that it has agree with ours first.
 """
 
-import ssl
 import struct
-import subprocess
 
 from world import HEAD, Fairwayd, check, equal, story, tell, wait_until
 from lab import cassandra
 from lab.cassandra import Cassandra
 from lab.kafka import CONFIGS, METADATA, QUORUM, Kafka, Partition
+from lab.pki import issue, server_context
 
 LOGIN = ("fa,ir=way", "secret")  # a comma and an equals sign have a meaning in SCRAM
 READ = {"query": "SELECT id FROM fairway.health WHERE id = 1"}
@@ -139,16 +138,9 @@ def kafkas():
 
 def trust(home):
     """Certificates for the name `store`: one that is trusted, one that is not."""
-    def openssl(*arguments):
-        subprocess.run(["openssl", *map(str, arguments)], cwd=home, check=True, capture_output=True)
-    contexts = []
     for name in ("good", "stranger"):
-        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 30, "-subj", "/CN=store",
-                "-addext", "subjectAltName=DNS:store", "-keyout", f"{name}.key", "-out", f"{name}.pem")
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(home / f"{name}.pem", home / f"{name}.key")
-        contexts.append(context)
-    return contexts
+        issue(home, name, "subjectAltName=DNS:store", subject="/CN=store", by=None, days=30)
+    return server_context(home, "good"), server_context(home, "stranger")
 
 
 def encrypted(home):

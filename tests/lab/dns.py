@@ -105,17 +105,19 @@ def parse(packet):
     return Answer(id, flags, RCODES.get(code, str(code)), question, *sections, edns, len(packet))
 
 
-def ask(server, name, kind="A", *, tcp=False, timeout=PATIENCE, **how):
-    """Asks (address, port) and returns the Answer; Silence if none comes."""
+def ask(server, name, kind="A", *, tcp=False, timeout=PATIENCE, source=None, **how):
+    """Asks (address, port) and returns the Answer; Silence if none comes. `source` is our address for UDP."""
     packet = query(name, kind, **how)
-    reply = exchange_tcp(server, packet, timeout) if tcp else exchange_udp(server, packet, timeout)
+    reply = exchange_tcp(server, packet, timeout) if tcp else exchange_udp(server, packet, timeout, source)
     return parse(reply)
 
 
-def exchange_udp(server, packet, timeout=PATIENCE):
+def exchange_udp(server, packet, timeout=PATIENCE, source=None):
     family = socket.AF_INET6 if ":" in server[0] else socket.AF_INET
     with socket.socket(family, socket.SOCK_DGRAM) as s:
         s.settimeout(timeout)
+        if source:
+            s.bind((source, 0))
         s.connect(server)
         try:
             s.send(packet)

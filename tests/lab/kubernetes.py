@@ -16,7 +16,7 @@ import urllib.request
 
 from .conda import installed
 from .etcd import Etcd
-from .pki import EC, authority, openssl
+from .pki import authority, issue, openssl
 from .world import Failure, Process, wait_until
 
 PACKAGE = "kubernetes-server=1.33"
@@ -25,10 +25,7 @@ GATEWAYS = pathlib.Path(__file__).with_name("gateways.yaml")
 
 
 def certificate_at(pki: pathlib.Path, name: str, address: str) -> None:
-    openssl("req", *EC, "-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:{address}", "-keyout", pki / f"{name}.key",
-            "-out", pki / f"{name}.csr")
-    openssl("x509", "-req", "-in", pki / f"{name}.csr", "-CA", pki / "ca.pem", "-CAkey", pki / "ca.key", "-days", 90,
-            "-copy_extensions", "copy", "-out", pki / f"{name}.pem")
+    issue(pki, name, f"subjectAltName=IP:{address}")
 
 
 class ApiServer:

@@ -6,7 +6,6 @@ python3-kubernetes that it is one before Fairway sees it.
 
 from __future__ import annotations
 
-import http.server
 import json
 import pathlib
 import ssl
@@ -16,7 +15,8 @@ import typing
 import urllib.parse
 
 from .kubernetes import certificate_at
-from .pki import authority
+from .pki import authority, server_context
+from .web import Request, WebServer
 
 Object = dict[str, typing.Any]
 PLACES = {"services": ("v1", "Service", "/api/v1/services"),
@@ -38,16 +38,12 @@ class Faulty:
         self.objects: dict[str, dict[str, Object]] = {name: {} for name in PLACES}
         self.events: list[tuple[int, str, str, Object]] = []  # version, plural, type, object
         self.asked: list[tuple[float, str]] = []
-        self.server = http.server.ThreadingHTTPServer((address, port), self.handler())
-        self.server.daemon_threads = True
         self.refused: set[str] = set()  # kinds, in the plural, that are answered with 401
         self.clients: set[str] = set()  # the names in the certificates that were shown
-        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.tls.load_cert_chain(home / "server.pem", home / "server.key")
+        self.tls = server_context(home, "server")
         self.tls.load_verify_locations(home / "ca.pem")
         self.tls.verify_mode = ssl.CERT_OPTIONAL
-        self.server.socket = self.tls.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.server = WebServer(address, port, self.respond, tls=self.tls, keep_alive=True)
 
     @property
     def url(self) -> str:
@@ -101,105 +97,86 @@ class Faulty:
 
     # ---- HTTP
 
-    def handler(self) -> type[http.server.BaseHTTPRequestHandler]:
-        mock = self
+    def _refuse(self, request: Request, code: int, message: str) -> None:
+        request.reply(code, status_of(code, message))
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
+    def respond(self, request: Request) -> None:
+        self.asked.append((time.monotonic(), request.requestline.split()[1]))  # `path` hides a doubled slash
+        self.clients.update(name for _, name in (request.connection.getpeercert() or {}).get("subjectAltName", ()))
+        url = urllib.parse.urlsplit(request.path)
+        query = dict(urllib.parse.parse_qsl(url.query))
+        if self.fault == "silence":
+            while self.fault == "silence":
+                time.sleep(0.05)
+            request.close_connection = True
+        elif url.path.rpartition("/")[2] in self.refused:
+            self._refuse(request, 401, "Unauthorized")
+        elif self.fault == "garbage":
+            request.reply(200, b"<html>Welcome to nginx!</html>\n" * 3)
+        elif self.fault in ("401", "403", "500") or (self.fault == "410" and query.get("watch")):
+            self._refuse(request, int(self.fault), f"a fault of the test: {self.fault}")
+        else:
+            self._found(request, url.path, query)
 
-            def log_message(self, format: str, *args: object) -> None:  # noqa: A002 (the name of the base class)
-                pass
+    def _found(self, request: Request, path: str, query: dict[str, str]) -> None:
+        if path in DISCOVERY:
+            return request.reply(200, DISCOVERY[path])
+        for plural, (version, kind, place) in PLACES.items():
+            prefix, _, _ = place.rpartition("/")
+            parts = path.removeprefix(prefix + "/").split("/")
+            if not path.startswith(prefix + "/") or plural not in parts:
+                continue
+            space = parts[1] if parts[0] == "namespaces" else ""
+            if parts[-1] != plural:
+                thing = self.objects[plural].get(f"{space}/{parts[-1]}")
+                return request.reply(200, thing) if thing else self._refuse(request, 404, "not found")
+            if query.get("watch"):
+                return self._watch(request, plural, space, int(query.get("resourceVersion") or 0), float(query.get("timeoutSeconds", 600)))
+            return self._page(request, plural, space, f"{kind}List", version, query)
+        self._refuse(request, 404, "the server could not find the requested resource")
 
-            def answer(self, body: Object | bytes, status: int = 200) -> None:
-                octets = body if isinstance(body, bytes) else json.dumps(body).encode()
-                self.send_response(status)
-                self.send_header("Content-Type", "application/json")
-                self.send_header("Content-Length", str(len(octets)))
-                self.end_headers()
-                self.wfile.write(octets)
+    def _page(self, request: Request, plural: str, space: str, kind: str, version: str, query: dict[str, str]) -> None:
+        with self.changed:
+            begin, limit = int(query.get("continue", 0)), int(query.get("limit", 0)) or 10**9
+            all_of_them = [o for place, o in sorted(self.objects[plural].items()) if place.startswith(f"{space}/" if space else "")]
+            meta = {"resourceVersion": str(self.version)}
+            if begin + limit < len(all_of_them):
+                meta["continue"] = str(begin + limit)
+            request.reply(200, {"kind": kind, "apiVersion": version, "metadata": meta, "items": all_of_them[begin:begin + limit]})
 
-            def refuse(self, code: int, message: str) -> None:
-                self.answer(status_of(code, message), code)
+    def _chunk(self, request: Request, octets: bytes) -> None:
+        request.wfile.write(b"%x\r\n%s\r\n" % (len(octets), octets))
+        request.wfile.flush()
 
-            def do_GET(self) -> None:
-                mock.asked.append((time.monotonic(), self.requestline.split()[1]))  # `path` hides a doubled slash
-                mock.clients.update(name for _, name in (self.connection.getpeercert() or {}).get("subjectAltName", ()))
-                url = urllib.parse.urlsplit(self.path)
-                query = dict(urllib.parse.parse_qsl(url.query))
-                if mock.fault == "silence":
-                    while mock.fault == "silence":
-                        time.sleep(0.05)
-                    self.close_connection = True
-                elif url.path.rpartition("/")[2] in mock.refused:
-                    self.refuse(401, "Unauthorized")
-                elif mock.fault == "garbage":
-                    self.answer(b"<html>Welcome to nginx!</html>\n" * 3)
-                elif mock.fault in ("401", "403", "500") or (mock.fault == "410" and query.get("watch")):
-                    self.refuse(int(mock.fault), f"a fault of the test: {mock.fault}")
-                else:
-                    self.found(url.path, query)
-
-            def found(self, path: str, query: dict[str, str]) -> None:
-                if path in DISCOVERY:
-                    return self.answer(DISCOVERY[path])
-                for plural, (version, kind, place) in PLACES.items():
-                    prefix, _, _ = place.rpartition("/")
-                    parts = path.removeprefix(prefix + "/").split("/")
-                    if not path.startswith(prefix + "/") or plural not in parts:
-                        continue
-                    space = parts[1] if parts[0] == "namespaces" else ""
-                    if parts[-1] != plural:
-                        thing = mock.objects[plural].get(f"{space}/{parts[-1]}")
-                        return self.answer(thing) if thing else self.refuse(404, "not found")
-                    if query.get("watch"):
-                        return self.watch(plural, space, int(query.get("resourceVersion") or 0), float(query.get("timeoutSeconds", 600)))
-                    return self.page(plural, space, f"{kind}List", version, query)
-                self.refuse(404, "the server could not find the requested resource")
-
-            def page(self, plural: str, space: str, kind: str, version: str, query: dict[str, str]) -> None:
-                with mock.changed:
-                    begin, limit = int(query.get("continue", 0)), int(query.get("limit", 0)) or 10**9
-                    all_of_them = [o for place, o in sorted(mock.objects[plural].items()) if place.startswith(f"{space}/" if space else "")]
-                    meta = {"resourceVersion": str(mock.version)}
-                    if begin + limit < len(all_of_them):
-                        meta["continue"] = str(begin + limit)
-                    self.answer({"kind": kind, "apiVersion": version, "metadata": meta, "items": all_of_them[begin:begin + limit]})
-
-            def chunk(self, octets: bytes) -> None:
-                self.wfile.write(b"%x\r\n%s\r\n" % (len(octets), octets))
-                self.wfile.flush()
-
-            def watch(self, plural: str, space: str, version: int, seconds: float) -> None:
-                self.send_response(200)
-                self.send_header("Content-Type", "application/json")
-                self.send_header("Transfer-Encoding", "chunked")
-                self.end_headers()
-                if mock.fault == "gone":
-                    self.chunk(json.dumps({"type": "ERROR", "object": status_of(410, "too old resource version")}).encode() + b"\n")
-                    return self.chunk(b"")
-                if mock.fault == "half":
-                    self.chunk(b'{"type":"DELETED","object":{"metadata":{"namespace":"shop","name":"web","resourceVersion":"9')
-                    return self.chunk(b"")
-                end, at, born = time.monotonic() + seconds, 0, len(mock.events)
-                if version:
-                    at = next((i for i, e in enumerate(mock.events) if e[0] > version), len(mock.events))
-                try:
-                    while time.monotonic() < end:
-                        with mock.changed:
-                            mock.changed.wait_for(lambda: len(mock.events) > at, timeout=min(1, max(0, end - time.monotonic())))
-                            fresh, now = mock.events[at:], len(mock.events)
-                        if any(kind == "END" for _, _, kind, _ in fresh[max(0, born - at):]):
-                            break
-                        at = now
-                        lines = [json.dumps({"type": kind, "object": thing}) + "\n" for _, of, kind, thing in fresh
-                                 if of == plural and space in ("", thing["metadata"]["namespace"])]
-                        if lines:
-                            self.chunk("".join(lines).encode())
-                    self.chunk(b"")
-                except OSError:
-                    self.close_connection = True
-
-        return Handler
+    def _watch(self, request: Request, plural: str, space: str, version: int, seconds: float) -> None:
+        request.send_response(200)
+        request.send_header("Content-Type", "application/json")
+        request.send_header("Transfer-Encoding", "chunked")
+        request.end_headers()
+        if self.fault == "gone":
+            self._chunk(request, json.dumps({"type": "ERROR", "object": status_of(410, "too old resource version")}).encode() + b"\n")
+            return self._chunk(request, b"")
+        if self.fault == "half":
+            self._chunk(request, b'{"type":"DELETED","object":{"metadata":{"namespace":"shop","name":"web","resourceVersion":"9')
+            return self._chunk(request, b"")
+        end, at, born = time.monotonic() + seconds, 0, len(self.events)
+        if version:
+            at = next((i for i, e in enumerate(self.events) if e[0] > version), len(self.events))
+        try:
+            while time.monotonic() < end:
+                with self.changed:
+                    self.changed.wait_for(lambda: len(self.events) > at, timeout=min(1, max(0, end - time.monotonic())))
+                    fresh, now = self.events[at:], len(self.events)
+                if any(kind == "END" for _, _, kind, _ in fresh[max(0, born - at):]):
+                    break
+                at = now
+                lines = [json.dumps({"type": kind, "object": thing}) + "\n" for _, of, kind, thing in fresh
+                         if of == plural and space in ("", thing["metadata"]["namespace"])]
+                if lines:
+                    self._chunk(request, "".join(lines).encode())
+            self._chunk(request, b"")
+        except OSError:
+            request.close_connection = True
 
 
 def status_of(code: int, message: str) -> Object:

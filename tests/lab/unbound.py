@@ -1,47 +1,18 @@
 """unbound as the resolver that clients ask: it asks Fairway for the zone, caches by TTL and validates nothing."""
 
-from .dns import Silence, ask
-from .world import Process, wait_until
+from .fairwayd import Fairwayd
+from .resolver import Resolver
+from .world import Lab
 
-CONFIG = """
-server:
-  directory: "{home}"
-  chroot: ""
-  username: ""
-  pidfile: "{home}/unbound.pid"
-  use-syslog: no
-  interface: {address}@{port}
-  access-control: {network} allow
-  do-not-query-localhost: no
+SETTINGS = """
   module-config: "iterator"
-  num-threads: 1
-  do-ip6: no
   target-fetch-policy: "0 0 0 0 0"
 stub-zone:
   name: "{zone}"
-  stub-addr: {upstream_address}@{upstream_port}
-remote-control:
-  control-enable: no
+  stub-addr: {address}@{port}
 """
 
 
-class Unbound:
-    def __init__(self, lab, fairway, zone):
-        self.address = lab.address(60)
-        self.port = lab.free_port(self.address)
-        home = lab.directory / "unbound"
-        home.mkdir()
-        (home / "unbound.conf").write_text(CONFIG.format(
-            home=home, network=lab.network, address=self.address, port=self.port, zone=zone,
-            upstream_address=fairway.dns[0], upstream_port=fairway.dns[1]))
-        self.process = Process(lab, "unbound", ["/usr/sbin/unbound", "-d", "-c", home / "unbound.conf"])
-        wait_until(f"unbound answers\n{self.process.tail()}", lambda: self._answers(zone), 10)
-
-    def ask(self, name, kind="A", **how):
-        return ask((self.address, self.port), name, kind, rd=True, **how)
-
-    def _answers(self, zone):
-        try:
-            return self.ask(zone, "SOA", timeout=0.3).rcode == "NOERROR"
-        except (Silence, OSError):
-            return False
+class Unbound(Resolver):
+    def __init__(self, lab: Lab, fairway: Fairwayd, zone: str) -> None:
+        super().__init__(lab, "unbound", lab.address(60), SETTINGS.format(zone=zone, address=fairway.dns[0], port=fairway.dns[1]), zone)

@@ -11,14 +11,14 @@ A second Fairway is started, killed and reloaded behind them (L20): resolvers ke
 
 import pathlib
 import shutil
-import socket
 import sys
 import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from lab import Failure, Fairwayd, Process, Silence, check, equal, story, tell, wait_until  # noqa: E402
-from lab.dns import exchange_tcp, parse, query  # noqa: E402
+from lab import Fairwayd, Process, Silence, check, equal, story, tell, wait_until  # noqa: E402
+from lab.resolver import Resolver  # noqa: E402
+from lab.web import WebServer  # noqa: E402
 from lab.world import port_is_free  # noqa: E402
 from nameservers import NSD  # noqa: E402
 
@@ -86,134 +86,20 @@ services:
     endpoints: {east: {addresses: [192.0.2.60]}, west: {addresses: [198.51.100.60]}, eu: {addresses: [203.0.113.60]}}
 """
 
-# ---------------------------------------------------------------- resolvers: configuration, command, and whether it sends subnets
-
-UNBOUND = """
-server:
-  directory: "{home}"
-  chroot: ""
-  username: ""
-  pidfile: "{home}/pid"
-  use-syslog: no
-  interface: {address}@{port}
-  access-control: 127.0.0.0/8 allow
-  do-not-query-localhost: no
-  do-ip6: no
-  num-threads: 1
-  root-hints: "{home}/hints"
+# The quirks of each.
+RESOLVERS = {
+    "unbound": """
   module-config: "subnetcache iterator"
   send-client-subnet: {fairway}
   qname-minimisation: yes
   qname-minimisation-strict: yes
-  use-caps-for-id: yes
-remote-control:
-  control-enable: no
-"""
-BIND = """
-options {{
-  directory "{home}";
-  pid-file "{home}/pid";
-  session-keyfile "{home}/key";
-  listen-on port {port} {{ {address}; }};
-  listen-on-v6 {{ none; }};
-  recursion yes;
-  allow-recursion {{ 127.0.0.0/8; }};
-  dnssec-validation no;
-  qname-minimization strict;
-  send-cookie yes;
-  empty-zones-enable no;
-}};
-controls {{ }};
-zone "." {{ type hint; file "{home}/hints"; }};
-"""
-PDNS = """
-daemon=no
-setuid=
-config-dir={home}
-socket-dir={home}
-local-address={address}
-local-port={port}
-allow-from=127.0.0.0/8
-dont-query=
-dnssec=off
-hint-file={home}/hints
-qname-minimization=yes
-edns-subnet-allow-list={fairway}
-ecs-add-for=0.0.0.0/0
-threads=1
-pdns-distributes-queries=no
-disable-syslog=yes
-security-poll-suffix=
-"""
-KRESD = """
-net.listen('{address}', {port}, {{ kind = 'dns' }})
-net.ipv6 = false
-trust_anchors.remove('.')
-cache.open(10 * MB, 'lmdb://{home}/cache')
-modules.load('hints > iterate')
-hints.root({{ ['a.root.'] = {{ '{nsd}' }} }})
-policy.add(policy.all(policy.FLAGS({{ 'ALLOW_LOCAL' }})))
-"""
-DNSMASQ = """
-no-daemon
-no-resolv
-no-hosts
-pid-file=
-bind-interfaces
-except-interface=nothing
-listen-address={address}
-port={port}
-server=/example/{fairway}
-server=/start/{starting}
-"""
-RESOLVERS = {
-    "unbound": (UNBOUND, lambda home: ["/usr/sbin/unbound", "-d", "-c", home / "conf"], True),
-    "bind": (BIND, lambda home: ["/usr/sbin/named", "-g", "-n", "1", "-c", home / "conf"], False),
-    "pdns": (PDNS, lambda home: ["/usr/sbin/pdns_recursor", f"--config-dir={home}"], True),
-    "kresd": (KRESD, lambda home: ["/usr/sbin/kresd", "-n", "-c", "/usr/lib/x86_64-linux-gnu/knot-resolver/distro-preconfig.lua", "-c",
-                                   home / "conf", home], False),
+  use-caps-for-id: yes""",
+    "bind": "dnssec-validation no; qname-minimization strict; send-cookie yes;",
+    "pdns": "dnssec=off\nqname-minimization=yes\nedns-subnet-allow-list={fairway}\necs-add-for=0.0.0.0/0",
+    "kresd": "",
 }
-FORWARDERS = {"dnsmasq": (DNSMASQ, lambda home: ["/usr/sbin/dnsmasq", f"--conf-file={home / 'conf'}"], False)}
-
-
-class Resolver:
-    def __init__(self, lab, program, host, fairway, nsd, starting):
-        text, command, self.sends_subnets = (RESOLVERS | FORWARDERS)[program]
-        home = lab.directory / program
-        home.mkdir()
-        address = lab.address(host) if program != "bind" else "127.0.0.1"  # it listens where an interface has the address
-        self.server = (address, lab.free_port(address))
-        text = text.format(home=home, address=self.server[0], port=self.server[1], fairway=fairway, nsd=nsd, starting=starting)
-        for name in ("conf", "recursor.conf"):
-            (home / name).write_text(text)
-        (home / "hints").write_text(f". 3600 NS a.root.\na.root. 3600 A {nsd}\n")
-        process = Process(lab, program, command(home))
-
-        def answers():
-            check(process.alive(), f"{program} ended:\n{process.tail()}")
-            try:
-                return self.ask("example", "SOA", timeout=1).rcode == "NOERROR"
-            except (Silence, OSError):
-                return False
-        try:
-            wait_until(f"{program} answers", answers, 20, every=0.1)
-        except Failure:
-            print(process.tail())
-            raise
-
-    def ask(self, name, kind="A", client="127.0.0.1", timeout=5):
-        packet = query(name, kind, rd=True, edns=1232)
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
-            s.bind((client, 0))
-            s.settimeout(timeout)
-            s.connect(self.server)
-            s.send(packet)
-            try:
-                answer = parse(s.recv(65535))
-            except (socket.timeout, ConnectionRefusedError) as problem:
-                raise Silence(str(problem)) from None
-        return parse(exchange_tcp(self.server, packet, timeout)) if answer.tc else answer
-
+FORWARDERS = {"dnsmasq": "server=/example/{fairway}\nserver=/start/{starting}"}
+SEND_SUBNETS = ("unbound", "pdns")
 
 ROWS = [  # name, type, rcode, addresses or number of records in the answer
     ("plain", "A", "NOERROR", ["192.0.2.1"]),
@@ -255,10 +141,10 @@ def told(program):
                 equal(len(answer.answers), expected, f"{program}: records of {name} {kind}")
         shop = next(r for r in resolver.ask("shop.example").answers if r.kind == "A")
         check(shop.ttl <= 10, f"{program}: {shop.ttl} s of the service's 10 s are left")
-        if resolver.sends_subnets:
+        if program in SEND_SUBNETS:
             for client, nearest in (("127.200.1.1", "192.0.2.60"), ("127.201.1.1", "198.51.100.60"), ("127.200.9.1", "192.0.2.60")):
-                equal(resolver.ask("near.example", client=client).addresses, [nearest], f"{program}: near {client}")
-        print(f"  {program}: {len(ROWS)} names and types{', nearest by client subnet' if resolver.sends_subnets else ''}")
+                equal(resolver.ask("near.example", source=client).addresses, [nearest], f"{program}: near {client}")
+        print(f"  {program}: {len(ROWS)} names and types{', nearest by client subnet' if program in SEND_SUBNETS else ''}")
 
 
 for each in RESOLVERS:
@@ -286,27 +172,12 @@ SERVICE = """
 """
 
 
-class Page:
+class Page(WebServer):
     """Says 200 to whoever asks, `after` so many seconds."""
 
     def __init__(self, address, port):
         self.after = 0
-        self.listener = socket.create_server((address, port), backlog=100)
-        threading.Thread(target=self.serve, daemon=True).start()
-
-    def serve(self):
-        while True:
-            client, _ = self.listener.accept()
-            threading.Thread(target=self.answer, args=(client,), daemon=True).start()
-
-    def answer(self, client):
-        with client:
-            try:
-                client.recv(4096)
-                time.sleep(self.after)
-                client.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
-            except OSError:
-                pass  # whoever asked has lost patience
+        super().__init__(address, port, lambda request: (time.sleep(self.after), request.reply()))
 
 
 class Starting:
@@ -402,7 +273,11 @@ class Stage:
 
     def __call__(self, program):
         if program not in self.known:
-            self.known[program] = Resolver(self.lab, program, 60 + len(self.known), *self.places)
+            fairway, nsd, starting = self.places
+            # BIND listens only on an address that an interface has.
+            address = "127.0.0.1" if program == "bind" else self.lab.address(60 + len(self.known))
+            settings = (RESOLVERS | FORWARDERS)[program].format(fairway=fairway, starting=starting)
+            self.known[program] = Resolver(self.lab, program, address, settings, "example", root=nsd, edns=1232, timeout=5, source="127.0.0.1")
         return self.known[program]
 
     def starting(self):

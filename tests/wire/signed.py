@@ -18,8 +18,9 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from lab import Failure, Fairwayd, Process, Silence, check, equal, story, tell, wait_until  # noqa: E402
+from lab import Fairwayd, Process, check, equal, story, tell, wait_until  # noqa: E402
 from lab.dns import ask  # noqa: E402
+from lab.resolver import Resolver  # noqa: E402
 from lab.world import port_is_free  # noqa: E402
 from nameservers import NSD  # noqa: E402
 
@@ -129,65 +130,19 @@ TYPES = ["A", "AAAA", "TXT", "MX", "NS", "SOA", "DS", "DNSKEY", "HTTPS", "SRV", 
 UNSIGNED = re.compile(r"(.*\.)?sub$")  # what lies in a child that is not signed
 
 UNBOUND = """
-server:
-  directory: "{home}"
-  chroot: ""
-  username: ""
-  pidfile: "{home}/pid"
-  use-syslog: no
-  interface: {address}@{port}
-  access-control: 127.0.0.0/8 allow
-  do-not-query-localhost: no
-  do-ip6: no
-  num-threads: 1
-  root-hints: "{home}/hints"
-  trust-anchor-file: "{home}/anchor"
+  trust-anchor: "{ds}"
   module-config: "validator iterator"
   val-log-level: 2
   aggressive-nsec: yes
   harden-algo-downgrade: yes
   harden-below-nxdomain: yes
   qname-minimisation: yes
-remote-control:
-  control-enable: no
 """
-PDNS = """
-daemon=no
-setuid=
-config-dir={home}
-socket-dir={home}
-local-address={address}
-local-port={port}
-allow-from=127.0.0.0/8
-dont-query=
-dnssec=validate
-dnssec-log-bogus=yes
-hint-file={home}/hints
-lua-config-file={home}/anchor.lua
-threads=1
-pdns-distributes-queries=no
-disable-syslog=yes
-security-poll-suffix=
-"""
-KRESD = """
-net.listen('{address}', {port}, {{ kind = 'dns' }})
-net.ipv6 = false
-trust_anchors.remove('.')
-trust_anchors.add([[{ds}]])
-cache.open(10 * MB, 'lmdb://{home}/cache')
-modules.unload('ta_update')
-modules.unload('ta_signal_query')
-modules.load('hints > iterate')
-hints.root({{ ['a.root.'] = {{ '{nsd}' }} }})
-policy.add(policy.all(policy.FLAGS({{ 'ALLOW_LOCAL' }})))
-"""
-RESOLVERS = {
-    "unbound": (UNBOUND, lambda home: ["/usr/sbin/unbound", "-d", "-c", home / "conf"]),
-    "forgetful": (UNBOUND.replace("remote-control:", "  cache-max-ttl: 0\n  cache-max-negative-ttl: 0\nremote-control:"),
-                  lambda home: ["/usr/sbin/unbound", "-d", "-c", home / "conf"]),
-    "pdns": (PDNS, lambda home: ["/usr/sbin/pdns_recursor", f"--config-dir={home}"]),
-    "kresd": (KRESD, lambda home: ["/usr/sbin/kresd", "-n", "-c", "/usr/lib/x86_64-linux-gnu/knot-resolver/distro-preconfig.lua", "-c",
-                                   home / "conf", home]),
+VALIDATORS = {  # software and settings
+    "unbound": ("unbound", UNBOUND),
+    "forgetful": ("unbound", UNBOUND + "  cache-max-ttl: 0\n  cache-max-negative-ttl: 0"),
+    "pdns": ("pdns", "dnssec=validate\ndnssec-log-bogus=yes\nlua-config-file={lua}"),
+    "kresd": ("kresd", "trust_anchors.add([[{ds}]])\nmodules.unload('ta_update')\nmodules.unload('ta_signal_query')"),
 }
 
 
@@ -206,37 +161,13 @@ def sign(home, zone, text, key=None):
     return f"{plain}.signed", run("dnssec-dsfromkey", "-2", home / f"{key}.key").strip(), key
 
 
-class Resolver:
-    def __init__(self, lab, program, host, nsd, anchor, name=None):
-        text, command = RESOLVERS[program]
-        home = lab.directory / (name or program)
-        home.mkdir()
-        self.program, address = program, lab.address(host)
-        self.server = (address, lab.free_port(address))
-        text = text.format(home=home, address=address, port=self.server[1], nsd=nsd, ds=anchor)
-        for name in ("conf", "recursor.conf"):
-            (home / name).write_text(text)
-        (home / "hints").write_text(f". 3600 NS a.root.\na.root. 3600 A {nsd}\n")
-        (home / "anchor").write_text(anchor + "\n")
-        (home / "anchor.lua").write_text(f'clearTA(".")\naddTA(".", "{" ".join(anchor.split()[3:])}")\n')
-        self.process = Process(lab, name or program, command(home))
-
-        def answers():
-            check(self.process.alive(), f"{program} ended:\n{self.process.tail()}")
-            try:
-                return self.ask("example", "SOA", timeout=1).rcode == "NOERROR"
-            except (Silence, OSError):
-                return False
-        try:
-            wait_until(f"{program} answers", answers, 20, every=0.1)
-        except Failure:
-            print(self.process.tail())
-            raise
-
-    def ask(self, name, kind="A", timeout=5):
-        """With AD in the flags if it has validated the answer."""
-        answer = ask(self.server, name, kind, rd=True, ad=True, edns=1232, timeout=timeout)
-        return ask(self.server, name, kind, rd=True, ad=True, tcp=True, timeout=timeout) if answer.tc else answer
+def validator(lab, program, host, nsd, anchor, name=None):
+    """A resolver whose answers have the AD flag if it has validated them."""
+    software, settings = VALIDATORS[program]
+    lua = lab.directory / f"{name or program}.lua"
+    lua.write_text(f'clearTA(".")\naddTA(".", "{" ".join(anchor.split()[3:])}")\n')
+    return Resolver(lab, software, lab.address(host), settings.format(ds=anchor, lua=lua), "example", root=nsd, name=name or program,
+                    ad=True, edns=1232, timeout=5)
 
 
 def absolute(name):
@@ -500,7 +431,7 @@ class Stage:
 
     def fresh(self):
         number = next(self.numbers)
-        return Resolver(self.lab, "unbound", number, self.nsd, self.anchor, f"unbound{number}")
+        return validator(self.lab, "unbound", number, self.nsd, self.anchor, f"unbound{number}")
 
     def delegate(self, cds):
         self.root.sign(cds)
@@ -509,7 +440,7 @@ class Stage:
 
     def __call__(self, program):
         if program not in self.known:
-            self.known[program] = Resolver(self.lab, program, 60 + len(self.known), self.nsd, self.anchor)
+            self.known[program] = validator(self.lab, program, 60 + len(self.known), self.nsd, self.anchor)
         return self.known[program]
 
 
