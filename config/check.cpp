@@ -1,5 +1,7 @@
 #include "config/check.hpp"
 
+#include "config/fingerprint.hpp"
+
 #include <algorithm>
 #include <type_traits>
 
@@ -49,11 +51,7 @@ class KeyText {
 };
 
 /// FNV-1a: a header's value may be a token, so the key carries only its fingerprint.
-std::uint64_t fingerprint(std::string_view text) {
-    std::uint64_t h = 14695981039346656037ULL;
-    for (unsigned char c : text) h = (h ^ c) * 1099511628211ULL;
-    return h;
-}
+std::uint64_t fingerprint(std::string_view text) { return Fnv64().add(text).value; }
 
 // Each function below takes its struct apart with a structured binding that names every member. A new member
 // does not compile until it is named here: whoever adds it decides whether it makes another probe. The text

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "config/address.hpp"
+#include "config/fingerprint.hpp"
 
 #include <cmath>
 #include <string_view>
@@ -29,11 +30,7 @@ inline std::uint64_t sticky_network(const IpAddress& client) noexcept {
 }
 
 /// What is hashed of who may take it: a name that lasts (FNV-1a).
-inline std::uint64_t rendezvous_key(std::string_view name) noexcept {
-    std::uint64_t key = 0xcbf29ce484222325;
-    for (const char c : name) key = (key ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-    return key;
-}
+inline std::uint64_t rendezvous_key(std::string_view name) noexcept { return Fnv64().add(name).value; }
 
 /// The least of these takes the client; each wins a share of the networks that is proportional to its weight.
 inline double rendezvous_rank(std::uint64_t network, std::uint64_t key, std::uint32_t weight) noexcept {

@@ -1,5 +1,6 @@
 #include "probes/worker.hpp"
 
+#include "config/fingerprint.hpp"
 #include "config/system/text_file.hpp"
 #include "probes/async/race.hpp"
 #include "probes/checks/tier.hpp"
@@ -106,11 +107,7 @@ class Choice {
 /// As in Observation, and the same on every machine.
 std::uint32_t marks_of(std::span<const IpAddress> addresses) {
     std::uint32_t marks = 0;
-    for (const IpAddress& a : addresses) {
-        std::uint32_t hash = 2166136261; // FNV-1a
-        for (const std::uint8_t octet : a.bytes) hash = (hash ^ octet) * 16777619;
-        marks |= std::uint32_t{1} << (hash >> 27);
-    }
+    for (const IpAddress& a : addresses) marks |= std::uint32_t{1} << (Fnv32().add(a.bytes).value >> 27);
     return marks;
 }
 

@@ -1,3 +1,4 @@
+#include "config/fingerprint.hpp"
 #include "config/load/binding.hpp"
 #include "config/load/idna.hpp"
 #include "config/load/key_file.hpp"
@@ -29,15 +30,9 @@ void append(std::vector<std::uint8_t>& to, const Name& n) {
 
 /// Changes when the records do, so that name servers that hold different ones show it.
 std::uint32_t fingerprint(const Records& records) {
-    std::uint32_t h = 2166136261U; // FNV-1a
-    const auto mix = [&](std::span<const std::uint8_t> octets) {
-        for (std::uint8_t o : octets) h = (h ^ o) * 16777619U;
-    };
-    for (std::size_t i = 0; i < records.size(); ++i) {
-        mix(records[i].owner);
-        mix(records[i].rdata);
-    }
-    return std::max(h, 1U);
+    Fnv32 hash;
+    for (std::size_t i = 0; i < records.size(); ++i) hash.add(records[i].owner).add(records[i].rdata);
+    return std::max(hash.value, 1U);
 }
 
 /// What a name server without a dot at its end may have been.

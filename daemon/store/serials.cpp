@@ -1,5 +1,6 @@
 #include "daemon/store/serials.hpp"
 
+#include "config/fingerprint.hpp"
 #include "config/record.hpp"
 #include "daemon/base/replace_file.hpp"
 #include "dns/plain_zone.hpp"
@@ -20,22 +21,18 @@ constexpr std::size_t numbers = 20; // at the end of a SOA record's data, the se
 
 /// Of all records but for the serial.
 std::uint32_t fingerprint(const Records& records) {
-    std::uint32_t h = 2166136261U; // FNV-1a
-    const auto mix = [&](std::span<const std::uint8_t> octets) {
-        for (const std::uint8_t o : octets) h = (h ^ o) * 16777619U;
-    };
+    Fnv32 hash;
     for (std::size_t i = 0; i < records.size(); ++i) {
         const RecordView r = records[i];
         std::array<std::uint8_t, 6> head{};
         dns::put16(head.data(), r.type);
         dns::put32(head.data() + 2, r.ttl);
-        mix(r.owner);
-        mix(head);
+        hash.add(r.owner).add(head);
         const bool soa = r.type == rrtype::soa && r.rdata.size() > numbers;
-        mix(soa ? r.rdata.first(r.rdata.size() - numbers) : r.rdata);
-        if (soa) mix(r.rdata.last(numbers - 4));
+        hash.add(soa ? r.rdata.first(r.rdata.size() - numbers) : r.rdata);
+        if (soa) hash.add(r.rdata.last(numbers - 4));
     }
-    return std::max(h, 1U);
+    return std::max(hash.value, 1U);
 }
 
 std::uint32_t serial_of(const Records& records) {

@@ -1,4 +1,5 @@
 // The turn itself: the stages in their order, and what of the result is new to the world.
+#include "config/fingerprint.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/superseded.hpp"
@@ -42,9 +43,9 @@ bool withdraws(const AnswerPlan& before, const AnswerPlan& after) {
 
 /// FNV-1a, 64 bits: the same in every process and version.
 struct Fingerprint {
-    std::uint64_t value = 0xcbf29ce484222325;
+    Fnv64 hash;
     void add(std::uint64_t n) {
-        for (int i = 0; i < 8; ++i, n >>= 8) value = (value ^ (n & 0xff)) * 0x100000001b3;
+        for (int i = 0; i < 8; ++i, n >>= 8) hash.mix(n & 0xff);
     }
     void add(const std::string& text) {
         add(text.size());
@@ -70,7 +71,7 @@ std::uint64_t fingerprint(const AnswerPlan& plan, const ServiceContext& c) {
             f.add(m.weight);
         }
     }
-    return f.value;
+    return f.hash.value;
 }
 
 void remember_good(Turn& t) {

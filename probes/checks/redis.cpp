@@ -3,6 +3,7 @@
 //
 // PING goes first: INFO answers while a server loads its data, has lost its master or cannot write any more;
 // PING is refused then, as clients are. INFO still names the role.
+#include "config/fingerprint.hpp"
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
 #include "probes/checks/opening.hpp"
@@ -162,11 +163,10 @@ std::string counted_by(const RespReply& own_id, const RespReply& others) {
     std::vector<std::string_view> ids{own_id.text};
     for (const RespReply& other : others.items) ids.push_back(other.value("runid"));
     std::ranges::sort(ids);
-    std::uint64_t hash = 14695981039346656037U; // FNV-1a
-    for (const std::string_view id : ids)
-        for (const char c : id) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211U;
+    Fnv64 hash;
+    for (const std::string_view id : ids) hash.add(id);
     std::array<char, 16> hex{};
-    const auto end = std::to_chars(hex.data(), hex.data() + hex.size(), hash, 16).ptr;
+    const auto end = std::to_chars(hex.data(), hex.data() + hex.size(), hash.value, 16).ptr;
     return std::to_string(ids.size()) + " Sentinels " + std::string(hex.data(), end);
 }
 
