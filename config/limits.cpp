@@ -55,14 +55,4 @@ std::optional<std::pair<WallTime, WallTime>> HoldWindow::around(WallTime t) cons
     return std::nullopt;
 }
 
-WallTime HoldWindow::next_change(WallTime t) const {
-    WallTime next = WallTime::max();
-    for (int back : {-1, 0, 1}) {
-        const auto [from, until] = instance(*this, t, back);
-        for (WallTime at : {from, until})
-            if (at > t) next = std::min(next, at);
-    }
-    return next;
-}
-
 } // namespace fairway

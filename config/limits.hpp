@@ -33,7 +33,6 @@ struct HoldWindow {
     /// From when to when, if `t` lies in it. Where the clocks show an end twice, the window is the longer
     /// one.
     std::optional<std::pair<WallTime, WallTime>> around(WallTime t) const;
-    WallTime next_change(WallTime t) const; ///< the next moment at which around() may be otherwise
 };
 
 /// What binds the automation of every service.

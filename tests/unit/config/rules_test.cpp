@@ -69,9 +69,6 @@ TEST_CASE("hold windows keep to the clocks of their place, through summer time")
         CHECK(w.around(from));
         CHECK(w.around(until - 1ms));
         CHECK_FALSE(w.around(until));
-        CHECK(w.next_change(from - 1ms) == from);
-        CHECK(w.next_change(from) == until);
-        CHECK(w.next_change(until) > until);
     }
 }
 
