@@ -1,7 +1,8 @@
 config_lib = static_library('config',
   'address.cpp', 'check.cpp', 'comparison.cpp', 'diagnostics.cpp', 'difference.cpp', 'enclosing.cpp', 'encoding.cpp', 'limits.cpp', 'model.cpp', 'name.cpp', 'probe_spec.cpp',
   'record.cpp', 'system/raw_address.cpp', 'system/text_file.cpp', 'text.cpp', 'time.cpp', 'title.cpp', 'sentence.cpp', 'zone_key.cpp', 'kubernetes.cpp',
-  include_directories: root)
+  'json/value.cpp',
+  include_directories: root, dependencies: dependency('nlohmann_json', include_type: 'system'))
 config_dep = declare_dependency(link_with: config_lib, include_directories: root)
 
 subdir('load')

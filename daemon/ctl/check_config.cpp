@@ -1,5 +1,6 @@
 // check-config: everything that is wrong with a configuration, and what taking it over would change.
 #include "config/counted.hpp"
+#include "config/json/parse.hpp"
 #include "config/load/load.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/schema.hpp"
@@ -9,8 +10,6 @@
 #include "daemon/ctl/daemon_user.hpp"
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
@@ -92,7 +91,7 @@ Json compared(Context& c, const std::string& named, const load::Texts& texts) {
     Answer answer = ask({{"file", file}, {"texts", texts}});
     const bool older = answer.status == 400 && answer.body.text("error") == "unknown field texts";
     if (older && std::filesystem::is_regular_file(file)) answer = ask({{"file", file}});
-    if (answer.ok()) return Json::parse(answer.text);
+    if (answer.ok() && answer.body.is_object()) return parse_json(answer.text);
     if (!c.json)
         c.terminal.note(answer.reached
                             ? "This was not compared with what is running: " + answer.body.text("error")

@@ -1,10 +1,9 @@
 // latency: what is known of the way to clients' networks, and measurements to learn from.
 #include "config/counted.hpp"
+#include "config/json/parse.hpp"
 #include "config/load/latency_map.hpp"
 #include "config/system/text_file.hpp"
 #include "daemon/ctl/command.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
@@ -56,7 +55,7 @@ std::optional<std::vector<std::string>> read(Context& c, const std::string& file
 
 /// The daemon counts what it was given at once.
 void count_all(Answer& answer, std::size_t all) {
-    Json result = Json::parse(answer.text, nullptr, false);
+    Json result = parse_json(answer.text);
     if (!result.is_object() || !result.contains("message")) return;
     const auto message = result["message"].get<std::string>();
     const std::size_t taken = message.find(" taken");

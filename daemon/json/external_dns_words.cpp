@@ -1,8 +1,7 @@
 #include "daemon/json/external_dns_words.hpp"
 
+#include "config/json/parse.hpp"
 #include "config/load/idna.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -16,9 +15,6 @@ using Json = nlohmann::ordered_json;
 
 /// Of the texts that are kept; docs/upgrading.md lists what each number means.
 constexpr int format = 1;
-/// A record has labels and properties, and nothing below them. Writing a value down takes stack for each
-/// level.
-constexpr int deepest = 8;
 
 std::string small(std::string text) {
     std::ranges::transform(text, text.begin(),
@@ -28,15 +24,8 @@ std::string small(std::string text) {
 
 /// Throws std::runtime_error.
 Json parse(std::string_view text) {
-    bool deep = false;
-    Json j = Json::parse(
-        text,
-        [&](int depth, Json::parse_event_t, Json&) {
-            deep |= depth > deepest;
-            return !deep;
-        },
-        false);
-    if (deep || j.is_discarded()) throw std::runtime_error("this is no JSON of ExternalDNS");
+    Json j = parse_json(text);
+    if (j.is_discarded()) throw std::runtime_error("this is no JSON of ExternalDNS");
     return j;
 }
 

@@ -1,8 +1,7 @@
 #include "daemon/json/kubernetes_words.hpp"
 
+#include "config/json/parse.hpp"
 #include "config/load/joined_services.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -17,13 +16,10 @@ using policies::ClusterObject;
 /// Nine tenths of what is sent say how an object is wanted, and who wrote which field.
 Json parse(std::string_view json) {
     constexpr std::array<std::string_view, 3> unread{"managedFields", "spec", "data"};
-    return Json::parse(
-        json,
-        [&](int, Json::parse_event_t event, Json& read) {
-            return event != Json::parse_event_t::key ||
-                   std::ranges::find(unread, read.get_ref<const std::string&>()) == unread.end();
-        },
-        false);
+    return parse_json<Json>(json, [&](int, Json::parse_event_t event, Json& read) {
+        return event != Json::parse_event_t::key ||
+               std::ranges::find(unread, read.get_ref<const std::string&>()) == unread.end();
+    });
 }
 
 const Json& at(const Json& j, const char* field) {
@@ -111,7 +107,7 @@ std::optional<Event> event(std::string_view json, KubernetesObject::Kind kind, c
 }
 
 std::string problem(std::string_view json) {
-    const Json j = Json::parse(json, nullptr, false);
+    const Json j = parse_json<Json>(json);
     return text(j, "message");
 }
 

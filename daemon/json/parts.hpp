@@ -1,9 +1,8 @@
 // What records and reports have in common as JSON. Only for the sources behind serialize.hpp.
 #pragma once
 
+#include "config/json/parse.hpp"
 #include "daemon/json/serialize.hpp"
-
-#include <nlohmann/json.hpp>
 
 namespace fairway::daemon::parts {
 

@@ -173,8 +173,10 @@ Json learned(const LearnedRecord& r) {
 }
 
 template<class F> auto read(std::string_view text, F f) -> std::optional<decltype(f(Json()))> {
+    const Json j = parse_json(text);
+    if (j.is_discarded()) return std::nullopt;
     try {
-        return f(Json::parse(text));
+        return f(j);
     } catch (const Json::exception&) { return std::nullopt; }
 }
 

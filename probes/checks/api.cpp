@@ -45,7 +45,7 @@ ApiAnswer answer_of(const HttpAnswer& http, const std::string& path, Welcome wel
     if (http.status != 0 && !welcome(http.status)) a.problem = by_table(connection_answers, code, said);
     else if (http.reason != Reason::ok) a.problem = by_connection(http.reason, http.detail);
     else if (http.cut) a.problem = by_connection(Reason::oversize_body, "more than 1 MiB from " + path);
-    else if ((a.json = Json::parse(http.body))) return a;
+    else if ((a.json = JsonValue::parse_sorted(http.body))) return a;
     else if (http.status == 200) a.problem = not_understood(said + ", no JSON");
     else a.problem = by_table(connection_answers, code, said + ", no JSON"); // not the product's own "no"
     return a;
@@ -61,7 +61,7 @@ std::optional<std::uint64_t> ApiAnswer::number(const std::string& pointer) const
     return whole ? std::optional(n) : std::nullopt;
 }
 
-std::string ApiAnswer::text(const std::string& pointer) const { return json->at(pointer).value_or(""); }
+std::string ApiAnswer::text(const std::string& pointer) const { return json->text_at(pointer).value_or(""); }
 
 Task<ApiAnswer> ask(const ApiAccess& api, const Look& at, std::string path, std::string body, Welcome welcome,
                     Reason& silence, std::optional<std::string> token) {

@@ -1,8 +1,8 @@
 // What the stateful kinds over HTTP have in common: a product's own interface is asked, and answers JSON.
 #pragma once
 
+#include "config/json/value.hpp"
 #include "probes/checks/check.hpp"
-#include "probes/glue/json.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -14,7 +14,7 @@ namespace fairway::probes {
 struct ApiAnswer {
     int status = 0;
     std::optional<WallTime> certificate_ends;
-    std::optional<Json> json;
+    std::optional<JsonValue> json;
     Finding problem;
 
     std::optional<std::uint64_t> number(const std::string& pointer) const; ///< written as a number or a text

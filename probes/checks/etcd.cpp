@@ -125,7 +125,7 @@ Finding by_answer(const std::string& said, std::string detail, Facts facts) {
 /// Alarms are the whole cluster's: each of its members tells them, as "memberID:11384744476663167065
 /// alarm:NOSPACE ".
 std::optional<Finding> alarm(const ApiAnswer& status, const Facts& facts) {
-    for (std::size_t i = 0; i < status.json->size("/errors"); ++i) {
+    for (std::size_t i = 0; i < status.json->size_at("/errors"); ++i) {
         const std::string error = status.text("/errors/" + std::to_string(i));
         const std::size_t at = error.find("alarm:");
         if (at != error.npos) return by_answer(error.substr(at), error, facts);

@@ -4,10 +4,10 @@
 // Its environment is FAIRWAY_ADDRESS, FAIRWAY_PORT (if there is one), FAIRWAY_DATACENTER, FAIRWAY_CHECK, PATH
 // and LANG=C, and nothing else. Output that begins with { is one JSON mapping; any other is for people.
 #include "config/comparison.hpp"
+#include "config/json/value.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/tools.hpp"
-#include "probes/glue/json.hpp"
 #include "probes/glue/program.hpp"
 
 #include <algorithm>
@@ -34,7 +34,7 @@ Program program_of(const ExecCheck& check, const Look& at) {
 std::string first_line(const std::string& output) { return output.substr(0, output.find('\n')); }
 
 /// The exit status has said how it is; whoever meant to say it otherwise finds out why nobody heard.
-std::string without_meaning(const Json& report) {
+std::string without_meaning(const JsonValue& report) {
     for (const std::string& key : report.keys())
         if (std::ranges::find(report_fields, key) == report_fields.end())
             return "; its output has a `" + key + "`, which means nothing here";
@@ -43,7 +43,7 @@ std::string without_meaning(const Json& report) {
 
 Finding judge_output(const std::string& output) {
     if (!output.starts_with('{')) return pass(output.empty() ? "exit status 0" : first_line(output));
-    const std::optional<Json> json = Json::parse(output);
+    const std::optional<JsonValue> json = JsonValue::parse_sorted(output);
     if (!json) return because(Reason::bad_response, "its output is no JSON: " + first_line(output));
     Finding found = pass("exit status 0" + without_meaning(*json));
     const std::string bad = read_report(*json, found);

@@ -67,9 +67,9 @@ bool take(const FactRule& rule, const std::string& text, Facts& f) {
 
 } // namespace
 
-std::string find_facts(const std::vector<FactRule>& rules, const Json& json, Facts& facts) {
+std::string find_facts(const std::vector<FactRule>& rules, const JsonValue& json, Facts& facts) {
     for (const FactRule& rule : rules) {
-        const auto text = json.at(rule.at);
+        const auto text = json.text_at(rule.at);
         if (text && *text != "null" && !take(rule, *text, facts)) return rule.at;
     }
     return {};
@@ -93,10 +93,10 @@ bool read_outcome(const std::string& text, Outcome& out) {
 
 } // namespace
 
-std::string read_report(const Json& json, Finding& found) {
+std::string read_report(const JsonValue& json, Finding& found) {
     Facts& f = found.facts;
     const auto bad = [&](const char* key, const auto& read) {
-        const auto text = json.at(std::string("/") + key);
+        const auto text = json.text_at(std::string("/") + key);
         return text && !read(*text);
     };
     if (bad("outcome", [&](auto& t) { return read_outcome(t, found.outcome); })) return "outcome";
@@ -108,8 +108,8 @@ std::string read_report(const Json& json, Finding& found) {
     if (bad("lag", [&](auto& t) { return read_lag(t, 1, f.lag); })) return "lag";
     if (bad("weight", [&](auto& t) { return read_weight(t, f.weight); })) return "weight";
     if (bad("load", [&](auto& t) { return (f.load = parse_number(t)).has_value(); })) return "load";
-    f.system = json.at("/system").value_or("");
-    if (const auto detail = json.at("/detail")) found.detail = printable(*detail);
+    f.system = json.text_at("/system").value_or("");
+    if (const auto detail = json.text_at("/detail")) found.detail = printable(*detail);
     if (found.outcome == Outcome::fail) found.reason = Reason::reported_down;
     if (found.outcome == Outcome::unknown) found.reason = Reason::no_data;
     return {};

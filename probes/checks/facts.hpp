@@ -2,9 +2,9 @@
 #pragma once
 
 #include "config/check_kinds.hpp"
+#include "config/json/value.hpp"
 #include "policies/observation.hpp"
 #include "probes/checks/check.hpp"
-#include "probes/glue/json.hpp"
 
 #include <array>
 #include <string>
@@ -22,7 +22,7 @@ bool read_lag(const std::string& text, double unit, std::optional<Duration>& out
 
 /// Takes what the rules find. The pointer of the first that finds something it cannot use; empty: none did.
 /// What is not there, and a word of no role, is not said.
-std::string find_facts(const std::vector<FactRule>& rules, const Json& json, Facts& facts);
+std::string find_facts(const std::vector<FactRule>& rules, const JsonValue& json, Facts& facts);
 
 /// What a program or a site may say of itself, each of them optional.
 inline constexpr std::array<std::string_view, 11> report_fields{"outcome", "detail", "role",     "quorum",
@@ -30,6 +30,6 @@ inline constexpr std::array<std::string_view, 11> report_fields{"outcome", "deta
                                                                 "lag",       "weight", "load"};
 
 /// Takes such a mapping. The first key whose value cannot be used; empty: none. Other keys mean nothing.
-std::string read_report(const Json& json, Finding& found);
+std::string read_report(const JsonValue& json, Finding& found);
 
 } // namespace fairway::probes

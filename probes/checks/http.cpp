@@ -1,11 +1,11 @@
 // http, https: a request to the pinned address, asking for the name that users ask for.
+#include "config/json/value.hpp"
 #include "config/text.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/redirect.hpp"
 #include "probes/checks/tools.hpp"
 #include "probes/glue/encoding.hpp"
-#include "probes/glue/json.hpp"
 #include "probes/glue/pattern.hpp"
 
 #include <algorithm>
@@ -106,10 +106,10 @@ Finding no_match(const HttpCheck& check, const HttpAnswer& answer, std::string w
 }
 
 Finding judge_json(const HttpCheck& check, const HttpAnswer& answer, std::string said) {
-    const std::optional<Json> json = Json::parse(answer.body);
+    const std::optional<JsonValue> json = JsonValue::parse_sorted(answer.body);
     if (!json) return no_match(check, answer, said + ", no JSON");
     for (const auto& [pointer, is] : check.json) {
-        const std::optional<std::string> found = json->at(pointer);
+        const std::optional<std::string> found = json->text_at(pointer);
         if (!found) return because(Reason::body_mismatch, said + ", nothing at " + pointer);
         if (!is.holds(*found))
             return because(Reason::body_mismatch,
@@ -118,7 +118,7 @@ Finding judge_json(const HttpCheck& check, const HttpAnswer& answer, std::string
     Facts facts;
     const std::string bad = find_facts(check.facts, *json, facts);
     if (!bad.empty())
-        return because(Reason::bad_response, said + ", no such fact: " + bad + " is " + *json->at(bad));
+        return because(Reason::bad_response, said + ", no such fact: " + bad + " is " + *json->text_at(bad));
     return pass(std::move(said), std::move(facts));
 }
 

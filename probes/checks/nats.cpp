@@ -51,7 +51,7 @@ constexpr std::chrono::nanoseconds unheard_for = 4s;
 bool majority_is_heard(const ApiAnswer& jsz, std::uint64_t size) {
     const std::string others = "/meta_cluster/replicas";
     std::uint64_t heard = 1;
-    for (std::size_t i = 0; i < jsz.json->size(others); ++i) {
+    for (std::size_t i = 0; i < jsz.json->size_at(others); ++i) {
         const std::string other = others + "/" + std::to_string(i);
         const auto silent = jsz.number(other + "/active"); // ns
         const auto limit = static_cast<std::uint64_t>(unheard_for.count());
@@ -64,7 +64,7 @@ bool majority_is_heard(const ApiAnswer& jsz, std::uint64_t size) {
 /// asked for. A group of one has nobody to list.
 Task<bool> leads(const NatsCheck& check, Look at, const ApiAnswer& jsz) {
     const std::string leader = jsz.text("/meta_cluster/leader");
-    const bool lists = jsz.json->size("/meta_cluster/replicas") > 0;
+    const bool lists = jsz.json->size_at("/meta_cluster/replicas") > 0;
     if (leader.empty() || (!lists && jsz.number("/meta_cluster/cluster_size") != 1)) co_return false;
     Task<ApiAnswer> asking = ask(check.api, at, "/varz", "", only_ok, at.silence);
     const ApiAnswer varz = co_await asking;

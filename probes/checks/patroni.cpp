@@ -66,7 +66,7 @@ std::optional<bool> is_streaming(const ApiAnswer& a) {
 }
 
 bool has_synchronous_member(const ApiAnswer& a) {
-    for (std::size_t i = 0; i < a.json->size("/replication"); ++i) {
+    for (std::size_t i = 0; i < a.json->size_at("/replication"); ++i) {
         const std::string state = a.text("/replication/" + std::to_string(i) + "/sync_state");
         if (state == "sync" || state == "quorum") return true;
     }

@@ -5,10 +5,10 @@
 // unknown and never a failure.
 #include "config/counted.hpp"
 #include "config/encoding.hpp"
+#include "config/json/value.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/tools.hpp"
-#include "probes/glue/json.hpp"
 
 #include <array>
 #include <charconv>
@@ -77,11 +77,12 @@ Finding no_data(std::string detail) { return because(Reason::no_data, "prometheu
 
 /// Whose load we are told: the only sample there is, or, of a query `by (dc)`, the one that is labelled with
 /// our datacenter.
-std::optional<std::size_t> sample_of(const std::string& datacenter, const Json& json, std::size_t count) {
+std::optional<std::size_t> sample_of(const std::string& datacenter, const JsonValue& json,
+                                     std::size_t count) {
     bool labelled = false;
     for (std::size_t i = 0; i < count; ++i)
         for (const char* label : {"/metric/dc", "/metric/datacenter"})
-            if (const auto whose = json.at("/data/result/" + std::to_string(i) + label)) {
+            if (const auto whose = json.text_at("/data/result/" + std::to_string(i) + label)) {
                 if (*whose == datacenter) return i;
                 labelled = true;
             }
@@ -91,23 +92,24 @@ std::optional<std::size_t> sample_of(const std::string& datacenter, const Json& 
 /// Each sample is [time, "value"]; a vector has one in each element, a scalar is one.
 Finding judge(const PrometheusCheck& check, const std::string& datacenter, const HttpAnswer& answer) {
     if (answer.status != 200 && answer.status != 0) {
-        const auto json = Json::parse(answer.body);
-        const auto error = json ? json->at("/error") : std::nullopt;
+        const auto json = JsonValue::parse_sorted(answer.body);
+        const auto error = json ? json->text_at("/error") : std::nullopt;
         return no_data("HTTP " + std::to_string(answer.status) + (error ? " " + *error : ""));
     }
     if (answer.reason != Reason::ok) return no_data(answer.detail);
-    const std::optional<Json> json = Json::parse(answer.body);
-    if (!json || json->at("/status") != "success") return no_data("not an answer to a query");
-    const bool scalar = json->at("/data/resultType") == "scalar";
-    if (!scalar && json->at("/data/resultType") != "vector") return no_data("neither a vector nor a scalar");
-    const std::size_t count = scalar ? 1 : json->size("/data/result");
+    const std::optional<JsonValue> json = JsonValue::parse_sorted(answer.body);
+    if (!json || json->text_at("/status") != "success") return no_data("not an answer to a query");
+    const bool scalar = json->text_at("/data/resultType") == "scalar";
+    if (!scalar && json->text_at("/data/resultType") != "vector")
+        return no_data("neither a vector nor a scalar");
+    const std::size_t count = scalar ? 1 : json->size_at("/data/result");
     if (count == 0) return no_data("no sample");
 
     Facts facts;
     const auto load_at = scalar ? std::optional<std::size_t>(0) : sample_of(datacenter, *json, count);
     for (std::size_t i = 0; i < count; ++i) {
         const auto value =
-            json->at(scalar ? "/data/result/1" : "/data/result/" + std::to_string(i) + "/value/1");
+            json->text_at(scalar ? "/data/result/1" : "/data/result/" + std::to_string(i) + "/value/1");
         if (!value || !parse_number(*value)) return no_data("a sample without a number"); // NaN, Inf
         if (check.value && !check.value->holds(*value))
             return because(Reason::body_mismatch, *value + ", expected " + check.value->to_string());
@@ -115,7 +117,7 @@ Finding judge(const PrometheusCheck& check, const std::string& datacenter, const
     }
     if (!check.facts.empty()) {
         if (scalar || count > 1) return no_data("facts are taken from one sample of a vector");
-        const std::string bad = find_facts(check.facts, *json->part("/data/result/0"), facts);
+        const std::string bad = find_facts(check.facts, *json->find("/data/result/0"), facts);
         if (!bad.empty()) return no_data("no such fact: " + bad);
     }
     return pass(fairway::counted(count, "sample"), std::move(facts));

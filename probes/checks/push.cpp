@@ -1,8 +1,8 @@
 // push: what a datacenter reports of itself. Nobody looks; probes/push.hpp takes reports in.
 #include "probes/push.hpp"
+#include "config/json/value.hpp"
 
 #include "probes/checks/facts.hpp"
-#include "probes/glue/json.hpp"
 
 namespace fairway::probes {
 
@@ -11,7 +11,8 @@ Task<Finding> look(const PushCheck&, Look) {
 }
 
 std::optional<Finding> read_report(std::string_view text, std::string& error) {
-    const std::optional<Json> json = text.starts_with('{') ? Json::parse(text) : std::nullopt;
+    const std::optional<JsonValue> json =
+        text.starts_with('{') ? JsonValue::parse_sorted(text) : std::nullopt;
     Finding found = pass("reported");
     const std::string bad = json ? read_report(*json, found) : "";
     if (!json) error = "a report is a JSON mapping";

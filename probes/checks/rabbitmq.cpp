@@ -34,11 +34,11 @@ struct Nodes {
 };
 
 Nodes nodes_of(const ApiAnswer& a) {
-    Nodes n{.all = a.json->size("")};
+    Nodes n{.all = a.json->size_at("")};
     for (std::size_t i = 0; i < n.all; ++i) {
         const std::string node = "/" + std::to_string(i);
         n.running += a.is(node + "/running");
-        if (a.json->size(node + "/partitions") > 0) n.parted = a.text(node + "/name");
+        if (a.json->size_at(node + "/partitions") > 0) n.parted = a.text(node + "/name");
     }
     return n;
 }

@@ -1,5 +1,7 @@
 // Text as it comes: files that any program saved, and characters that nobody sees.
 #include "config/encoding.hpp"
+#include "config/fingerprint.hpp"
+#include "config/json/value.hpp"
 #include "config/system/text_file.hpp"
 #include "config/text.hpp"
 #include "tests/unit/config/fixture.hpp"
@@ -119,4 +121,33 @@ TEST_CASE("base64 matches the test vectors of RFC 4648, and rejects anything els
 TEST_CASE("percent-encoding keeps only the unreserved characters") {
     CHECK(percent_encode("azAZ09-._~") == "azAZ09-._~");
     CHECK(percent_encode({"a b/%+\xc3\xa9\0", 9}) == "a%20b%2F%25%2B%C3%A9%00");
+}
+
+TEST_CASE("FNV-1a matches the reference values, and bytes are unsigned") {
+    CHECK(Fnv32().add(std::string_view("foobar")).value == 0xbf9cf968);
+    CHECK(Fnv64().add(std::string_view("foobar")).value == 0x85944171f73967e8);
+    CHECK(Fnv64().add(std::string_view("\xff")).value == Fnv64().mix(255).value);
+    CHECK(TextHash().add("a").add(1).value() == Fnv64().add(std::string_view("a\3771\377")).value);
+}
+
+TEST_CASE("JSON may be nested 100 levels deep, and brackets in strings do not count") {
+    const auto nested = [](std::size_t n) { return std::string(n, '[') + R"("\"[{")" + std::string(n, ']'); };
+    for (const auto parse : {JsonValue::parse, JsonValue::parse_sorted}) {
+        CHECK(parse(nested(100)));
+        CHECK_FALSE(parse(nested(101)));
+        CHECK_FALSE(parse("{"));
+    }
+}
+
+TEST_CASE("a JSON Pointer finds values of every type") {
+    const std::string text = R"({"z":null,"a":[1,{"y":true,"x":"s"}]})";
+    CHECK(JsonValue::parse(text)->keys() == std::vector<std::string>{"z", "a"});
+    const JsonValue json = JsonValue::parse_sorted(text).value();
+    CHECK(json.text_at("/z") == "null");
+    CHECK(json.text_at("/a/1") == R"({"x":"s","y":true})");
+    CHECK(json.find("/a")->text_at("/1/x") == "s");
+    CHECK(json.size_at("/a") == 2);
+    CHECK(json.size_at("/a/0") == 0);
+    for (const char* nothing : {"a", "/b", "/a/2", "/a/x", "/a/99999999999999999999", "/~2"})
+        CHECK_FALSE(json.find(nothing));
 }
