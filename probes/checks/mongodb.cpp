@@ -5,11 +5,10 @@
 // bounded, and nothing is asked that would want a login.
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
+#include "probes/checks/mongodb_wire.hpp"
 #include "probes/checks/opening.hpp"
 #include "probes/checks/tools.hpp"
-#include "probes/glue/bson.hpp"
 
-#include <algorithm>
 #include <array>
 
 namespace fairway::probes {
@@ -40,80 +39,31 @@ constexpr std::array mongodb_known{
 /// Of a server with requireApiVersion: it answers nobody who names no version of the Stable API.
 constexpr std::int64_t api_version_required = 498870;
 
-constexpr std::uint32_t op_msg = 2013, request_id = 1;
-constexpr std::size_t header = 16, before_document = header + 5; // flags, and the kind of the one section
 constexpr std::size_t longest = 65536; // bytes; hello's answer names fifty members at most, in some KB
 
-std::string hello(bool with_version) {
-    std::string elements("\x10hello\0\x01\0\0\0", 11); // an int32
-    elements += std::string("\x02$db\0\x06\0\0\0admin\0", 15);
-    if (with_version)
-        elements += std::string("\x02"
-                                "apiVersion\0\x02\0\0\0"
-                                "1\0",
-                                18);
-    const std::string document =
-        written_u32(static_cast<std::uint32_t>(elements.size() + 5)) + elements + std::string(1, '\0');
-    const std::string body = written_u32(0) + std::string(1, '\0') + document;
-    return written_u32(static_cast<std::uint32_t>(header + body.size())) + written_u32(request_id) +
-           written_u32(0) + written_u32(op_msg) + body;
-}
-
-constexpr std::size_t largest = 48'000'000; // maxMessageSizeBytes
-
-/// The length in front of what comes; nothing before there is one, 0 for one that cannot be meant.
-std::optional<std::size_t> announced(std::string_view came) {
-    if (came.size() < 4) return std::nullopt;
-    const std::size_t n = read_u32(came);
-    return n > before_document && n <= largest ? n : 0;
-}
-
-/// The document in a whole answer.
-std::optional<Bson> document_in(std::string_view came) {
-    const bool ours = read_u32(came.substr(8)) == request_id && read_u32(came.substr(12)) == op_msg;
-    const bool checksummed = read_u32(came.substr(header)) & 1;
-    if (!ours || came[before_document - 1] != 0) return std::nullopt;
-    const std::size_t after = checksummed ? 4 : 0;
-    if (came.size() < before_document + after) return std::nullopt;
-    return Bson::parse(came.substr(before_document, came.size() - before_document - after));
-}
-
-/// The term is in the last operation's time, and on a primary in its election's id, which is newer.
-std::optional<std::uint64_t> term_of(const Bson& b) {
-    std::int64_t term = b.number("lastWrite.opTime.t").value_or(-1);
-    if (const auto id = b.object_id("electionId")) {
-        std::uint64_t n = 0; // big-endian, after four bytes that are always the same
-        for (const char c : id->substr(4)) n = n << 8 | static_cast<unsigned char>(c);
-        if (n < 1u << 31)
-            term = std::max(term, static_cast<std::int64_t>(n)); // else not of protocol version 1
+Finding judge(const MongodbHello& b) {
+    if (!b.ok) {
+        const std::string code = std::to_string(b.code.value_or(0));
+        return by_table(mongodb_answers, code, b.error.value_or("not ok"));
     }
-    return term >= 0 ? std::optional(static_cast<std::uint64_t>(term)) : std::nullopt;
-}
-
-Finding judge(const Bson& b) {
-    if (b.number("ok") != 1) {
-        const std::string code = std::to_string(b.number("code").value_or(0));
-        return by_table(mongodb_answers, code, b.text("errmsg").value_or("not ok"));
-    }
-    if (b.text("msg") == "isdbgrid") return pass("mongos"); // a router has no role of its own
+    if (b.msg == "isdbgrid") return pass("mongos"); // a router has no role of its own
     Facts f;
-    f.system = b.text("setName").value_or("");
-    const bool primary = b.flag("isWritablePrimary").value_or(false);
-    f.read_only = !primary || b.flag("readOnly").value_or(false);
+    f.system = b.set_name.value_or("");
+    const bool primary = b.writable_primary.value_or(false);
+    f.read_only = !primary || b.read_only;
     if (f.system.empty()) { // alone, or in no set yet
-        if (!b.flag("isWritablePrimary")) return not_understood("not an answer to hello");
+        if (!b.writable_primary) return not_understood("not an answer to hello");
         if (!primary)
             return by_table(mongodb_answers, "no set", "in no replica set: new, removed or starting", f);
         f.role = Role::primary;
         return pass("a single server", f);
     }
-    f.epoch = term_of(b);
-    if (const auto last = b.number("lastWrite.lastWriteDate"); last && *last > 0)
+    f.epoch = b.term;
+    if (const auto last = b.last_write_ms; last && *last > 0)
         f.position = static_cast<std::uint64_t>(*last); // ms, to the second
-    f.quorum = b.text("primary").has_value();
-    if (b.flag("arbiterOnly").value_or(false))
-        return by_table(mongodb_answers, "arbiter", "an arbiter holds no data", f);
-    if (!primary && !b.flag("secondary").value_or(false))
+    f.quorum = b.primary.has_value();
+    if (b.arbiter) return by_table(mongodb_answers, "arbiter", "an arbiter holds no data", f);
+    if (!primary && !b.secondary)
         return by_table(mongodb_answers, "neither primary nor secondary",
                         "neither primary nor secondary: starting, recovering or rolling back", f);
     f.role = primary ? Role::primary : Role::standby;
@@ -121,13 +71,9 @@ Finding judge(const Bson& b) {
     return pass(primary ? "primary" : "secondary", f);
 }
 
-} // namespace
-
-namespace {
-
-/// What came of one question: the bytes of a whole answer, or a problem.
+/// What came of one question: the reply, or a problem.
 struct Reply {
-    std::string came;
+    std::optional<MongodbHello> hello;
     std::optional<Finding> problem;
 };
 
@@ -144,29 +90,30 @@ Finding ended(const Heard& heard, bool silent) {
 
 Task<Reply> ask(Stream& stream, Look at, std::string question) {
     Reply a;
+    std::string came;
     Task<Heard> saying = say(stream, at, std::move(question));
     const Heard said = co_await saying;
     if (said.reason != Reason::ok) {
         a.problem = ended(said, true);
         co_return a;
     }
-    while (a.came.size() < announced(a.came).value_or(a.came.size() + 1)) {
+    while (came.size() < mongodb_message_size(came).value_or(came.size() + 1)) {
         Task<Heard> reading = stream.read();
         const Heard more = co_await reading;
         if (more.reason != Reason::ok || more.text.empty()) {
-            a.problem = ended(more, a.came.empty());
+            a.problem = ended(more, came.empty());
             co_return a;
         }
         at.silence = Reason::timeout_body;
-        a.came += more.text;
-        const auto whole = announced(a.came);
+        came += more.text;
+        const auto whole = mongodb_message_size(came);
         if (whole == 0u) a.problem = not_understood("not the protocol of MongoDB");
         else if (whole > longest)
             a.problem = by_connection(Reason::oversize_body, "an answer of more than 64 KiB");
         if (a.problem) co_return a;
     }
-    if (a.came.size() != announced(a.came) || !document_in(a.came))
-        a.problem = not_understood("not an answer to hello");
+    a.hello = mongodb_hello_in(came);
+    if (!a.hello) a.problem = not_understood("not an answer to hello");
     co_return a;
 }
 
@@ -184,14 +131,14 @@ Task<Finding> look(const MongodbCheck& check, Look at) {
         co_return ended(nothing, true);
     }
     Stream& stream = *opened.stream;
-    Task<Reply> asking = ask(stream, at, hello(false));
+    Task<Reply> asking = ask(stream, at, mongodb_hello(false));
     Reply answer = co_await asking;
-    if (!answer.problem && document_in(answer.came)->number("code") == api_version_required) {
-        Task<Reply> again = ask(stream, at, hello(true));
+    if (!answer.problem && answer.hello->code == api_version_required) {
+        Task<Reply> again = ask(stream, at, mongodb_hello(true));
         answer = co_await again;
     }
     if (answer.problem) co_return std::move(*answer.problem);
-    Finding found = judge(*document_in(answer.came));
+    Finding found = judge(*answer.hello);
     found = beside_certificate(std::move(found), stream.certificate_ends(), check.tls_settings, at.loop());
     at.tools.closing.spawn(Stream::close(std::move(stream)));
     co_return found;

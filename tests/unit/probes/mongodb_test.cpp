@@ -1,6 +1,6 @@
 // The mongodb check against answers made after the documentation of hello (MongoDB 7.0).
 // tests/integration/mongodb.py asks servers.
-#include "probes/glue/bson.hpp"
+#include "probes/checks/mongodb_wire.hpp"
 #include "tests/unit/probes/once.hpp"
 
 using namespace fairway;
@@ -10,6 +10,10 @@ using namespace fairway::testing;
 namespace {
 
 std::string zero(const std::string& s) { return s + '\0'; }
+std::string written_u32(std::uint32_t n) {
+    return {static_cast<char>(n), static_cast<char>(n >> 8), static_cast<char>(n >> 16),
+            static_cast<char>(n >> 24)};
+}
 std::string le(std::uint64_t n) {
     return written_u32(static_cast<std::uint32_t>(n)) + written_u32(static_cast<std::uint32_t>(n >> 32));
 }
@@ -34,6 +38,12 @@ std::string message(const std::string& elements) {
     const std::string body = written_u32(0) + std::string(1, '\0') + document(elements);
     return written_u32(static_cast<std::uint32_t>(16 + body.size())) + written_u32(77) + written_u32(1) +
            written_u32(2013) + body;
+}
+
+/// What the check sends: the header has request id 1 and answers nothing.
+std::string request(const std::string& more) {
+    return message("\x10" + zero("hello") + written_u32(1) + text("$db", "admin") + more)
+        .replace(4, 8, le(1));
 }
 
 std::string last_write(std::uint64_t term, std::uint64_t ms) {
@@ -61,13 +71,7 @@ TEST_CASE("mongodb: what is asked is hello, to the database admin") {
     std::string asked;
     CHECK_SEEN(against(MongodbCheck{}, [&](Peer& p) { asked = p.read_some(), p.finish(); }), unknown,
                not_admitted);
-    REQUIRE(asked.size() > 21);
-    CHECK(read_u32(asked) == asked.size());
-    CHECK(read_u32(asked.substr(12)) == 2013);
-    const auto document = Bson::parse(std::string_view(asked).substr(21));
-    REQUIRE(document);
-    CHECK(document->number("hello") == 1);
-    CHECK(document->text("$db") == "admin");
+    CHECK(asked == request(""));
 }
 
 TEST_CASE("mongodb: a primary and a secondary, with term, last write and set") {
@@ -121,10 +125,7 @@ TEST_CASE("mongodb: who wants a version of the API named is asked again with it"
         p.ended();
     });
     CHECK_SEEN(o, pass, ok);
-    const auto document = Bson::parse(std::string_view(asked).substr(21));
-    REQUIRE(document);
-    CHECK(document->number("hello") == 1);
-    CHECK(document->text("apiVersion") == "1");
+    CHECK(asked == request(text("apiVersion", "1")));
 }
 
 TEST_CASE("peer faults: mongodb: the fault matrix") {
@@ -164,31 +165,28 @@ TEST_CASE("peer faults: mongodb: the fault matrix") {
                not_admitted); // it is believed, and then the server ends
 }
 
-TEST_CASE("bson: whatever bytes come, nothing outside of them is read") {
-    const std::string good =
-        document(flag("a", true) + text("b", "text") + inner("c", int64("d", 7)) + one("e"));
-    const auto touch = [](const std::string& bytes) {
-        const std::string exact(bytes); // on the heap, to its very size: the sanitizer watches its ends
-        const auto b = Bson::parse(exact);
-        if (!b) return;
-        for (const char* path : {"a", "b", "c.d", "e", "c", "c.d.x", "nothing"}) {
-            (void)b->flag(path), (void)b->number(path), (void)b->text(path), (void)b->object_id(path);
-        }
+TEST_CASE("mongodb: a reply is rejected if any part of it is malformed") {
+    REQUIRE(mongodb_hello_in(message(one("ok") + inner("a", flag("b", true)))));
+    CHECK_FALSE(mongodb_hello_in(message(one("ok") + "\x05garbage")));
+    CHECK_FALSE(mongodb_hello_in(message(one("ok") + inner("a", "\x12" + zero("b") + "1234"))));
+    CHECK_FALSE(mongodb_hello_in(message(one("ok") + "\x03" + zero("a") + written_u32(4))));
+    CHECK_FALSE(mongodb_hello_in(message(one("ok")) + '\0'));
+}
+
+TEST_CASE("mongodb: a checksum and fields of unused types are skipped") {
+    std::string reply = message("\x13" + zero("decimal") + le(1) + le(2) + one("ok")) + "crc!";
+    reply.replace(0, 4, written_u32(static_cast<std::uint32_t>(reply.size()))).replace(16, 4, written_u32(1));
+    CHECK(mongodb_hello_in(reply).value().ok);
+}
+
+TEST_CASE("mongodb: deep nesting is rejected before it can overflow the stack") {
+    const auto code_with_scope = [](const std::string& scope) {
+        const std::string value = written_u32(1) + '\0' + document(scope);
+        return "\x0f" + zero("") + written_u32(static_cast<std::uint32_t>(value.size() + 4)) + value;
     };
-    touch(good);
-    CHECK(Bson::parse(good)->number("c.d") == 7);
-    for (std::size_t n = 0; n < good.size(); ++n) {
-        touch(good.substr(0, n));
-        for (int value = 0; value < 256; ++value) {
-            std::string changed = good;
-            changed[n] = static_cast<char>(value);
-            touch(changed);
-        }
-        std::string cut = good.substr(0, n); // with a length that fits
-        if (n >= 5) {
-            cut.replace(0, 4, written_u32(static_cast<std::uint32_t>(n)));
-            cut.back() = '\0';
-            touch(cut);
-        }
-    }
+    std::string documents, scopes;
+    while (documents.size() < 65000) documents = inner("", documents);
+    while (scopes.size() < 65000) scopes = code_with_scope(scopes);
+    CHECK_FALSE(mongodb_hello_in(message(one("ok") + documents)));
+    CHECK_FALSE(mongodb_hello_in(message(one("ok") + scopes)));
 }
