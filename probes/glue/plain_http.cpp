@@ -1,30 +1,20 @@
 #include "probes/glue/plain_http.hpp"
 
 #include "probes/async/wait.hpp"
-#include "probes/glue/http1_parser.hpp"
+#include "probes/glue/http_response.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <mutex>
 #include <string_view>
-#include <strings.h>
 #include <sys/socket.h>
 
 namespace fairway::probes {
 
 namespace {
 
-constexpr std::size_t headers_limit = 64 * 1024; // bytes: a hundred times what servers send
-constexpr unsigned most_announced = 100;         // 1xx before the answer: servers send one or two
-constexpr std::size_t piece = 4096;              // bytes a read: nearly every answer in one
-
-bool same(std::string_view a, std::string_view b) {
-    return a.size() == b.size() && strncasecmp(a.data(), b.data(), a.size()) == 0;
-}
-
-// ---- asking
+constexpr std::size_t piece = 4096; // bytes a read: nearly every answer in one
 
 struct Url {
     std::string_view authority, path;
@@ -49,7 +39,7 @@ void add_headers(std::string& text, const HttpRequest& r, std::string_view host)
     const auto name = [](std::string_view header) { return header.substr(0, header.find(':')); };
     const auto given = [&](const std::string& u) {
         return std::any_of(r.headers.begin(), r.headers.end(),
-                           [&](auto& h) { return same(name(h), name(u)); });
+                           [&](auto& h) { return same_header(name(h), name(u)); });
     };
     for (const std::string& u : usual)
         if (!given(u)) text.append(u).append("\r\n");
@@ -79,134 +69,11 @@ std::string absolute(const std::string& location, const std::string& url) {
     return base + std::string(file.substr(0, file.rfind('/') + 1)) + location;
 }
 
-// ---- hearing
-
-/// What the parser finds of one answer; those before the final one (1xx) are passed over.
-struct Answering {
-    const HttpRequest& request;
-    Reason& silence;
-    HttpAnswer answer{};
-    http1::Parser parser{};
-    std::string header{}; // its name, as far as it has come
-    bool in_value = false;
-    std::size_t header_bytes = 0;
-    bool whole = false, lasting = false; // lasting: the connection may be asked again
-    bool spoke = false;
-    unsigned announced = 0; ///< answers 1xx so far
-
-    Answering(const HttpRequest& r, Reason& s);
-    Answering(const Answering&) = delete;
-    Answering& operator=(const Answering&) = delete;
-    bool take(const char* data, std::size_t n); ///< nothing: the end. False: there is no more to hear
-    void broken(Reason why, std::string text);
-};
-
-Answering& of(http1::Parser* p) { return *static_cast<Answering*>(p->data); }
-
-int on_status(http1::Parser* p, const char*, std::size_t) noexcept {
-    of(p).silence = Reason::timeout_body;
-    return 0;
-}
-
-bool fits(Answering& a, std::size_t n) { return (a.header_bytes += n) <= headers_limit; }
-
-int on_header_name(http1::Parser* p, const char* data, std::size_t n) noexcept {
-    Answering& a = of(p);
-    if (std::exchange(a.in_value, false)) a.header.clear();
-    a.header.append(data, n);
-    return fits(a, n) ? 0 : -1;
-}
-
-int on_header_value(http1::Parser* p, const char* data, std::size_t n) noexcept {
-    Answering& a = of(p);
-    a.in_value = true;
-    if (same(a.header, "location")) a.answer.location.append(data, n);
-    else if (same(a.header, "content-encoding")) a.answer.encoding.append(data, n);
-    else
-        for (const std::string& wanted : a.request.keep)
-            if (same(a.header, wanted)) a.answer.kept[wanted].append(data, n);
-    return fits(a, n) ? 0 : -1;
-}
-
-int on_head(http1::Parser* p) noexcept {
-    Answering& a = of(p);
-    if (p->http_major != 1) return -1;
-    const int status = p->status_code;
-    if (status < 200 && status != 101) {
-        a.answer.location.clear();
-        a.answer.encoding.clear();
-        a.answer.kept.clear();
-        return ++a.announced > most_announced ? -1 : 0;
-    }
-    a.answer.status = status;
-    const Reason verdict = a.request.judge(status);
-    a.silence = verdict == Reason::ok ? Reason::timeout_body : verdict;
-    return a.request.method == "HEAD" ? 1 : 0; // 1: no body comes, whatever its length is said to be
-}
-
-int on_body(http1::Parser* p, const char* data, std::size_t n) noexcept {
-    Answering& a = of(p);
-    const std::size_t room = a.request.body_limit - a.answer.body.size();
-    a.answer.body.append(data, std::min(n, room));
-    a.answer.cut = n > room;
-    return a.answer.cut ? -1 : 0;
-}
-
-int on_whole(http1::Parser* p) noexcept {
-    Answering& a = of(p);
-    if (a.answer.status == 0) return 0;
-    a.whole = true;
-    a.lasting = http1::lasting(p);
-    return http1::stop(p);
-}
-
-const http1::Settings& callbacks() {
-    static const http1::Settings s = [] {
-        http1::Settings all = http1::no_callbacks();
-        all.on_status = &on_status;
-        all.on_header_field = &on_header_name;
-        all.on_header_value = &on_header_value;
-        all.on_headers_complete = &on_head;
-        all.on_body = &on_body;
-        all.on_message_complete = &on_whole;
-        return all;
-    }();
-    return s;
-}
-
-Answering::Answering(const HttpRequest& r, Reason& s) : request(r), silence(s) {
-    http1::begin(parser, callbacks(), this);
-}
-
-void Answering::broken(Reason why, std::string text) {
-    answer.reason = why;
-    answer.detail = std::move(text);
-}
-
-bool Answering::take(const char* data, std::size_t n) {
-    spoke |= n > 0;
-    const http1::Fed fed = http1::feed(parser, callbacks(), data, n);
-    if (whole || answer.cut) {
-        lasting &= whole && fed.used == n;
-        return false;
-    }
-    using Error = http1::Fed::Error;
-    if (header_bytes > headers_limit || fed.error == Error::too_large)
-        broken(Reason::oversize_body, "more than 64 KiB of headers");
-    else if (fed.error == Error::cut_short || (fed.error == Error::none && n == 0))
-        broken(Reason::closed, spoke ? "ended in the middle of its answer" : "ended without an answer");
-    else if (announced > most_announced)
-        broken(Reason::oversize_body, "more than 100 answers 1xx, and no other");
-    else if (fed.error == Error::wrong) broken(Reason::bad_response, std::string("no HTTP/1: ") + fed.why);
-    return answer.reason == Reason::ok;
-}
-
-/// The same for what went wrong with the connection.
-void fail(Answering& a, int error) {
+void fail(HttpResponseReader& a, int error) {
     a.broken(reason_of_errno(error, a.request.address), std::strerror(error));
 }
 
-Task<bool> send_all(Loop& loop, int fd, Answering& a) {
+Task<bool> send_all(Loop& loop, int fd, HttpResponseReader& a) {
     const std::string text = text_of(a.request);
     for (std::size_t done = 0; done < text.size();) {
         const ssize_t n = send(fd, text.data() + done, text.size() - done, MSG_NOSIGNAL);
@@ -220,7 +87,7 @@ Task<bool> send_all(Loop& loop, int fd, Answering& a) {
     co_return true;
 }
 
-Task<void> exchange(Loop& loop, int fd, Answering& a) {
+Task<void> exchange(Loop& loop, int fd, HttpResponseReader& a) {
     Task<bool> sending = send_all(loop, fd, a);
     const bool sent = co_await sending;
     std::array<char, piece> buffer;
@@ -248,7 +115,7 @@ Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence)
     }
     if (Descriptor kept = request.reuse && !request.fresh ? take(request.address) : Descriptor()) {
         silence = Reason::timeout_first_byte;
-        Answering again(request, silence);
+        HttpResponseReader again(request, silence);
         Task<void> asking = exchange(loop_, kept.fd(), again);
         co_await asking;
         if (again.lasting) keep(request.address, std::move(kept));
@@ -264,7 +131,7 @@ Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence)
         co_return none;
     }
     silence = Reason::timeout_first_byte;
-    Answering answering(request, silence);
+    HttpResponseReader answering(request, silence);
     Task<void> asking = exchange(loop_, c.socket.fd(), answering);
     co_await asking;
     if (request.reuse && answering.lasting) keep(request.address, std::move(c.socket));

@@ -177,3 +177,13 @@ TEST_CASE("http and https take the same answers, and refuse the same") {
         if (!row.taken) CHECK(by_http.outcome == Outcome::fail); // never a fault of ours
     }
 }
+
+TEST_CASE("plain http: a response without a final status does not pass, however long its body is") {
+    const HttpCheck check;
+    const std::string body(2 << 20, 'a');
+    for (const char* head :
+         {"HTTP/1.1 20\r\n\r\n", "HTTP/1.1 100 Continue\r\nContent-Length: 2097152\r\n\r\n"}) {
+        CAPTURE(head);
+        CHECK(against(check, answers(head + body)).outcome != Outcome::pass);
+    }
+}
