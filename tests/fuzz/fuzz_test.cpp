@@ -1,5 +1,6 @@
 // The fuzzers' harnesses on any compiler: their corpora, and mutations of their seeds. The longer run is
 // libFuzzer's.
+#include "tests/fuzz/parsers.hpp"
 #include "tests/fuzz/tcp_stream.hpp"
 #include "tests/fuzz/zone_text.hpp"
 
@@ -72,4 +73,34 @@ TEST_CASE("any octets on a TCP connection: whole answers to whole queries, and a
         answers += check_tcp_stream(stream);
     }
     CHECK(answers > 500); // most streams begin with a good query
+}
+
+TEST_CASE("protocol parsers accept their seeds, and survive mutations of them") {
+    using namespace fairway::fuzz;
+    const std::pair<std::string, std::size_t (*)(std::string_view)> harnesses[] = {
+        {"cassandra", check_cassandra}, {"http", check_http},   {"kafka", check_kafka},
+        {"mongodb", check_mongodb},     {"mysql", check_mysql}, {"node", check_node},
+        {"proxy", check_proxy},         {"resp", check_resp}};
+    for (const auto& [name, check] : harnesses) {
+        for (const auto& entry : std::filesystem::directory_iterator(FUZZ_CORPUS "/" + name)) {
+            const std::filesystem::path& file = entry.path();
+            CAPTURE(file);
+            std::ifstream in(file, std::ios::binary);
+            const std::string seed{std::istreambuf_iterator<char>(in), {}};
+            const bool rejected = check(seed) == 0;
+            CHECK(rejected == file.filename().string().starts_with("invalid-"));
+            std::mt19937_64 rng(20261120);
+            for (int i = 0; i < 100; ++i) {
+                std::string input = seed;
+                for (std::size_t n = 1 + rng() % 3; n; --n) mutate(input, rng);
+                check(input);
+            }
+        }
+    }
+}
+
+TEST_CASE("deeply nested JSON in a node message does not overflow the stack") {
+    // Votes with eight empty lists, no announcement, and one document of 2^19 bytes, which is skipped.
+    const std::string votes = "\x03" + std::string(10, '\0') + "\x01\x80\x80\x20";
+    CHECK(fairway::fuzz::check_node(votes + std::string(1 << 18, '[') + std::string(1 << 18, ']')) == 1);
 }

@@ -1,8 +1,25 @@
 # The harnesses run with every compiler; with clang they are libFuzzer targets, too: ninja fuzz (best with
 # -Db_sanitize=address,undefined), then BUILD/tests/fuzz/query_fuzz -runs=1000000 tests/fuzz/corpus/query
-test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_text.cpp',
+
+# For each protocol of parsers.hpp: the parser's sources. Its seeds are in corpus/NAME, and are valid unless named invalid-*.
+parsers = {
+  'cassandra': ['probes/checks/cassandra_wire.cpp'],
+  'http': ['probes/glue/http_response.cpp', 'probes/glue/encoding.cpp'],
+  'kafka': ['probes/checks/kafka_wire.cpp'],
+  'mongodb': ['probes/checks/mongodb_wire.cpp'],
+  'mysql': ['probes/checks/mysql_wire.cpp', 'probes/checks/gtid.cpp', 'probes/glue/digest.cpp'],
+  'node': ['daemon/cluster/messages.cpp', 'daemon/json/records.cpp', 'daemon/json/shared_records.cpp'],
+  'proxy': ['dns/introduction.cpp'],
+  'resp': ['probes/checks/resp.cpp'],
+}
+harnesses = []
+foreach name, sources : parsers
+  harnesses += name + '_input.cpp'
+endforeach
+
+test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_text.cpp', harnesses,
   cpp_args: '-DFUZZ_CORPUS="' + meson.current_source_dir() / 'corpus' + '"',
-  dependencies: [unit_dep, config_load_dep, dns_oracle_dep]),
+  dependencies: [unit_dep, config_load_dep, dns_oracle_dep, controller_dep, probes_dep, http1_parser]),
   suite: 'unit', protocol: 'exitcode', timeout: 600)
 
 if cpp.get_id() == 'clang'
@@ -16,6 +33,16 @@ if cpp.get_id() == 'clang'
     fuzzers += executable(name + '_fuzz', name + '_fuzz.cpp', sources, '../unit/dns/oracle.cpp', dns_sources,
       cpp_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer', build_by_default: false,
       dependencies: [config_load_dep, threads_dep, uv_dep, ldns_dep])
+  endforeach
+  foreach name, sources : parsers
+    paths = []
+    foreach source : sources
+      paths += meson.project_source_root() / source
+    endforeach
+    fuzzers += executable(name + '_fuzz', 'parser_fuzz.cpp', name + '_input.cpp', paths,
+      cpp_args: ['-fsanitize=fuzzer', '-DFUZZ_HARNESS=check_' + name], link_args: '-fsanitize=fuzzer', build_by_default: false,
+      dependencies: [json_dep, http1_parser, dependency('libbson-1.0', include_type: 'system'), dependency('libbrotlidec'),
+        dependency('libcrypto'), dependency('zlib')])
   endforeach
   alias_target('fuzz', fuzzers)
 endif
