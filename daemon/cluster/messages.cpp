@@ -319,7 +319,9 @@ void write_clock(Writer& w, WallTime t) {
     w.fixed(static_cast<std::uint64_t>(t.time_since_epoch() / std::chrono::milliseconds(1)), 8);
 }
 WallTime read_clock(Reader& r) {
-    return WallTime(std::chrono::milliseconds(static_cast<std::int64_t>(r.fixed(8))));
+    constexpr std::int64_t latest = 7'258'118'400'000; // the year 2200: an offset must fit a Duration
+    const auto ms = static_cast<std::int64_t>(r.fixed(8));
+    return WallTime(std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, latest)));
 }
 
 // ---- what follows the votes since format 2. Older nodes pass over it, and do not send it.

@@ -1,6 +1,7 @@
 #include "daemon/cluster/peers.hpp"
 
 #include "config/counted.hpp"
+#include "config/fingerprint.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -20,16 +21,10 @@ constexpr std::uint64_t lists_differ_for = 60;
 /// A clock that is further off is wrong: certificates and hold windows go by it.
 constexpr Duration clocks_may_differ = 60s;
 
-std::uint64_t fingerprint(std::uint64_t h, std::string_view text) {
-    for (const unsigned char c : text) h = (h ^ c) * 1099511628211ULL;
-    return (h ^ 0xFF) * 1099511628211ULL; // texts do not run into each other
-}
-constexpr std::uint64_t basis = 14695981039346656037ULL;
-
 std::uint64_t digest(const std::vector<std::uint64_t>& names) {
-    std::uint64_t h = basis;
-    for (const std::uint64_t n : names) h = (h ^ n) * 1099511628211ULL;
-    return h;
+    Fnv64 hash;
+    for (const std::uint64_t n : names) hash.mix(n);
+    return hash.value;
 }
 
 /// Which datacenters are answered, in which order, or why nobody is. Addresses, weights and TTLs are left
@@ -37,11 +32,11 @@ std::uint64_t digest(const std::vector<std::uint64_t>& names) {
 std::uint32_t answer_of(const Engine& engine, ServiceIndex s) {
     const Model& model = engine.model();
     const AnswerPlan& plan = engine.plan(s);
-    std::uint64_t h = fingerprint(basis, std::to_string(static_cast<int>(plan.kind)));
+    TextHash hash;
+    hash.add(std::to_string(static_cast<int>(plan.kind)));
     for (const Choice& c : plan.choices)
-        h = fingerprint(
-            h, c.endpoint == no_endpoint ? "-" : model.datacenter_of(model.services[s], c.endpoint).name);
-    return static_cast<std::uint32_t>(h ^ (h >> 32));
+        hash.add(c.endpoint == no_endpoint ? "-" : model.datacenter_of(model.services[s], c.endpoint).name);
+    return static_cast<std::uint32_t>(hash.value() ^ (hash.value() >> 32));
 }
 
 /// Sorts the members by name. Two that differ only in what a name leaves out, such as the interval, get a
@@ -330,13 +325,13 @@ void Peers::beat() {
     const Now now = loop_.now();
     const Engine& engine = callbacks_.engine();
     answers_.clear();
-    std::uint64_t all = basis;
+    Fnv64 all;
     for (ServiceIndex s = 0; s < engine.model().services.size(); ++s)
-        answers_.push_back({fingerprint(basis, engine.model().services[s].title()), answer_of(engine, s)});
+        answers_.push_back(
+            {TextHash().add(engine.model().services[s].title()).value(), answer_of(engine, s)});
     std::ranges::sort(answers_, {}, &ServiceAnswers::One::service);
-    for (const auto& one : answers_)
-        all = ((all ^ one.service) * 1099511628211ULL ^ one.answer) * 1099511628211ULL;
-    answers_digest_ = all;
+    for (const auto& one : answers_) all.mix(one.service).mix(one.answer);
+    answers_digest_ = all.value;
     const Heartbeat mine = own_heartbeat();
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         Peer& peer = peers_[n];
@@ -393,7 +388,7 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
     const Model& model = callbacks_.engine().model();
     std::vector<std::string> others;
     for (const Service& s : model.services) {
-        const std::uint64_t name = fingerprint(basis, s.title());
+        const std::uint64_t name = TextHash().add(s.title()).value();
         const auto find = [&](const std::vector<ServiceAnswers::One>& all) -> std::optional<std::uint32_t> {
             const auto at = std::ranges::lower_bound(all, name, {}, &ServiceAnswers::One::service);
             return at != all.end() && at->service == name ? std::optional(at->answer) : std::nullopt;

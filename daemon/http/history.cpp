@@ -99,7 +99,7 @@ JournalQuery read_query(Parameters& p, WallTime now) {
 }
 
 Json parsed(const std::string& text) {
-    Json j = Json::parse(text, nullptr, false);
+    Json j = parse_json(text);
     return j.is_discarded() ? Json(nullptr) : j;
 }
 

@@ -1,6 +1,6 @@
 #include "daemon/http/server.hpp"
 
-#include "config/load/base64.hpp"
+#include "config/encoding.hpp"
 
 #include <arpa/inet.h>
 #include <microhttpd.h>
@@ -89,7 +89,7 @@ std::string credentials(MHD_Connection* connection, std::string_view scheme) {
 }
 
 std::string password_of(MHD_Connection* connection) {
-    const std::string user = load::from_base64(credentials(connection, "Basic ")).value_or("");
+    const std::string user = base64_decode(credentials(connection, "Basic ")).value_or("");
     const std::size_t colon = user.find(':');
     return colon == user.npos ? "" : user.substr(colon + 1);
 }

@@ -113,7 +113,7 @@ policies::Report for_strangers(const policies::Report& report) {
 }
 
 std::string json_for_strangers(const std::string& json) {
-    Json j = Json::parse(json, nullptr, false);
+    Json j = parse_json(json);
     if (j.is_discarded()) return "null";
     cut_texts(j);
     return parts::dump(j);

@@ -1,6 +1,7 @@
 #include "daemon/json/etcd_words.hpp"
 
-#include <nlohmann/json.hpp>
+#include "config/encoding.hpp"
+#include "config/json/parse.hpp"
 
 #include <array>
 #include <charconv>
@@ -10,34 +11,6 @@ namespace fairway::daemon::etcd {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-std::string base64(std::string_view octets) { // RFC 4648 section 4
-    std::string text;
-    for (std::size_t i = 0; i < octets.size(); i += 3) {
-        std::uint32_t three = 0;
-        const std::size_t have = std::min<std::size_t>(octets.size() - i, 3);
-        for (std::size_t k = 0; k < 3; ++k)
-            three = three << 8 | (k < have ? static_cast<unsigned char>(octets[i + k]) : 0);
-        for (std::size_t k = 0; k < 4; ++k) text += k <= have ? digits[three >> (18 - 6 * k) & 63] : '=';
-    }
-    return text;
-}
-
-std::string octets(std::string_view base64) {
-    std::string out;
-    std::uint32_t held = 0;
-    int bits = 0;
-    for (const char c : base64) {
-        const auto digit = digits.find(c);
-        if (digit == digits.npos) break; // the padding, or what is no base64
-        held = held << 6 | static_cast<std::uint32_t>(digit);
-        if ((bits += 6) < 8) continue;
-        out += static_cast<char>(held >> (bits -= 8));
-    }
-    return out;
-}
 
 std::uint64_t number(const Json& j, const char* field) {
     const auto found = j.find(field);
@@ -64,7 +37,7 @@ std::string behind(std::string_view prefix) {
 } // namespace
 
 std::string range(std::string_view prefix, std::uint64_t after) {
-    Json ask{{"key", base64(prefix)}, {"range_end", base64(behind(prefix))}};
+    Json ask{{"key", base64_encode(prefix)}, {"range_end", base64_encode(behind(prefix))}};
     if (after != 0) ask["min_mod_revision"] = std::to_string(after + 1);
     return ask.dump();
 }
@@ -72,20 +45,20 @@ std::string range(std::string_view prefix, std::uint64_t after) {
 std::string transaction(const std::vector<Put>& all) {
     Json compare = Json::array(), success = Json::array();
     for (const Put& p : all) {
-        const std::string key = base64(p.key);
+        const std::string key = base64_encode(p.key);
         compare.push_back({{"key", key}, {"target", "MOD"}, {"mod_revision", std::to_string(p.stood)}});
         if (p.value.empty()) success.push_back({{"request_delete_range", {{"key", key}}}});
-        else success.push_back({{"request_put", {{"key", key}, {"value", base64(p.value)}}}});
+        else success.push_back({{"request_put", {{"key", key}, {"value", base64_encode(p.value)}}}});
     }
     return Json{{"compare", compare}, {"success", success}}.dump();
 }
 
 std::string watch(std::string_view prefix) {
-    return Json{{"create_request", {{"key", base64(prefix)}, {"range_end", base64(behind(prefix))}}}}.dump();
+    return Json{{"create_request", {{"key", base64_encode(prefix)}, {"range_end", base64_encode(behind(prefix))}}}}.dump();
 }
 
 bool watch_goes_on(std::string_view json) {
-    const Json line = Json::parse(json, nullptr, false);
+    const Json line = parse_json(json);
     const auto result = line.find("result");
     return result != line.end() && !result->contains("canceled");
 }
@@ -95,7 +68,7 @@ std::string login(std::string_view user, std::string_view password) {
 }
 
 Reply reply(std::string_view json) {
-    const Json j = Json::parse(json, nullptr, false);
+    const Json j = parse_json(json);
     Reply r;
     if (!j.is_object()) return r;
     const auto header = j.find("header");
@@ -109,17 +82,18 @@ Reply reply(std::string_view json) {
     if (all != j.end() && all->is_array())
         for (const Json& one : *all)
             r.all.push_back(
-                {octets(text(one, "key")), octets(text(one, "value")), number(one, "mod_revision")});
+                {base64_decode(text(one, "key")).value_or(""), base64_decode(text(one, "value")).value_or(""),
+                 number(one, "mod_revision")});
     return r;
 }
 
 std::string token(std::string_view json) {
-    const Json j = Json::parse(json, nullptr, false);
+    const Json j = parse_json(json);
     return j.is_object() ? text(j, "token") : "";
 }
 
 std::string problem(std::string_view json) {
-    const Json j = Json::parse(json, nullptr, false);
+    const Json j = parse_json(json);
     if (!j.is_object()) return "";
     const std::string error = text(j, "error");
     return error.empty() ? text(j, "message") : error;

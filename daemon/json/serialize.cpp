@@ -301,7 +301,7 @@ std::string to_json(const std::vector<Incident>& incidents, std::size_t most, No
 }
 
 std::string to_json(const Explained& e) {
-    Json j = Json::parse(to_json(e.decision));
+    Json j = parse_json(to_json(e.decision));
     j["type"] = e.type;
     j["wire"] = {{"rcode", e.wire.rcode},
                  {"authoritative", e.wire.authoritative},

@@ -11,15 +11,17 @@ using parts::Json;
 namespace {
 
 std::string over(std::string_view before, const Json& fields) {
-    Json all = Json::parse(before, nullptr, false);
+    Json all = parse_json(before);
     if (!all.is_object()) all = Json::object();
     all.update(fields);
     return parts::dump(all);
 }
 
 template<class T, class F> std::optional<T> read(std::string_view text, F f) {
+    const Json j = parse_json(text);
+    if (j.is_discarded()) return std::nullopt;
     try {
-        return f(Json::parse(text));
+        return f(j);
     } catch (const Json::exception&) { return std::nullopt; }
 }
 
@@ -30,7 +32,7 @@ std::string marks_of(const SharedClaim& c) {
 } // namespace
 
 std::string shared_json(const Override& o, std::string_view before) {
-    return over(before, Json::parse(to_json(o)));
+    return over(before, parse_json(to_json(o)));
 }
 
 std::string shared_json(const SharedLatch& l, std::string_view before) {
