@@ -4,58 +4,103 @@
 #include "daemon/base/clock.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/serialize.hpp"
+#include "probes/async/wait.hpp"
 
-#include <condition_variable>
 #include <deque>
-#include <thread>
 
 namespace fairway::daemon {
 
-/// A target and its thread. A derived class starts its thread last, and ends it before anything else goes.
-class Alerts::Post {
-  public:
-    Post(const char* via, const AlertTarget& target, const Log& log) : courier_(via, target, log) {}
-    virtual ~Post() = default;
-    virtual void happened(std::uint64_t id, const std::shared_ptr<const std::string>& transition) = 0;
-    void leave() { thread_.request_stop(); }
-    bool left() const { return left_; }
-    NotificationCounts counts() const { return courier_.counts(); }
+using ReportPtr = std::shared_ptr<const policies::Report>;
 
-  protected:
-    void start(std::function<void(const std::stop_token&)> run) {
-        thread_ = std::jthread([this, run = std::move(run)](const std::stop_token& stop) {
-            run(stop);
-            left_ = true;
-        });
+/// What a sender shares with its owner.
+struct Alerts::Target {
+    Target(const char* kind, const AlertTarget& target, const Alerts& owner)
+        : via(kind), settings(target), reports(owner.reports_), log(owner.log_) {
+        const auto begin = target.url.find("://") + 3;
+        host = target.url.substr(begin, target.url.find_first_of("/?#", begin) - begin);
     }
-    void end() { thread_ = {}; }
-
-    Courier courier_;
-    std::mutex mutex_;
-    std::condition_variable_any work_;
-
-  private:
-    std::atomic<bool> left_ = false;
-    std::jthread thread_;
+    const std::string via;
+    std::string host; ///< the only part of the URL that is shown, since the rest may be a secret
+    const AlertTarget settings;
+    NewestReport& reports; ///< used in the control thread only
+    const Log& log;
+    std::atomic<std::uint64_t> sent = 0, failed = 0, dropped = 0;
 };
 
-/// Tells the alarms of the newest report when something has happened, and all of them again at an interval.
-class Alerts::AlertmanagerPost : public Post {
-  public:
-    AlertmanagerPost(const AlertTarget& target, const Log& log, NewestReport& reports, std::string node,
-                     Duration repeat)
-        : Post("alertmanager", target, log), reports_(reports), ledger_(std::move(node)), repeat_(repeat) {
-        start([this](const std::stop_token& stop) { run(stop); });
-    }
-    ~AlertmanagerPost() override { end(); }
+/// The part that both kinds of targets have in common: requests, counters, log messages and reports.
+class Alerts::Sender {
+  protected:
+    enum class Result { accepted, rejected, failed };
+    static constexpr client::Backoff backoff{1s, 60s};
 
-    void happened(std::uint64_t, const std::shared_ptr<const std::string>&) override {
-        {
-            const std::lock_guard hold(mutex_);
-            news_ = true;
-        }
-        work_.notify_one();
+    Sender(const client::Context& context, std::shared_ptr<Target> target)
+        : context_(context), session_(context), target_(std::move(target)) {}
+
+    client::Request post(const std::string& path, std::string body) const {
+        std::string url = target_->settings.url;
+        if (!path.empty() && url.ends_with('/')) url.pop_back();
+        return {.url = url + path,
+                .body = std::move(body),
+                .headers = {"Content-Type: application/json"},
+                .trust = {.ca = {.file = target_->settings.ca_file}},
+                .token_file = target_->settings.token_file,
+                .proxy_from_environment = true,
+                .reuse_connection = true,
+                .timeout = 5s};
     }
+
+    /// Counts an attempt, and logs the first failure and the recovery.
+    Result record(const client::Response& response) {
+        const std::string why = response.failure();
+        if (why.empty()) {
+            ++target_->sent;
+            if (rejected_ || failures_ > 0) log(policies::Severity::info, "notifications-sent");
+            rejected_ = false;
+            failures_ = 0;
+            return Result::accepted;
+        }
+        ++target_->failed;
+        // These statuses concern the message: it would be rejected again, but the next one may be accepted.
+        const bool rejected = response.status == 400 || response.status == 413 || response.status == 422;
+        if (rejected ? !std::exchange(rejected_, true) : failures_ == 0)
+            log(policies::Severity::warning, "notifications-fail", {{"why", why}});
+        failures_ = rejected ? 0 : failures_ + 1;
+        return rejected ? Result::rejected : Result::failed;
+    }
+
+    void log(policies::Severity severity, std::string_view id, std::vector<LogField> fields = {}) const {
+        fields.insert(fields.begin(), {{"via", target_->via}, {"host", target_->host}});
+        target_->log.write(severity, id, fields);
+    }
+
+    /// Updates `report_`, unless the control thread is too busy to respond.
+    Task<void> update_report() {
+        Completion<ReportPtr> newest(context_.loop);
+        context_.reply([target = target_, set = newest.setter()] { set(target->reports.here()); });
+        const auto limit = context_.loop.after(NewestReport::patience, [&] { newest.setter()(report_); });
+        report_ = co_await newest;
+    }
+
+    const client::Context context_;
+    client::Session session_;
+    const std::shared_ptr<Target> target_;
+    ReportPtr report_;      ///< null until the control thread has responded
+    unsigned failures_ = 0; ///< consecutive attempts that failed without a rejection
+
+  private:
+    bool rejected_ = false; ///< a message was rejected since the last one that was accepted
+};
+
+/// Sends the alarms of the newest report when something has happened, and all of them again at an interval.
+class Alerts::Alertmanager : Sender {
+  public:
+    Alertmanager(const client::Context& context, std::shared_ptr<Target> target, std::string node,
+                 Duration repeat)
+        : Sender(context, std::move(target)), ledger_(std::move(node)), repeat_(repeat) {
+        task_.start();
+    }
+
+    void happened() { news_.ring(); }
 
   private:
     /// An Alertmanager that hears nothing more of us lets an alarm go after as many intervals, as it does
@@ -64,65 +109,62 @@ class Alerts::AlertmanagerPost : public Post {
     /// News that come together go together; a report is good for so long anyway.
     static constexpr auto gather = 200ms;
 
-    void run(const std::stop_token& stop) {
-        while (!stop.stop_requested()) { wait(stop, tell(stop) ? repeat_ : courier_.pause()); }
+    Task<void> run() {
+        for (Loop& loop = context_.loop;;) {
+            news_.clear();
+            Task<bool> sending = send_alarms();
+            const bool sent = co_await sending;
+            if (sent) co_await news_.until(loop.now().mono + repeat_ - gather);
+            const Duration pause = sent ? gather : backoff.after(failures_);
+            co_await sleep(loop, pause);
+        }
     }
 
-    /// Until something happens, or `longest` has passed; after a failure news wait, too.
-    void wait(const std::stop_token& stop, Duration longest) {
-        std::unique_lock hold(mutex_);
-        const bool failing = courier_.pause() > Duration::zero();
-        work_.wait_for(hold, stop, longest, [&] { return news_ && !failing; });
-        if (news_ && !failing) work_.wait_for(hold, stop, gather, [] { return false; });
-        news_ = false;
-    }
-
-    bool tell(const std::stop_token& stop) {
-        const auto latest = reports_.latest();
-        if (!latest.report) return true;
-        ledger_.update(with_incidents(*latest.report), latest.report->at);
+    Task<bool> send_alarms() {
+        co_await update_report();
+        if (!report_) co_return true;
+        ledger_.update(with_incidents(*report_), report_->at);
         // Of a message that is refused Alertmanager has taken all alarms that are valid (api/v2,
         // postAlertsHandler).
-        for (const auto& body : ledger_.messages(clock_now(), intervals_until_over * repeat_))
-            if (courier_.send("/api/v2/alerts", body, "", stop) == Courier::Sent::failed) return false;
+        for (std::string& body : ledger_.messages(clock_now(), intervals_until_over * repeat_)) {
+            Task<client::Response> sending = session_.perform(post("/api/v2/alerts", std::move(body)));
+            const client::Response response = co_await sending;
+            if (record(response) == Result::failed) co_return false;
+        }
         ledger_.heard();
-        return true;
+        co_return true;
     }
 
-    NewestReport& reports_;
     AlarmLedger ledger_;
     const Duration repeat_;
-    bool news_ = false; ///< under the mutex
+    fairway::Alarm news_{context_.loop};
+    Task<void> task_ = run();
 };
 
 /// Sends each transition once: in order, many at a time where many wait. What cannot be sent is tried again,
 /// and given up in the end.
-class Alerts::WebhookPost : public Post {
+class Alerts::Webhook : Sender {
   public:
-    WebhookPost(const AlertTarget& target, const Log& log, NewestReport& reports, std::string node)
-        : Post("webhook", target, log), reports_(reports), node_(std::move(node)) {
-        start([this](const std::stop_token& stop) { run(stop); });
-    }
-    ~WebhookPost() override { end(); }
+    Webhook(const client::Context& context, std::shared_ptr<Target> target, std::string node)
+        : Sender(context, std::move(target)), node_(std::move(node)) {}
 
-    void happened(std::uint64_t id, const std::shared_ptr<const std::string>& transition) override {
-        {
-            const std::lock_guard hold(mutex_);
-            waiting_.push_back({id, transition});
-            if (waiting_.size() > most) {
-                waiting_.pop_front();
-                ++lost_;
-            }
+    void happened(std::uint64_t id, std::shared_ptr<const std::string> transition) {
+        waiting_.push_back({id, std::move(transition)});
+        if (waiting_.size() > most) {
+            waiting_.pop_front();
+            ++lost_;
         }
-        work_.notify_one();
+        if (task_.valid() && !task_.done()) return;
+        task_ = send_waiting();
+        task_.start();
     }
 
   private:
     /// Transitions that may wait: the loss of a site of 2,000 services; they are shared with whoever else is
     /// told.
     static constexpr std::size_t most = 10'000;
-    static constexpr std::size_t batch = 100; ///< some 100 KB a message
-    static constexpr unsigned attempts = 8;   ///< with their pauses: two minutes
+    static constexpr std::size_t batch = 100;       ///< some 100 KB a message
+    static constexpr unsigned attempts = 8;         ///< with their pauses: two minutes
     static constexpr unsigned attempts_refused = 2; ///< of what was read: those behind it wait
 
     struct Waiting {
@@ -130,85 +172,80 @@ class Alerts::WebhookPost : public Post {
         std::shared_ptr<const std::string> transition;
     };
 
-    void run(const std::stop_token& stop) {
-        while (!stop.stop_requested()) {
-            const auto now = next(stop);
-            if (!now.empty() && !deliver(now, stop) && !stop.stop_requested()) courier_.dropped(now.size());
+    Task<void> send_waiting() {
+        while (!waiting_.empty()) {
+            if (lost_ > 0) drop(std::exchange(lost_, 0));
+            std::vector<Waiting> some;
+            for (; !waiting_.empty() && some.size() < batch; waiting_.pop_front())
+                some.push_back(std::move(waiting_.front()));
+            co_await update_report();
+            Task<client::Response> sending = session_.perform(message(some));
+            const client::Response response = co_await sending;
+            if (!response.failure().empty()) drop(some.size());
         }
+        report_.reset();
     }
 
-    std::vector<Waiting> next(const std::stop_token& stop) {
-        std::unique_lock hold(mutex_);
-        work_.wait(hold, stop, [&] { return !waiting_.empty(); });
-        if (const auto lost = std::exchange(lost_, 0)) courier_.dropped(lost);
-        std::vector<Waiting> some;
-        for (; !waiting_.empty() && some.size() < batch; waiting_.pop_front())
-            some.push_back(std::move(waiting_.front()));
-        return some;
-    }
-
-    bool deliver(const std::vector<Waiting>& some, const std::stop_token& stop) {
-        std::string body =
-            R"({"node":)" + parts::dump(node_) + R"(,"incidents":)" + incidents() + R"(,"transitions":[)";
+    client::Request message(const std::vector<Waiting>& some) {
+        constexpr std::size_t most_incidents = 20;
+        std::string body = R"({"node":)" + parts::dump(node_) + R"(,"incidents":)" +
+                           (report_ ? to_json(report_->incidents, most_incidents, report_->at) : "[]") +
+                           R"(,"transitions":[)";
         for (const auto& w : some) body += (&w == &some.front() ? "" : ",") + *w.transition;
-        body += "]}";
-        const std::string key =
-            node_ + "-" + std::to_string(some.front().id) + "-" + std::to_string(some.back().id);
-        for (unsigned attempt = 1;; ++attempt) {
-            const auto sent = courier_.send("", body, key, stop);
-            if (sent == Courier::Sent::taken) return true;
-            const bool refused = sent == Courier::Sent::refused;
-            if (attempt >= (refused ? attempts_refused : attempts) || stop.stop_requested()) return false;
-            std::unique_lock hold(mutex_);
-            work_.wait_for(hold, stop, std::max(courier_.pause(), Courier::first_pause),
-                           [] { return false; });
-        }
+        client::Request request = post("", body + "]}");
+        request.headers.push_back("Idempotency-Key: \"" + node_ + "-" + std::to_string(some.front().id) +
+                                  "-" + std::to_string(some.back().id) + "\"");
+        // The pauses continue where those of a dropped message ended.
+        request.backoff = {backoff.after(failures_ + 1), backoff.longest};
+        request.retry = [this, made = 0U](const client::Response& response) mutable {
+            const Result result = record(response);
+            return result != Result::accepted &&
+                   ++made < (result == Result::rejected ? attempts_refused : attempts);
+        };
+        return request;
     }
 
-    /// What is wrong now, by its cause: what a person wants to read of a hundred transitions.
-    std::string incidents() const {
-        constexpr std::size_t enough = 20;
-        const auto latest = reports_.latest();
-        return latest.report ? to_json(latest.report->incidents, enough, latest.report->at) : "[]";
+    void drop(std::size_t count) {
+        target_->dropped += count;
+        log(policies::Severity::warning, "notifications-dropped", {{"messages", std::to_string(count)}});
     }
 
-    NewestReport& reports_;
     const std::string node_;
-    std::deque<Waiting> waiting_; ///< under the mutex
-    std::size_t lost_ = 0;        ///< under the mutex: that found no room
+    std::deque<Waiting> waiting_;
+    std::size_t lost_ = 0; ///< transitions that found no room
+    Task<void> task_;
 };
 
-Alerts::Alerts(NewestReport& reports, const Log& log) : reports_(reports), log_(log) {}
-
-Alerts::~Alerts() {
-    for (const auto& p : posts_) p->leave(); // all at once: each may need a moment
-}
+Alerts::Alerts(client::Client& client, NewestReport& reports, const Log& log)
+    : client_(client), reports_(reports), log_(log) {}
+Alerts::~Alerts() = default;
 
 void Alerts::configure(const AlertSettings& settings, const std::string& node) {
     if (settings == settings_) return;
     settings_ = settings;
-    std::erase_if(leaving_, [](const auto& p) { return p->left(); }); // joined at once
-    std::vector<std::unique_ptr<Post>> posts;
-    for (const auto& t : settings.alertmanagers)
-        posts.push_back(std::make_unique<AlertmanagerPost>(t, log_, reports_, node, settings.repeat));
-    for (const auto& t : settings.webhooks)
-        posts.push_back(std::make_unique<WebhookPost>(t, log_, reports_, node));
+    alertmanagers_.clear();
+    webhooks_.clear();
     const std::lock_guard hold(mutex_);
-    posts_.swap(posts);
-    for (auto& p : posts) {
-        p->leave();
-        leaving_.push_back(std::move(p));
-    }
+    targets_.clear();
+    const auto add = [this](const char* via, const AlertTarget& target) {
+        return targets_.emplace_back(std::make_shared<Target>(via, target, *this));
+    };
+    for (const auto& t : settings.alertmanagers)
+        alertmanagers_.push_back(std::make_unique<client::Job<Alertmanager>>(client_, add("alertmanager", t),
+                                                                             node, settings.repeat));
+    for (const auto& t : settings.webhooks)
+        webhooks_.push_back(std::make_unique<client::Job<Webhook>>(client_, add("webhook", t), node));
 }
 
 void Alerts::happened(std::uint64_t id, const std::shared_ptr<const std::string>& transition) {
-    for (const auto& p : posts_) p->happened(id, transition);
+    for (const auto& job : alertmanagers_) job->post([](Alertmanager& a) { a.happened(); });
+    for (const auto& job : webhooks_) job->post([id, transition](Webhook& w) { w.happened(id, transition); });
 }
 
 std::vector<NotificationCounts> Alerts::counts() const {
     const std::lock_guard hold(mutex_);
     std::vector<NotificationCounts> all;
-    for (const auto& p : posts_) all.push_back(p->counts());
+    for (const auto& t : targets_) all.push_back({t->via, t->host, t->sent, t->failed, t->dropped});
     return all;
 }
 

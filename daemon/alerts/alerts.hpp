@@ -1,11 +1,13 @@
-// Alarms to Alertmanager, transitions to webhooks: each target has a thread of its own, so that a slow one
-// keeps nobody waiting, and the control thread hands over a text and goes on.
+// Sends alarms to Alertmanager and transitions to webhooks. Each target is a job of the HTTP client, so a
+// slow target delays neither the control thread nor another target.
 //
 // configure() and happened() belong to the control thread. counts() may be called by any.
 #pragma once
 
+#include "daemon/base/notification_counts.hpp"
+#include "daemon/client/client.hpp"
 #include "daemon/http/control_thread.hpp"
-#include "daemon/post/courier.hpp"
+#include "daemon/log/log.hpp"
 
 #include <memory>
 #include <mutex>
@@ -15,7 +17,8 @@ namespace fairway::daemon {
 
 class Alerts {
   public:
-    Alerts(NewestReport& reports, const Log& log);
+    /// `log` must outlive the client.
+    Alerts(client::Client& client, NewestReport& reports, const Log& log);
     ~Alerts(); ///< what is not sent yet is not sent any more
 
     /// Replaces all targets, if they are others than before. `node` is who we say we are.
@@ -27,15 +30,18 @@ class Alerts {
     std::vector<NotificationCounts> counts() const;
 
   private:
-    class Post;
-    class AlertmanagerPost;
-    class WebhookPost;
+    struct Target;
+    class Sender;
+    class Alertmanager;
+    class Webhook;
+    client::Client& client_;
     NewestReport& reports_;
     const Log& log_;
     AlertSettings settings_;
-    mutable std::mutex mutex_; ///< of posts_, which counts() reads
-    std::vector<std::unique_ptr<Post>> posts_;
-    std::vector<std::unique_ptr<Post>> leaving_; ///< told to end; joined once they have
+    std::vector<std::unique_ptr<client::Job<Alertmanager>>> alertmanagers_;
+    std::vector<std::unique_ptr<client::Job<Webhook>>> webhooks_;
+    mutable std::mutex mutex_; ///< guards targets_
+    std::vector<std::shared_ptr<Target>> targets_;
 };
 
 } // namespace fairway::daemon

@@ -5,22 +5,14 @@
 // answer is one of a majority. A watch only says when to read. It begins at the present revision, so neither
 // a compaction nor a restored backup can mislead it.
 //
-// Calls return at once. Two threads carry them out, so that a dead member does not hold up a hook. A watch
-// has a thread of its own.
+// Calls return at once. The requests and the parsing of their responses run in the thread of the HTTP client.
 #pragma once
 
 #include "config/cluster.hpp"
+#include "daemon/client/client.hpp"
 #include "daemon/cluster/shared_store.hpp"
-#include "probes/async/loop.hpp"
 
-#include <atomic>
-#include <condition_variable>
-#include <deque>
-#include <memory>
-#include <mutex>
-#include <stop_token>
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace fairway::daemon {
@@ -28,7 +20,7 @@ namespace fairway::daemon {
 class Etcd : public SharedStore {
   public:
     /// All entries are below /fairway/`cluster`/1/. The number is that of their format (docs/upgrading.md).
-    Etcd(Loop& loop, EtcdAccess access, const std::string& cluster);
+    Etcd(client::Client& client, EtcdAccess access, const std::string& cluster);
     ~Etcd() override;
 
     void read(std::string prefix, std::uint64_t after, Done done) override;
@@ -36,27 +28,9 @@ class Etcd : public SharedStore {
     void watch(std::string prefix, std::function<void()> changed) override;
 
   private:
-    struct Call {
-        std::string path, body;
-        Done done;
-    };
-    class Line; ///< a connection to the member that answered last
-
-    void queue(std::string path, std::string body, Done done);
-    void work(const std::stop_token& stop);
-    void keep_watching(const std::string& prefix, const std::function<void()>& changed,
-                       const std::stop_token& stop);
-    Answer ask(Line& line, const Call& call, const std::stop_token& stop);
-
-    Loop& loop_;
-    const EtcdAccess access_;
+    class Gateway;
     const std::string root_;
-    std::mutex mutex_;
-    std::condition_variable_any waits_;
-    std::deque<Call> calls_;
-    std::atomic<std::size_t> member_ = 0;                        ///< that answered last
-    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true); ///< belongs to the control loop
-    std::vector<std::jthread> threads_;
+    client::Job<Gateway> gateway_;
 };
 
 } // namespace fairway::daemon

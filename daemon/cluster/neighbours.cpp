@@ -10,9 +10,10 @@ namespace {
 constexpr auto node_certificate_warning = std::chrono::days(30);
 }
 
-Neighbours::Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given,
+Neighbours::Neighbours(Loop& loop, client::Client& client, const Cluster& cluster, dns::GivenSockets* given,
                        Peers::Callbacks callbacks, std::function<void(bool)> records_answer)
     : loop_(loop),
+      client_(client),
       callbacks_(tracking_alarms(std::move(callbacks))),
       records_answer_(std::move(records_answer)) {
     if (!cluster) return;
@@ -34,7 +35,7 @@ Peers::Callbacks Neighbours::tracking_alarms(Peers::Callbacks callbacks) {
 void Neighbours::share() {
     const Cluster& c = parts_->cluster;
     if (!c.etcd) return;
-    parts_->etcd = std::make_unique<Etcd>(loop_, c.etcd, c.name);
+    parts_->etcd = std::make_unique<Etcd>(client_, c.etcd, c.name);
     parts_->records.emplace(
         loop_, *parts_->etcd,
         SharedRecords::Callbacks{

@@ -20,8 +20,8 @@ class Neighbours {
   public:
     /// Binds; throws std::runtime_error with what is in the way.
     /// `records_answer`: whether the shared store does.
-    Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given, Peers::Callbacks callbacks,
-               std::function<void(bool)> records_answer);
+    Neighbours(Loop& loop, client::Client& client, const Cluster& cluster, dns::GivenSockets* given,
+               Peers::Callbacks callbacks, std::function<void(bool)> records_answer);
 
     void start();                           ///< nobody is called or heard before that
     void configure(const Cluster& cluster); ///< of a reload: nodes may have come and gone
@@ -61,6 +61,7 @@ class Neighbours {
     void start_parts();
     void records(const std::string& problem);
     Loop& loop_;
+    client::Client& client_;
     std::set<std::string> raised_; ///< ids of the alarms that are active
     const Peers::Callbacks callbacks_;
     const std::function<void(bool)> records_answer_;

@@ -184,7 +184,9 @@ void TlsStreams::dial_later(NodeIndex n, Duration in) {
 
 Task<void> TlsStreams::dial(NodeIndex n) {
     const ClusterNode& node = cluster_.nodes[n];
-    Task<probes::Resolution> resolving = resolver_.resolve(node.host);
+    // Each attempt looks the name up again, and uses the last known addresses if that fails or is slow.
+    names_.expire_all();
+    Task<probes::Resolution> resolving = names_.find(node.host, 250ms);
     Task<std::optional<probes::Resolution>> limited =
         with_timeout(loop_, handshake_limit, std::move(resolving));
     const std::optional<probes::Resolution> found = co_await limited;

@@ -14,9 +14,9 @@
 #include "daemon/cluster/duplicate_name.hpp"
 #include "daemon/cluster/streams.hpp"
 #include "dns/sockets.hpp"
+#include "probes/address_book.hpp"
 #include "probes/async/loop.hpp"
 #include "probes/async/task.hpp"
-#include "probes/glue/resolver.hpp"
 
 #include <memory>
 #include <optional>
@@ -79,6 +79,8 @@ class TlsStreams : public PeerStreams {
     const Cluster& cluster_;
     Sink sink_;
     probes::Resolver resolver_;
+    probes::AddressBook names_{loop_,
+                               [this](std::string name) { return resolver_.resolve(std::move(name)); }};
     std::unique_ptr<Context> context_; ///< null: the link is disabled
     std::string certificate_problem_;
     const std::string self_check_name_;     ///< sent as SNI to our own URL; unique to this object

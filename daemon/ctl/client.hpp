@@ -1,12 +1,10 @@
-// The daemon at the other end of its control socket, or of remote control. libcurl stands behind it in one
-// source.
+// The daemon at the other end of its control socket, or of remote control. No request is ever repeated.
 #pragma once
 
 #include "daemon/json/value.hpp"
 
 #include <chrono>
 #include <functional>
-#include <memory>
 #include <string>
 
 namespace fairway::ctl {
@@ -34,8 +32,7 @@ class Client {
     static constexpr Patience usual{10};  ///< twice what the daemon gives its control thread to answer in
     static constexpr Patience reload{90}; ///< the daemon reads the largest configuration for a minute at most
 
-    explicit Client(Way way);
-    ~Client();
+    explicit Client(Way way) : way_(std::move(way)) {}
     Answer get(const std::string& path, Patience patience = usual);
     Answer post(const std::string& path, const std::string& json, Patience patience = usual);
     /// Calls `tick` some times a second, and tells it whether the event stream at `path` has said something
@@ -47,11 +44,7 @@ class Client {
     static std::string escape(const std::string& text); ///< for a query string
 
   private:
-    struct Handle;
-    Answer ask(const std::string& path, const std::string* json, Patience patience);
-    std::string prepare(void* curl, const std::string& path) const; ///< what is wrong, or empty
     Way way_;
-    std::unique_ptr<Handle> handle_;
 };
 
 } // namespace fairway::ctl

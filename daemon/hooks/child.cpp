@@ -1,5 +1,7 @@
 #include "daemon/hooks/child.hpp"
 
+#include "daemon/client/client.hpp"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -75,7 +77,12 @@ void HookChild::become(int in, int out) const {
     dup2(out, STDERR_FILENO);
     closefrom(STDERR_FILENO + 1); // an HTTP hook does not exec, and would keep the pipes of other hooks open
     if (!job_.url.empty()) {
-        const std::string error = post_json(job_.url, job_.input, job_.timeout);
+        const std::string error = client::fetch({.url = job_.url,
+                                                 .body = job_.input,
+                                                 .headers = {"Content-Type: application/json"},
+                                                 .proxy_from_environment = true,
+                                                 .timeout = job_.timeout})
+                                      .failure();
         if (!error.empty()) dprintf(STDOUT_FILENO, "%s\n", error.c_str());
         _exit(error.empty() ? 0 : 1);
     }

@@ -40,7 +40,4 @@ class HookChild {
     std::string error_;
 };
 
-/// POSTs `body` as JSON; an empty text, or what went wrong. Only where no thread was ever started.
-std::string post_json(const std::string& url, const std::string& body, std::chrono::milliseconds timeout);
-
 } // namespace fairway::daemon
