@@ -80,7 +80,8 @@ struct World {
                          },
                          clock_now};
     Log log;
-    Alerts alerts{reports, log};
+    client::Client http_client{loop};
+    Alerts alerts{http_client, reports, log};
     std::thread thread{[this] { loop.run(); }};
     ~World() {
         control_thread.close();
