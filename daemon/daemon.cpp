@@ -117,7 +117,7 @@ struct Daemon::State {
           told_hooks(loop, hooks, [this](JournalEntry e) { recorder.hook(std::move(e)); }),
           right(loop, told_hooks, process_word(), restored.token, right_callbacks()),
           controller(loop, prober, storage, right, outlets(), model, restored),
-          neighbours(loop, model->cluster, &given.sockets,
+          neighbours(loop, http_client, model->cluster, &given.sockets,
                      {[this](NodeIndex from, const VoteMessage& votes) { controller.told(from, votes); },
                       [this](NodeIndex node, const PeerState& is) { controller.peer(node, is); },
                       [this]() -> const Engine& { return controller.engine(); },
@@ -164,6 +164,7 @@ struct Daemon::State {
     Metrics metrics;
     probes::UvLoop loop;
     ControlThread control_thread{loop};
+    client::Client http_client{loop};
     DnsFront front;
     HttpListeners listeners;
     History history;
@@ -176,7 +177,7 @@ struct Daemon::State {
     RunbookRight right;
     Controller controller;
     NewestReport reports{control_thread, [this] { return controller.report(); }, clock_now};
-    Alerts alerts{reports, log};
+    Alerts alerts{http_client, reports, log};
     Recorder recorder{{loop, log, metrics, reports, alerts, events, storage}};
     IncidentLog incidents{log, reports};
     OwnAlarms alarms{loop, log, controller, reports, model->state.directory + "/state.db"};

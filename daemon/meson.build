@@ -22,6 +22,8 @@ controller_lib = static_library('controller', 'controller.cpp', 'publisher.cpp',
   dependencies: [async_dep, json_dep])
 controller_dep = declare_dependency(link_with: controller_lib, dependencies: [async_dep, json_dep])
 
+subdir('client')
+
 curl_dep = dependency('libcurl', include_type: 'system')
 systemd_dep = dependency('libsystemd', include_type: 'system', required: false)
 
@@ -43,7 +45,6 @@ daemon_lib = static_library('daemon', page_assets,
   'json/state_words.cpp',
   'log/log.cpp',
   'page/html.cpp', 'page/incidents.cpp', 'page/overview.cpp', 'page/service.cpp', 'page/watched.cpp',
-  'post/courier.cpp', 'post/hook_post.cpp',
   'store/carried_counters.cpp', 'store/journal_db.cpp', 'store/journal_reader.cpp', 'store/learner.cpp', 'store/sqlite.cpp', 'store/state_db.cpp',
   'store/storage.cpp',
   'upgrade/inherited.cpp', 'upgrade/link.cpp', 'upgrade/successor.cpp', 'upgrade/takeover.cpp', 'base/process_vitals.cpp', 'page/sites.cpp',
@@ -54,7 +55,7 @@ daemon_lib = static_library('daemon', page_assets,
   'kubernetes/dns_records.cpp', 'external_dns.cpp',
   cpp_pch: '../config/pch/model.hpp',
   cpp_args: systemd_dep.found() ? ['-DHAVE_LIBSYSTEMD'] : [],
-  dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, curl_dep, systemd_dep, threads_dep,
+  dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, client_dep, curl_dep, systemd_dep, threads_dep,
     dependency('nlohmann_json', include_type: 'system'),
     dependency('ldns', include_type: 'system'),
     dependency('libmicrohttpd', include_type: 'system'),

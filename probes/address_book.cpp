@@ -34,15 +34,18 @@ Task<void> AddressBook::refresh(std::string name) {
     e.waiting.clear();
 }
 
-Task<Resolution> AddressBook::find(std::string name) {
+Task<Resolution> AddressBook::find(std::string name, Duration wait) {
     Entry& e = entries_[name];
     if (!e.refreshing && e.due <= loop_.now().mono) {
         e.refreshing = true;
+        e.asked = loop_.now().mono;
         refreshing_.spawn(refresh(name));
     }
-    if (e.last.addresses.empty() && e.refreshing) {
+    if (e.refreshing && (e.last.addresses.empty() || loop_.now().mono < e.asked + wait)) {
         Completion<bool> known(loop_);
         e.waiting.push_back(known.setter());
+        Loop::HandlePtr limit;
+        if (!e.last.addresses.empty()) limit = loop_.at(e.asked + wait, [&known] { known.setter()(true); });
         co_await known;
     }
     Resolution now = entries_[name].last; // anew: the entry may have been forgotten while we waited

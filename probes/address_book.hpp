@@ -23,8 +23,8 @@ class AddressBook {
     AddressBook(Loop& loop, Resolve resolve) : loop_(loop), resolve_(std::move(resolve)), refreshing_(loop) {}
 
     /// The addresses of a name, sorted; with none known, waits for the answer. None and the error if that
-    /// fails.
-    Task<Resolution> find(std::string name);
+    /// fails. Known addresses are returned once a lookup that is due has taken `wait`.
+    Task<Resolution> find(std::string name, Duration wait = {});
 
     void expire_all(); ///< each name is resolved again when it is next needed
     void forget_all_but(const std::set<std::string>& names);
@@ -33,6 +33,7 @@ class AddressBook {
     struct Entry {
         Resolution last;
         Instant due{}; ///< to be asked for again
+        Instant asked{};
         bool refreshing = false;
         std::vector<Completion<bool>::Setter> waiting;
     };

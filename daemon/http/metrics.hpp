@@ -5,9 +5,9 @@
 // Counting belongs to the control thread, the text to whichever thread serves it.
 #pragma once
 
+#include "daemon/base/notification_counts.hpp"
 #include "daemon/base/logged_transition.hpp"
 #include "daemon/kubernetes/clusters.hpp"
-#include "daemon/post/courier.hpp"
 #include "dns/counters.hpp"
 #include "policies/engine/engine.hpp"
 
