@@ -194,7 +194,7 @@ void Storage::enqueue(Pending pending) {
         return schedule();
     }
     hold.unlock();
-    post_([done = std::move(pending.done)] { done(std::to_string(most_writes) + " writes wait for the disk"); });
+    post_([done = pending.done] { done(std::to_string(most_writes) + " writes wait for the disk"); });
 }
 
 void Storage::append(JournalEntry entry) {

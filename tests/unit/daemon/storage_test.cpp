@@ -313,3 +313,31 @@ TEST_CASE("a journal that had nothing to write is not said to write again") {
     storage->append(line);
     CHECK(well.get() == "");
 }
+
+TEST_CASE("files are replaced in order with the writes of the state, and a pause waits for them") {
+    Disk d;
+    auto storage = d.open();
+    const std::string file = d.directory() / "joins.yaml";
+    const auto content = [&] { return std::string(std::istreambuf_iterator(std::ifstream(file).rdbuf()), {}); };
+    std::vector<std::string> results;
+    const auto note = [&](std::string what) {
+        return [&results, what](const std::string& error) { results.push_back(error.empty() ? what : error); };
+    };
+    REQUIRE(storage->pause(60s)); // so that all of the following is one batch
+    storage->write(a_write(), note("first"));
+    storage->replace(file, [] { return "one"; }, note("one"));
+    storage->write(a_write(), note("second"));
+    storage->replace(file, [] { return "two"; }, note("two"));
+    storage->replace(file, []() -> std::string { throw std::runtime_error("no text"); }, note("three"));
+    storage->replace(file + "/below", [] { return "four"; }, note("four"));
+    CHECK_FALSE(fs::exists(file));
+    storage->resume();
+    REQUIRE(storage->pause(60s));
+    CHECK(results == std::vector<std::string>{"first", "one", "second", "two", file + ": no text",
+                                              file + "/below: Not a directory"});
+    CHECK(content() == "two");
+    storage->resume();
+    storage->replace(file, [] { return "last"; }, note("last"));
+    storage.reset();
+    CHECK(content() == "last");
+}
