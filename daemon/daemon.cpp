@@ -3,9 +3,9 @@
 #include "daemon/adoption.hpp"
 #include "daemon/alerts/alerts.hpp"
 #include "daemon/base/clock.hpp"
+#include "daemon/base/control_thread.hpp"
 #include "daemon/base/memory.hpp"
 #include "daemon/base/notify.hpp"
-#include "daemon/base/refusals.hpp"
 #include "daemon/base/sockets.hpp"
 #include "daemon/base/version.hpp"
 #include "daemon/cluster/neighbours.hpp"
@@ -17,21 +17,17 @@
 #include "daemon/hooks/journal.hpp"
 #include "daemon/hooks/link.hpp"
 #include "daemon/http/control_api.hpp"
-#include "daemon/http/control_thread.hpp"
-#include "daemon/http/events.hpp"
 #include "daemon/http/history.hpp"
-#include "daemon/http/latency_routes.hpp"
 #include "daemon/http/listeners.hpp"
-#include "daemon/http/metrics.hpp"
-#include "daemon/http/pages.hpp"
-#include "daemon/http/push_routes.hpp"
-#include "daemon/http/zone_routes.hpp"
+#include "daemon/http/routes.hpp"
 #include "daemon/incident_log.hpp"
 #include "daemon/kubernetes/clusters.hpp"
 #include "daemon/log/log.hpp"
+#include "daemon/metrics.hpp"
 #include "daemon/operators.hpp"
 #include "daemon/own_alarms.hpp"
 #include "daemon/recorder.hpp"
+#include "daemon/report/newest_report.hpp"
 #include "daemon/store/carried_counters.hpp"
 #include "daemon/store/learner.hpp"
 #include "daemon/zone_versions.hpp"
@@ -50,8 +46,6 @@ using namespace policies;
 
 namespace {
 
-/// A whole reload of the largest configuration, with every check of it.
-constexpr auto reload_patience = 60s;
 /// Replaced snapshots are freed on the control thread's time, not on a DNS worker's, which lets go of one
 /// within a second.
 constexpr auto reap_every = 2s;
@@ -102,10 +96,10 @@ struct Daemon::State {
           front(
               loaded, first_answers(loaded, restored), restored.generation,
               [this](const dns::Server::Notice& n) { address(n); }, given.sockets),
-          listeners(*model, given),
-          history(opened.journal_file, [] { return clock_now().wall; }),
+          listeners(*model, given, routes, log),
+          history(opened.journal_file, wall_now),
           storage(
-              std::move(opened), [this](auto f) { loop.post(std::move(f)); }, [] { return clock_now().wall; },
+              std::move(opened), [this](auto f) { loop.post(std::move(f)); }, wall_now,
               [this](const std::string& error) { controller.storage("the journal", error); }),
           hooks(loop, std::move(helper), start_helper_anew,
                 [this](const HookLink::Loss& l) { alarms.hook_helper(l); }),
@@ -118,17 +112,16 @@ struct Daemon::State {
           right(loop, told_hooks, process_word(), restored.token, right_callbacks()),
           controller(loop, prober, storage, right, outlets(), model, restored),
           neighbours(loop, model->cluster, &given.sockets,
-                     {[this](NodeIndex from, const VoteMessage& votes) { controller.told(from, votes); },
-                      [this](NodeIndex node, const PeerState& is) { controller.peer(node, is); },
-                      [this]() -> const Engine& { return controller.engine(); },
+                     {controller, right,
                       [this](const std::string& id, const std::string& text) { alarms.cluster(id, text); },
                       full_version, [this](const Command& c) { return operators.ordered(c); },
-                      [this] { return right.token(); }, [this](std::uint64_t token) { right.hear_of(token); },
                       [this] { return zones.numbers(); },
-                      [this](const ZoneNumbers& told) { zones.received(told); }},
-                     [this](bool answers) { controller.records_answer(answers); }),
+                      [this](const ZoneNumbers& told) { zones.received(told); }}),
           zones({loop, log, controller, front, neighbours, loader}, configured.serials),
-          handover(std::move(program), handed_over()),
+          handover(std::move(program),
+                   {loop, control_thread, controller, front, listeners, neighbours, storage, hooks, learner,
+                    loader, metrics, alerts, carried, recorder, log, model->state.directory,
+                    model->control.socket, given.control_stays}),
           loader(configured, learned(configured, restored),
                  {[this](const Loaded& l) { return adoption.reload(l); },
                   [this](const Loaded& l) { return adoption.learned(l); },
@@ -137,8 +130,8 @@ struct Daemon::State {
                   [this](const Loaded& l) { return adoption.signatures(l); },
                   [this](const Loaded& l, const std::string& why) { return adoption.joined(l, why); }}),
           learner(loop, storage, model->learned, restored.learned,
-                  {[this] { return keeps_answers(); }, [this](Learned l) { loader.learn(std::move(l)); }}),
-          api(control_thread, reports, callbacks()) {
+                  {[this] { return keeps_answers(); }, [this](Learned l) { loader.learn(std::move(l)); }}) {
+        add_routes();
         start(loaded);
     }
 
@@ -147,7 +140,6 @@ struct Daemon::State {
         handover.cancel();
         control_thread.close();
         neighbours.leave();
-        events.close();
         listeners.close();
         // A UDP socket that was shut down is readable for ever: systemd would start us again at once.
         if (given.shared && !handover.done()) front.leave();
@@ -165,9 +157,9 @@ struct Daemon::State {
     probes::UvLoop loop;
     ControlThread control_thread{loop};
     DnsFront front;
+    Routes routes;
     HttpListeners listeners;
     History history;
-    Events events;
     Storage storage;
     HookLink hooks;
     probes::ProbeWorker worker;
@@ -177,7 +169,7 @@ struct Daemon::State {
     Controller controller;
     NewestReport reports{control_thread, [this] { return controller.report(); }, clock_now};
     Alerts alerts{reports, log};
-    Recorder recorder{{loop, log, metrics, reports, alerts, events, storage}};
+    Recorder recorder{{loop, log, metrics, reports, alerts, listeners, storage}};
     IncidentLog incidents{log, reports};
     OwnAlarms alarms{loop, log, controller, reports, model->state.directory + "/state.db"};
     Neighbours neighbours;
@@ -193,25 +185,15 @@ struct Daemon::State {
          [this] { return controller.engine().aliases(); },
          {[this](const Loop::Callback& f) { return control_thread.run(f); },
           [this] { return neighbours.store(); }}}};
-    ExternalDns external_dns{control_thread, controller, kubernetes, log};
+    ExternalDns external_dns{routes, control_thread, controller, kubernetes, log};
     CarriedCounters carried;
     ZoneVersions zones;
     /// These two run in the loader's thread, which ends before them.
     Adoption adoption{{loop, control_thread, log, front, controller, neighbours, kubernetes, zones, learner,
-                       listeners, events, alerts, alarms, recorder, loader}};
+                       listeners, alerts, alarms, recorder, loader}};
     Handover handover;
     Loader loader;
     Learner learner;
-    LatencyRoutes measured{control_thread, [this]() -> const Model& { return controller.engine().model(); },
-                           learner};
-    ZoneRoutes shown{control_thread, [this] { return front.snapshot(); }};
-    Pages pages{control_thread, reports, metrics, history, page_callbacks()};
-    PushRoutes pushed{control_thread, [this](const std::string& name) { return check(name); }, prober};
-    Refusals refusals{[this](const std::string& from, unsigned refused) {
-        log.write(Severity::warning, "token-refused",
-                  {{"from", from}, {"requests", std::to_string(refused)}});
-    }};
-    ControlApi api;
     std::vector<Loop::HandlePtr> signals;
     Loop::HandlePtr watchdog, reaper, predecessor;
     bool settled = false; ///< nobody else is the main process any more
@@ -261,93 +243,18 @@ struct Daemon::State {
         });
     }
 
-    CommandResult reload(const Asker& asker, bool forced) {
-        auto result = loader.reload(asker, forced);
-        if (result.wait_for(reload_patience) == std::future_status::ready) return result.get();
-        return {false,
-                "The configuration is still being read after a minute. fairwayctl history shows when it is "
-                "in force.",
-                {}};
-    }
+    // ---- HTTP
 
-    Pages::Callbacks page_callbacks() {
-        return {.vitals =
-                    [this] {
-                        return Vitals{front.counts(),   alerts.counts(),  worker.lag(),
-                                      events.streams(), refusals.count(), kubernetes.vitals()};
-                    },
-                .view = [this](const Title& t, std::optional<IpAddress> c) { return operators.view(t, c); },
-                .node = model->node.name,
-                .carried = [this](std::string page) { return carried.over(std::move(page)); },
-                .if_approved =
-                    [this](const std::shared_ptr<const Report>& report, const std::vector<std::string>& ids) {
-                        IfApproved all;
-                        for (const std::string& id : ids)
-                            all[id] = controller.engine().if_approved(id, *report, loop.now());
-                        return all;
-                    }};
-    }
-
-    // ---- operators
-
-    ControlCallbacks callbacks() {
-        return {
-            .command = [this](const Command& c, const Asker& a) { return operators.command(c, a); },
-            .explain = [this](const Name& n, std::uint16_t t,
-                              std::optional<IpAddress> c) { return operators.explain(n, t, c); },
-            .clock = [this] { return loop.now(); },
-            .engine = [this] { return controller.engine().copy(); },
-            .reload = [this](const Asker& a, bool forced) { return reload(a, forced); },
-            .look_at = [this](Candidate c) { return loader.look_at(std::move(c)); },
-            .upgrade = [this](const Asker& a) { return handover.run(a); },
-            .kubernetes = [this](const std::string& cluster,
-                                 const Asker& a) { return accept_missing(cluster, a); },
-            .history = [this](const HttpRequest& r) { return history.answer(r); },
-            .events = [this](const HttpRequest& r) { return events.stream(r); },
-            .push = [this](std::string_view check, const HttpRequest& r) { return pushed.answer(check, r); },
-            .latency = [this](const HttpRequest& r) { return measured.answer(r); },
-            .zone = [this](const HttpRequest& r) { return shown.answer(r); },
-            .external_dns = [this](const HttpRequest& r,
-                                   const std::string& who) { return external_dns.answer(r, who); },
-            .about = {full_version, model->file, clock_now().wall, getpid()}};
-    }
-
-    CommandResult accept_missing(const std::string& cluster, const Asker& asker) {
-        CommandResult r = kubernetes.accept(cluster);
-        recorder.command(
-            asker, {.kind = JournalEntry::Kind::command, .what = "kubernetes accept", .datacenter = cluster},
-            r);
-        return r;
-    }
-
-    CheckPtr check(const std::string& name) const {
-        for (const CheckPtr& c : controller.engine().model().checks)
-            if (c->name == name) return c;
-        return nullptr;
-    }
-
-    // ---- the process that takes our place
-
-    HandedOver handed_over() {
-        return {loop,
-                control_thread,
-                controller,
-                front,
-                listeners,
-                neighbours,
-                events,
-                storage,
-                hooks,
-                learner,
-                loader,
-                metrics,
-                alerts,
-                carried,
-                recorder,
-                log,
-                model->state.directory,
-                model->control.socket,
-                given.control_stays};
+    void add_routes() {
+        add_status_routes(routes, reports, {full_version, model->file, wall_now(), getpid()});
+        add_metrics_route(routes, {reports, metrics, carried, front, alerts, worker, listeners, kubernetes});
+        add_command_routes(routes, control_thread, operators);
+        add_admin_routes(routes, control_thread, loader, handover, kubernetes, recorder);
+        add_preview_routes(routes, control_thread, controller, loader, model->file);
+        add_latency_routes(routes, control_thread, controller, learner);
+        add_push_route(routes, control_thread, controller, prober);
+        add_zone_route(routes, control_thread, front);
+        add_page_routes(routes, control_thread, reports, operators, history, model->node.name);
     }
 
     // ---- the process whose place we take
@@ -383,20 +290,11 @@ struct Daemon::State {
         if (front.snapshot()->fixed->signing) alarms.signs(restored.alive);
         adoption.start(first);
         if (given.from) carried.expect();
-        listeners.open(
-            {.readers =
-                 [this](const HttpRequest& r) {
-                     return r.path.starts_with("/v1/") ? api.read(r) : pages.answer(r);
-                 },
-             .control = [this](const HttpRequest& r) { return api.answer(r, peer_user(r.connection)); },
-             .remote = [this](const HttpRequest& r, const std::string& who) { return api.answer(r, who); },
-             .refused = [this](const std::string& from) { refusals.add(from); },
-             .unknown_host = [this](const std::string& name) { alarms.unknown_host(name); },
-             .external_dns = [this](const HttpRequest& r) { return external_dns.knows(r); }},
-            *first.web, given);
+        listeners.open(*first.web, given, &alarms);
         tell_remote_problem();
         tell_unused();
-        watch_signals();
+        for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGUSR2})
+            signals.push_back(loop.on_signal(number, [this, number] { on_signal(number); }));
         reap();
         given.from ? succeed() : settle();
     }
@@ -435,11 +333,10 @@ struct Daemon::State {
         give_back_memory();
     }
 
-    void watch_signals() {
-        for (int number : {SIGTERM, SIGINT})
-            signals.push_back(loop.on_signal(number, [this] { loop.stop(); }));
-        signals.push_back(loop.on_signal(SIGHUP, [this] { loader.reload({{}, "SIGHUP"}); }));
-        signals.push_back(loop.on_signal(SIGUSR2, [this] { handover.start({{}, "SIGUSR2"}); }));
+    void on_signal(int number) {
+        if (number == SIGHUP) loader.reload({{}, "SIGHUP"});
+        else if (number == SIGUSR2) handover.start({{}, "SIGUSR2"});
+        else loop.stop();
     }
 
     void stay_alive(Duration period) {

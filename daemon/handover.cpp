@@ -3,7 +3,6 @@
 #include "daemon/base/first_process.hpp"
 #include "daemon/base/notify.hpp"
 #include "daemon/base/version.hpp"
-#include "daemon/http/control_api.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -102,7 +101,7 @@ std::vector<Descriptor> Handover::sockets() {
         std::ranges::move(parts_.neighbours.sockets(), std::back_inserter(open));
         return open;
     };
-    return parts_.control_thread.ask(all, ControlApi::patience).value_or(std::vector<Descriptor>());
+    return parts_.control_thread.ask(all).value_or(std::vector<Descriptor>());
 }
 
 /// Returns the reason of a failure, or an empty string.
@@ -125,8 +124,7 @@ std::string Handover::hand_over(Successor& next, const Asker& asker) {
 /// failure, or an empty string.
 std::string Handover::hold_still() {
     const auto ask = [this](auto f) {
-        return parts_.control_thread.ask(std::move(f), ControlApi::patience)
-            .value_or("Fairway is too busy to answer");
+        return parts_.control_thread.ask(std::move(f)).value_or("Fairway is too busy to answer");
     };
     std::string why = ask([this]() -> std::string {
         parts_.learner.write();
@@ -147,7 +145,6 @@ void Handover::go_on() {
 void Handover::leave_sockets() {
     const auto left = parts_.control_thread.ask(
         [this] {
-            parts_.events.close();
             parts_.listeners.leave();
             parts_.neighbours.leave();
             parts_.front.leave();

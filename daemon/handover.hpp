@@ -10,16 +10,15 @@
 
 #include "daemon/alerts/alerts.hpp"
 #include "daemon/base/asker.hpp"
+#include "daemon/base/control_thread.hpp"
+#include "daemon/base/web_server.hpp"
 #include "daemon/cluster/neighbours.hpp"
 #include "daemon/controller.hpp"
 #include "daemon/dns_front.hpp"
 #include "daemon/hooks/link.hpp"
-#include "daemon/http/control_thread.hpp"
-#include "daemon/http/events.hpp"
-#include "daemon/http/listeners.hpp"
-#include "daemon/http/metrics.hpp"
 #include "daemon/loader.hpp"
 #include "daemon/log/log.hpp"
+#include "daemon/metrics.hpp"
 #include "daemon/recorder.hpp"
 #include "daemon/store/carried_counters.hpp"
 #include "daemon/store/learner.hpp"
@@ -38,9 +37,8 @@ struct HandedOver {
     ControlThread& control_thread;
     Controller& controller;
     DnsFront& front;
-    HttpListeners& listeners;
+    WebServer& listeners;
     Neighbours& neighbours;
-    Events& events;
     Storage& storage;
     HookLink& hooks;
     Learner& learner;

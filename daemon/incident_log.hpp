@@ -3,9 +3,9 @@
 // Belongs to the control thread.
 #pragma once
 
-#include "daemon/http/control_thread.hpp"
 #include "daemon/log/incidents.hpp"
 #include "daemon/log/log.hpp"
+#include "daemon/report/newest_report.hpp"
 
 #include <cstdint>
 

@@ -1,5 +1,8 @@
 #include "daemon/operators.hpp"
 
+#include "daemon/json/serialize.hpp"
+#include "daemon/page/watched.hpp"
+
 #include <algorithm>
 #include <future>
 #include <memory>
@@ -63,6 +66,13 @@ std::optional<ServiceView> Operators::view(const Title& title, std::optional<IpA
                   std::nullopt};
     if (client) v.explanation = to_.controller.explain(*s, client);
     return v;
+}
+
+IfApproved Operators::if_approved(const Report& report, const std::vector<std::string>& switches) const {
+    IfApproved all;
+    for (const std::string& id : switches)
+        all[id] = to_.controller.engine().if_approved(id, report, to_.loop.now());
+    return all;
 }
 
 } // namespace fairway::daemon

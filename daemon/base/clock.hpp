@@ -12,4 +12,6 @@ inline Now clock_now() {
             time_point_cast<milliseconds>(system_clock::now())};
 }
 
+inline WallTime wall_now() { return clock_now().wall; }
+
 } // namespace fairway::daemon

@@ -1,7 +1,7 @@
 #include "daemon/http/events.hpp"
 
-#include "daemon/http/strangers.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/report/strangers.hpp"
 
 #include <poll.h>
 

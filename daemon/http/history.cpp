@@ -2,9 +2,9 @@
 
 #include "config/load/node.hpp"
 #include "config/title.hpp"
-#include "daemon/http/strangers.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/report/strangers.hpp"
 
 #include <algorithm>
 #include <array>

@@ -30,17 +30,6 @@ std::string_view without_port(std::string_view host) {
 
 }
 
-std::vector<std::string> name_servers(const Model& model) {
-    std::vector<std::string> all;
-    for (const Zone& zone : model.zones)
-        for (std::size_t i = 0; i < zone.records.size(); ++i) {
-            const RecordView record = zone.records[i];
-            if (record.type != rrtype::ns || !std::ranges::equal(record.owner, zone.name.wire())) continue;
-            if (const auto name = Name::from_wire(record.rdata)) all.push_back(name->to_string());
-        }
-    return all;
-}
-
 void Hosts::configure(const std::vector<std::string>& names, const std::string& node) {
     std::set<std::string, std::less<>> all{"localhost", lower(node)};
     std::array<char, 256> host{};

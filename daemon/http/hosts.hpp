@@ -4,8 +4,6 @@
 // browser to read what we answer (DNS rebinding). But it cannot say another Host than its own name.
 #pragma once
 
-#include "config/model.hpp"
-
 #include <mutex>
 #include <set>
 #include <string>
@@ -13,9 +11,6 @@
 #include <vector>
 
 namespace fairway::daemon {
-
-/// The names of the zones' servers, whether they were configured or came with a zone file.
-std::vector<std::string> name_servers(const Model& model);
 
 class Hosts {
   public:

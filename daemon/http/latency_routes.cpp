@@ -1,9 +1,6 @@
-#include "daemon/http/latency_routes.hpp"
-
+// /v1/latency. A body is taken whole or not at all.
 #include "config/counted.hpp"
 #include "daemon/http/control_api.hpp"
-#include "daemon/http/errors.hpp"
-#include "daemon/json/serialize.hpp"
 #include "policies/choose/selection.hpp"
 
 #include <algorithm>
@@ -13,6 +10,9 @@ namespace fairway::daemon {
 using namespace policies;
 
 namespace {
+
+/// Measurements a body may bring: as many as its 64 KiB hold.
+constexpr std::size_t most_measurements = 500;
 
 std::optional<Prefix> network(const std::string& text) {
     if (const auto address = IpAddress::parse(text))
@@ -36,8 +36,8 @@ std::optional<HttpResponse> refusal(const Model& model, const std::vector<Measur
     return std::nullopt;
 }
 
-} // namespace
-
+/// {"measurements": [{"prefix": "192.0.2.0/24", "datacenter": "east", "rtt_ms": 12.5}]}; a prefix without a
+/// length is one address. The text says which of them is wrong, and why.
 std::variant<std::vector<Measurement>, std::string> read_measurements(const JsonValue& body) {
     const auto items = body.at("measurements").items();
     if (items.empty()) return "measurements must be a list of {prefix, datacenter, rtt_ms}";
@@ -57,38 +57,36 @@ std::variant<std::vector<Measurement>, std::string> read_measurements(const Json
     return all;
 }
 
-HttpResponse LatencyRoutes::answer(const HttpRequest& request) {
-    if (request.method == "POST") return take(request.body);
-    const auto client = request.query.find("client");
-    return tell(client == request.query.end() ? std::string() : client->second);
-}
+} // namespace
 
-HttpResponse LatencyRoutes::take(const std::string& body) {
-    const auto json = JsonValue::parse(body);
-    if (!json || !json->is_object()) return error(400, "the body must be a JSON object");
-    auto read = read_measurements(*json);
-    if (const auto* why = std::get_if<std::string>(&read)) return error(400, *why);
-    const auto done = control_.ask(
-        [this, told = std::get<std::vector<Measurement>>(std::move(read))] {
-            auto no = refusal(model_(), told);
-            if (!no) learner_.add(told);
-            return no.value_or(
-                HttpResponse{200, to_json(CommandResult{true,
-                                                        counted(told.size(), "measurement") +
-                                                            " taken. Answers follow within some seconds",
-                                                        {}})});
-        },
-        ControlApi::patience);
-    return done.value_or(busy());
-}
-
-HttpResponse LatencyRoutes::tell(const std::string& client) {
-    const auto address = IpAddress::parse(client);
-    if (!address && !client.empty()) return error(400, "client must be an address, such as 192.0.2.1");
-    auto known = control_.ask([this] { return learner_.all(); }, ControlApi::patience);
-    if (!known) return busy();
-    if (address) std::erase_if(*known, [&](const LearnedRecord& r) { return !r.network.contains(*address); });
-    return {200, to_json(*known)};
+void add_latency_routes(Routes& routes, ControlThread& control, const Controller& controller,
+                        Learner& learner) {
+    routes.add("POST /v1/latency", {}, [&](const HttpRequest& request, const Asker&) {
+        const auto json = JsonValue::parse(request.body);
+        if (!json || !json->is_object()) return not_an_object();
+        auto read = read_measurements(*json);
+        if (const auto* why = std::get_if<std::string>(&read)) return error(400, *why);
+        const auto take = [&controller, &learner,
+                           told = std::get<std::vector<Measurement>>(std::move(read))] {
+            if (auto no = refusal(controller.engine().model(), told)) return *no;
+            learner.add(told);
+            return command_response(
+                {true,
+                 counted(told.size(), "measurement") + " taken. Answers follow within some seconds",
+                 {}});
+        };
+        return control.ask(take).value_or(busy());
+    });
+    routes.add("GET /v1/latency", {.parameters = {"client"}}, [&](const HttpRequest& request, const Asker&) {
+        const std::string client = request.argument("client");
+        const auto address = IpAddress::parse(client);
+        if (!address && !client.empty()) return error(400, "client must be an address, such as 192.0.2.1");
+        auto known = control.ask([&learner] { return learner.all(); });
+        if (!known) return busy();
+        if (address)
+            std::erase_if(*known, [&](const LearnedRecord& r) { return !r.network.contains(*address); });
+        return HttpResponse{200, to_json(*known)};
+    });
 }
 
 } // namespace fairway::daemon

@@ -1,20 +1,26 @@
 #include "daemon/http/listeners.hpp"
 
 #include "daemon/base/sockets.hpp"
-#include "daemon/http/control_api.hpp"
+#include "daemon/http/history.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <stdexcept>
-#include <string_view>
 
 namespace fairway::daemon {
 
-HttpListeners::HttpListeners(const Model& model, Inherited& given)
-    : model_(model), file_is_ours_(!given.control_stays) {
+HttpListeners::HttpListeners(const Model& model, Inherited& given, Routes& routes, const Log& log)
+    : model_(model),
+      routes_(routes),
+      refusals_([&log](const std::string& from, unsigned refused) {
+          log.write(policies::Severity::warning, "token-refused",
+                    {{"from", from}, {"requests", std::to_string(refused)}});
+      }),
+      file_is_ours_(!given.control_stays) {
+    routes.add("GET /v1/events", {.queue = RouteOptions::Queue::none},
+               [this](auto& request, auto&) { return events_.stream(request); });
     for (const auto& address : model.http.listen) {
         try {
             Descriptor fd = listen_tcp(address, &given.sockets);
@@ -35,70 +41,54 @@ GuestLimits guests(const WebLimits& limits) { return {limits.connections, limits
 /// Less than fairwayctl waits.
 constexpr std::chrono::seconds comparison_patience{80};
 
-/// What takes next to nothing, has no end, or is a command: it is answered where it is asked.
-bool is_small(const HttpRequest& request) {
-    static constexpr std::array<std::string_view, 8> paths{"/healthz",    "/readyz",    "/style.css",
-                                                           "/live.js",    "/icon.svg",  "/v1/events",
-                                                           "/v1/version", "/v1/explain"};
-    const bool reads = request.method == "GET" || request.method == "HEAD";
-    // An answer that depends on a token is nobody else's, however much alike the questions are.
-    return !reads || ControlApi::is_external_dns(request) ||
-           std::ranges::find(paths, request.path) != paths.end();
-}
-
-/// Monitoring asks by whatever name it has, and what it is told names no site's secrets.
-bool is_for_machines(const std::string& path) {
-    return path == "/metrics" || path == "/healthz" || path == "/readyz";
-}
-
 }
 
 HttpResponse HttpListeners::written(ResponseQueue& queue, const HttpRequest& request,
-                                    const HttpServer::Handler& handler) const {
-    const auto make = [&] { return [request, handler] { return handler(request); }; };
-    if (ControlApi::is_comparison(request)) // each brings another configuration, which is loaded whole
+                                    const std::string& who) const {
+    const auto make = [&] { return [this, request, who] { return routes_.answer(request, who); }; };
+    const auto kind = routes_.options(request).queue;
+    if (kind == RouteOptions::Queue::comparisons) // each brings another configuration, which is loaded whole
         return queues_->comparisons.answer(std::to_string(++compared_), make(), comparison_patience);
-    return is_small(request) ? handler(request) : queue.answer(ResponseQueue::title(request), make());
+    if (kind == RouteOptions::Queue::none || !request.reads()) return routes_.answer(request, who);
+    return queue.answer(ResponseQueue::title(request), make()); // what is read is the same for every operator
 }
 
 HttpResponse HttpListeners::read(const HttpRequest& request) const {
+    const RouteOptions& route = routes_.options(request);
     const auto host = request.headers.find("host");
-    if (host != request.headers.end() && !is_for_machines(request.path) && !hosts_.know(host->second)) {
+    // Monitoring asks by whatever name it has, and what it is told names no site's secrets.
+    if (host != request.headers.end() && !route.monitoring && !hosts_.know(host->second)) {
         const std::string name = Hosts::name(host->second);
-        if (callbacks_.unknown_host && !name.empty()) callbacks_.unknown_host(name);
+        if (alarms_ && !name.empty()) alarms_->unknown_host(name);
         return {421,
                 error_json("this server does not know itself by the name " + (name.empty() ? "given" : name) +
                            ". If it should, http.hosts has to list it")};
     }
     HttpRequest stranger = request;
     stranger.anybody = true;
-    return written(request.path == "/metrics" ? queues_->metrics : queues_->readers, stranger,
-                   callbacks_.readers);
+    return written(route.queue == RouteOptions::Queue::metrics ? queues_->metrics : queues_->readers,
+                   stranger, "");
 }
 
-void HttpListeners::open(Callbacks callbacks, const WebSettings& web, Inherited& given) {
-    callbacks_ = std::move(callbacks);
+void HttpListeners::open(const WebSettings& web, Inherited& given, OwnAlarms* alarms) {
+    alarms_ = alarms;
     queues_ = std::make_unique<ResponseQueues>();
     hosts_.configure(web.hosts, model_.node.name); // before anybody asks
+    events_.configure(web.readers, web.operators);
     remote_ = std::make_unique<RemoteControl>(
-        model_.control,
-        [this](const HttpRequest& r, const std::string& who) {
-            return written(
-                queues_->remote, r, // what is read is the same for every operator
-                [this, who](const HttpRequest& request) { return callbacks_.remote(request, who); });
-        },
-        &given.sockets, callbacks_.refused, callbacks_.external_dns);
+        model_.control, routes_,
+        [this](const HttpRequest& r, const std::string& who) { return written(queues_->remote, r, who); },
+        refusals_, &given.sockets);
     HttpLimits local;
-    local.body_of = [usual = local.body](const HttpRequest& head) {
-        return ControlApi::is_comparison(head)     ? ControlApi::most_compared
-               : ControlApi::is_external_dns(head) ? ControlApi::longest_list
-                                                   : usual;
+    local.body_of = [this, usual = local.body](const HttpRequest& head) {
+        return std::max(routes_.options(head).max_body, usual);
     };
     servers_.push_back(std::make_unique<HttpServer>(
         std::move(control_socket_),
-        [this](const HttpRequest& r) { return written(queues_->control, r, callbacks_.control); }, local));
+        [this](const HttpRequest& r) { return written(queues_->control, r, peer_user(r.connection)); },
+        local));
     HttpLimits reading;
-    reading.at_any_time = [](const HttpRequest& r) { return is_for_machines(r.path); };
+    reading.at_any_time = [this](const HttpRequest& r) { return routes_.options(r).monitoring; };
     for (auto& [address, fd] : bound_)
         servers_.push_back(std::make_unique<HttpServer>(
             std::move(fd), [this](const HttpRequest& r) { return read(r); }, reading));
@@ -107,11 +97,17 @@ void HttpListeners::open(Callbacks callbacks, const WebSettings& web, Inherited&
 
 void HttpListeners::configure(const WebSettings& web, const std::string& node) {
     hosts_.configure(web.hosts, node);
+    events_.configure(web.readers, web.operators);
     for (std::size_t i = 1; i < servers_.size(); ++i) servers_[i]->configure(guests(web.readers));
     remote_->configure(guests(web.operators));
 }
 
+void HttpListeners::publish(const JournalEntry& entry) {
+    publish(word(entry.kind), to_json(JournalLine{0, entry, {}}));
+}
+
 void HttpListeners::close() {
+    events_.close();
     if (servers_.empty() && !control_socket_) return;
     if (queues_)
         for (ResponseQueue* s : {&queues_->readers, &queues_->metrics, &queues_->control, &queues_->remote,
@@ -142,6 +138,7 @@ std::vector<Descriptor> HttpListeners::sockets() const {
 }
 
 void HttpListeners::leave() {
+    events_.close();
     file_is_ours_ = false;
     for (const auto& server : servers_) server->stop_accepting();
     remote_->stop_accepting();

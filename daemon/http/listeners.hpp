@@ -8,50 +8,51 @@
 
 #include "config/model.hpp"
 #include "config/web_settings.hpp"
+#include "daemon/base/web_server.hpp"
+#include "daemon/http/events.hpp"
 #include "daemon/http/hosts.hpp"
 #include "daemon/http/remote_control.hpp"
 #include "daemon/http/response_queue.hpp"
-#include "daemon/http/server.hpp"
+#include "daemon/http/routes.hpp"
+#include "daemon/log/log.hpp"
+#include "daemon/own_alarms.hpp"
 #include "daemon/upgrade/inherited.hpp"
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 namespace fairway::daemon {
 
-class HttpListeners {
+class HttpListeners final : public WebServer {
   public:
     /// Throws std::runtime_error with the address that cannot be had.
-    HttpListeners(const Model& model, Inherited& given);
-    ~HttpListeners(); ///< closes them; the control socket's file goes, unless it is somebody else's by now
+    HttpListeners(const Model& model, Inherited& given, Routes& routes, const Log& log);
+    ~HttpListeners()
+        override; ///< closes them; the control socket's file goes, unless it is somebody else's by now
 
-    /// These functions handle the requests of each listener, and report those that were refused.
-    struct Callbacks {
-        HttpServer::Handler readers, control;
-        RemoteControl::Answer remote;
-        RemoteControl::Refused refused{}; ///< a token
-        std::function<void(const std::string& name)>
-            unknown_host{};                  ///< the status page was asked for by this name
-        RemoteControl::Knows external_dns{}; ///< it may send long lists
-    };
-    void open(Callbacks callbacks, const WebSettings& web, Inherited& given);
-    void configure(const WebSettings& web, const std::string& node);
+    /// All routes must have been added. `alarms`, unless null, is told of requests for an unknown host name.
+    void open(const WebSettings& web, Inherited& given, OwnAlarms* alarms);
     /// Why remote control answers nobody; empty: it does, or was not asked for.
     const std::string& remote_problem() const { return remote_->problem(); }
     std::optional<WallTime> certificate_ends() const { return remote_->certificate_ends(); }
-    void reload(const ControlSettings& settings) { remote_->reload(settings); } ///< throws std::runtime_error
     void close();
 
     std::string readers() const; ///< addresses, for the log
     std::string remote() const;
 
-    std::vector<Descriptor> sockets() const; ///< for another process
-    void leave();                            ///< accepts no more: another process does
-    unsigned connections() const;            ///< of readers and the control socket
+    unsigned streams() const { return events_.streams(); }             ///< any thread
+    std::uint64_t refused_tokens() const { return refusals_.count(); } ///< any thread
+
+    void publish(std::string_view event, std::string_view data) override { events_.publish(event, data); }
+    void publish(const JournalEntry& entry) override;
+    void configure(const WebSettings& web, const std::string& node) override;
+    void reload(const ControlSettings& settings) override { remote_->reload(settings); }
+    std::vector<Descriptor> sockets() const override;
+    void leave() override;
+    unsigned connections() const override;
 
   private:
     struct ResponseQueues {
@@ -59,11 +60,13 @@ class HttpListeners {
     };
     HttpResponse read(const HttpRequest& request) const; ///< at http.listen
     /// Large responses are built in `queue`, and small ones at once.
-    HttpResponse written(ResponseQueue& queue, const HttpRequest& request,
-                         const HttpServer::Handler& handler) const;
+    HttpResponse written(ResponseQueue& queue, const HttpRequest& request, const std::string& who) const;
 
     const Model& model_;
-    Callbacks callbacks_;
+    Routes& routes_;
+    OwnAlarms* alarms_ = nullptr;
+    Events events_;
+    Refusals refusals_;
     Hosts hosts_;
     std::unique_ptr<ResponseQueues> queues_;
     mutable std::atomic<std::uint64_t> compared_ = 0;

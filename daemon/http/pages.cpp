@@ -1,23 +1,20 @@
-#include "daemon/http/pages.hpp"
-
+// The status page, which http.listen serves to people, and the history that it shows.
 #include "daemon/http/control_api.hpp"
-#include "daemon/http/strangers.hpp"
-#include "daemon/json/serialize.hpp"
 #include "daemon/page/assets.hpp"
+#include "daemon/page/status.hpp"
+#include "daemon/report/strangers.hpp"
 
 #include <algorithm>
 #include <charconv>
+#include <mutex>
 
 namespace fairway::daemon {
 
 namespace {
 
-constexpr const char* plain = "text/plain; charset=utf-8";
 constexpr const char* html_type = "text/html; charset=utf-8";
 constexpr std::string_view service_root = "/service/", datacenter_root = "/datacenter/";
 constexpr std::int64_t moments = 150, moments_a_page = 200; ///< what happened together is one line
-
-HttpResponse no_report() { return {503, "Fairway has not answered yet. Try again in a moment.\n", plain}; }
 
 std::int64_t number(const HttpRequest& request, const char* key) {
     const std::string text = request.argument(key);
@@ -26,54 +23,48 @@ std::int64_t number(const HttpRequest& request, const char* key) {
     return std::max<std::int64_t>(n, 0);
 }
 
+struct Pages {
+    HttpResponse html(const HttpRequest& request) const;
+    HttpResponse service(const HttpRequest& request, page::Facts& facts, const std::string& name) const;
+    HttpResponse timeline(const HttpRequest& request, page::Facts& facts) const;
+    void remember(page::Facts& facts, const JournalQuery& query) const;
+    /// Asks control only while a decision waits, and once for each report.
+    void preview(page::Facts& facts, const std::shared_ptr<const policies::Report>& report,
+                 const std::vector<std::string>& switches) const;
+
+    ControlThread& control_;
+    NewestReport& reports_;
+    const Operators& operators_;
+    History& history_;
+    const std::string node_;
+    mutable std::mutex mutex_{};
+    mutable std::weak_ptr<const policies::Report> previewed_{}; ///< under the mutex
+    mutable IfApproved previews_{};                             ///< under the mutex: of that report
+};
+
 }
 
-HttpResponse Pages::answer(const HttpRequest& request) const {
-    if (request.method != "GET" && request.method != "HEAD") return {405, error_json("only GET")};
-    if (request.path == "/healthz") return {200, "ok\n", plain};
-    if (request.path == "/readyz") return ready();
-    if (request.path == "/metrics") return metrics();
-    if (request.path == "/status") return status();
-    if (request.path == "/style.css") return {200, std::string(page::style_css), "text/css; charset=utf-8"};
-    if (request.path == "/live.js")
-        return {200, std::string(page::live_js), "text/javascript; charset=utf-8"};
-    if (request.path == "/icon.svg") return {200, page::icon(request.argument("state")), "image/svg+xml"};
-    return html(request);
+void add_page_routes(Routes& routes, ControlThread& control, NewestReport& reports,
+                     const Operators& operators, History& history, const std::string& node) {
+    const std::shared_ptr<const Pages> pages(new Pages{control, reports, operators, history, node});
+    const RouteOptions asset{.queue = RouteOptions::Queue::none};
+    routes.add("/style.css", asset, [](auto&, auto&) {
+        return HttpResponse{200, std::string(page::style_css), "text/css; charset=utf-8"};
+    });
+    routes.add("/live.js", asset, [](auto&, auto&) {
+        return HttpResponse{200, std::string(page::live_js), "text/javascript; charset=utf-8"};
+    });
+    routes.add("/icon.svg", asset, [](auto& request, auto&) {
+        return HttpResponse{200, page::icon(request.argument("state")), "image/svg+xml"};
+    });
+    routes.add("*", {}, [pages](auto& request, auto&) { return pages->html(request); });
+    routes.add("GET /v1/history", {}, [&](auto& request, auto&) { return history.answer(request); });
 }
-
-HttpResponse Pages::metrics() const {
-    const auto latest = reports_.latest();
-    if (!latest.report) return no_report();
-    std::string text = metrics_.text(*latest.report, callbacks_.vitals(), latest.age);
-    if (callbacks_.carried) text = callbacks_.carried(std::move(text));
-    return {200, std::move(text), "text/plain; version=0.0.4; charset=utf-8"};
-}
-
-HttpResponse Pages::status() const {
-    const auto latest = reports_.latest_for_strangers();
-    return latest.report ? HttpResponse{.shared = reports_.json(latest.report)} : no_report();
-}
-
-HttpResponse Pages::ready() const {
-    const auto latest = reports_.latest_for_strangers();
-    if (!latest.report) return no_report();
-    std::string undecided;
-    for (const auto& s : latest.report->services)
-        if (s.state == "undecided") undecided += s.name + ": undecided\n";
-        else if (s.awaited) undecided += s.name + ": decided, its first answer waits for the disk\n";
-    if (!undecided.empty()) return {503, undecided, plain};
-    std::string text = "ready\n"; // and what ails this node itself, which goes on answering all the same
-    for (const auto& a : latest.report->alarms)
-        if (a.service.empty() && a.datacenter.empty()) text += "but " + a.id + ": " + a.text + "\n";
-    return {200, std::move(text), plain};
-}
-
-// ---- for people
 
 HttpResponse Pages::html(const HttpRequest& request) const {
     const auto latest = reports_.latest_for_strangers();
     if (!latest.report) return no_report();
-    page::Facts facts{*latest.report, callbacks_.node, latest.age > ControlApi::patience, {}, {}};
+    page::Facts facts{*latest.report, node_, latest.age > ControlThread::timeout, {}, {}};
     const std::string& path = request.path;
     if (path == "/") {
         remember(facts, {.limit = moments});
@@ -117,8 +108,8 @@ HttpResponse Pages::service(const HttpRequest& request, page::Facts& facts, cons
     const auto client = IpAddress::parse(explained.typed);
     if (!client && !explained.typed.empty())
         explained.problem = explained.typed + " is not an address such as 192.0.2.1 or 2001:db8::1.";
-    const auto view =
-        control_.ask([f = callbacks_.view, n = *parsed, client] { return f(n, client); }, NewestReport::patience);
+    const auto view = control_.ask([this, n = *parsed, client] { return operators_.view(n, client); },
+                                   NewestReport::patience);
     std::set<MemberId> members;
     if (view && *view) {
         members = (*view)->members;
@@ -150,7 +141,7 @@ void Pages::preview(page::Facts& facts, const std::shared_ptr<const policies::Re
     for (const std::string& id : switches)
         if (!previews_.contains(id)) open.push_back(id);
     if (!open.empty()) {
-        auto told = control_.ask([f = callbacks_.if_approved, report, open] { return f(report, open); },
+        auto told = control_.ask([this, report, open] { return operators_.if_approved(*report, open); },
                                  NewestReport::patience);
         for (auto& [id, lines] : told.value_or(IfApproved{})) {
             for (std::string& line : lines) line = for_strangers(line);

@@ -1,10 +1,9 @@
-#include "daemon/http/push_routes.hpp"
-
+// /v1/push/CHECK. A token says which datacenter reports, and to its checks alone: it opens nothing else.
+// Token files are read at each report, so a new one needs no reload.
 #include "config/load/node.hpp"
 #include "config/system/text_file.hpp"
 #include "daemon/files/tokens.hpp"
 #include "daemon/http/control_api.hpp"
-#include "daemon/json/value.hpp"
 #include "probes/checks/facts.hpp"
 
 #include <algorithm>
@@ -25,8 +24,6 @@ std::optional<std::string> reporter(const PushCheck& check, const std::string& t
     return found;
 }
 
-HttpResponse refused(int status, std::string_view text) { return {status, error_json(text)}; }
-
 bool is_field(const std::string& key) {
     return std::ranges::find(probes::report_fields, key) != probes::report_fields.end();
 }
@@ -38,35 +35,45 @@ std::string unknown_field(const JsonValue& report) {
     return {};
 }
 
-} // namespace
-
-HttpResponse PushRoutes::answer(std::string_view name, const HttpRequest& request) {
-    const auto found =
-        control_.ask([f = find_, n = std::string(name)] { return f(n); }, ControlApi::patience);
-    if (!found) return refused(503, "the daemon did not answer in time. Try again");
+HttpResponse take_report(const HttpRequest& request, ControlThread& control, const Controller& controller,
+                         probes::PushDesk& reports) {
+    const std::string name = request.path.substr(std::string_view("/v1/push/").size());
+    const auto found = control.ask([&controller, name]() -> CheckPtr {
+        for (const CheckPtr& c : controller.engine().model().checks)
+            if (c->name == name) return c;
+        return nullptr;
+    });
+    if (!found) return error(503, "the daemon did not answer in time. Try again");
     const auto* check = *found ? std::get_if<PushCheck>(&(*found)->kind) : nullptr;
     const auto datacenter = check ? reporter(*check, request.bearer) : std::nullopt;
     if (!datacenter) // the same for a check that is not there: strangers learn no names
-        return refused(401, "a token of this check is needed: Authorization: Bearer TOKEN");
+        return error(401, "a token of this check is needed: Authorization: Bearer TOKEN");
     std::string why;
     const auto said = probes::read_report(request.body, why);
-    if (!said) return refused(400, why);
+    if (!said) return error(400, why);
     // A report without an outcome is a pass. One that has only unknown fields may be meant as a failure.
     const auto report = JsonValue::parse(request.body).value_or(JsonValue());
     const std::string unknown = unknown_field(report);
     if (!unknown.empty() && std::ranges::none_of(report.keys(), is_field))
-        return refused(400, "a report has no field " + unknown +
-                                ". Say how it is: outcome is pass, degraded, fail or unknown");
-    const auto told = control_.ask([this, n = std::string(name), dc = *datacenter,
-                                    said = *said] { return reports_.report(n, dc, said); },
-                                   ControlApi::patience);
-    if (!told) return refused(503, "the daemon did not answer in time. Try again");
-    if (!*told)
-        return refused(404,
-                       "no service of this configuration asks " + std::string(name) + " of " + *datacenter);
+        return error(400, "a report has no field " + unknown +
+                              ". Say how it is: outcome is pass, degraded, fail or unknown");
+    const auto told =
+        control.ask([&reports, name, datacenter, said] { return reports.report(name, *datacenter, *said); });
+    if (!told) return error(503, "the daemon did not answer in time. Try again");
+    if (!*told) return error(404, "no service of this configuration asks " + name + " of " + *datacenter);
     if (unknown.empty()) return {200, R"({"accepted":true})"};
     return {200, json_object({{"accepted", true},
                               {"warning", "there is no field " + unknown + ". The others were taken"}})};
+}
+
+} // namespace
+
+void add_push_route(Routes& routes, ControlThread& control, const Controller& controller,
+                    probes::PushDesk& reports) {
+    // An Idempotency-Key belongs to an operator, and the sender of a report is not known before the handler
+    // runs.
+    routes.add("POST /v1/push/*", {.idempotency_key = false, .own_token = true},
+               [&](auto& request, auto&) { return take_report(request, control, controller, reports); });
 }
 
 } // namespace fairway::daemon

@@ -2,7 +2,6 @@
 
 #include "config/system/text_file.hpp"
 #include "daemon/base/sockets.hpp"
-#include "daemon/http/control_api.hpp"
 #include "probes/glue/key_pair.hpp"
 
 #include <fcntl.h>
@@ -33,9 +32,9 @@ Descriptor another(const Descriptor& fd) {
 
 } // namespace
 
-RemoteControl::RemoteControl(const ControlSettings& settings, Answer answer, dns::GivenSockets* given,
-                             Refused refused, Knows external_dns)
-    : answer_(std::move(answer)), refused_(std::move(refused)), external_dns_(std::move(external_dns)) {
+RemoteControl::RemoteControl(const ControlSettings& settings, const Routes& routes, Answer answer,
+                             Refusals& refusals, dns::GivenSockets* given)
+    : routes_(routes), answer_(std::move(answer)), refusals_(refusals) {
     for (const SocketAddress& address : settings.listen) {
         try {
             Descriptor fd = listen_tcp(address, given);
@@ -72,10 +71,10 @@ void RemoteControl::serve(const HttpTls& tls) {
     Servers servers;
     HttpLimits limits{.guests = limits_};
     limits.body_of = [this, usual = limits.body](const HttpRequest& head) {
-        if (ControlApi::is_comparison(head) && owner(head.bearer)) return ControlApi::most_compared;
-        const bool list = ControlApi::is_external_dns(head) &&
-                          (owner(head.bearer) || (external_dns_ && external_dns_(head)));
-        return list ? ControlApi::longest_list : usual;
+        const RouteOptions& route = routes_.options(head);
+        const bool large =
+            route.max_body && (owner(head.bearer) || (route.has_own_token && route.has_own_token(head)));
+        return large ? route.max_body : usual;
     };
     for (const auto& [address, fd] : sockets_)
         servers.push_back(std::make_unique<HttpServer>(
@@ -99,25 +98,23 @@ std::optional<std::string> RemoteControl::owner(const std::string& token) const 
 }
 
 HttpResponse RemoteControl::answer(const HttpRequest& request) const {
-    const auto note = [&] {
-        if (refused_ && !(request.bearer + request.password).empty()) refused_(request.peer);
-    };
-    const bool external_dns = ControlApi::is_external_dns(request);
-    if (ControlApi::is_report(request) || external_dns) {
-        HttpResponse r = answer_(request, external_dns ? owner(request.bearer).value_or("") : "");
-        if (r.status == 401) note();
-        return r;
-    }
     const auto who = owner(request.bearer);
-    if (!who) note();
-    if (!who)
-        return {401, error_json(request.bearer.empty() ? "a token is needed: Authorization: Bearer TOKEN"
-                                                       : "the token is not known: control.tokens lists "
-                                                         "those that are")};
-    if (!ControlApi::is_stream(request)) return answer_(request, *who);
-    HttpRequest stream = request; // it ends with its token
-    stream.still_may = [this, token = request.bearer] { return owner(token).has_value(); };
-    return answer_(stream, *who);
+    HttpResponse response;
+    if (routes_.options(request).own_token) {
+        response = answer_(request, who.value_or(""));
+    } else if (!who) {
+        response = error(401, request.bearer.empty()
+                                  ? "a token is needed: Authorization: Bearer TOKEN"
+                                  : "the token is not known: control.tokens lists those that are");
+    } else if (request.reads()) {
+        HttpRequest read = request; // a stream ends with its token
+        read.still_may = [this, token = request.bearer] { return owner(token).has_value(); };
+        response = answer_(read, *who);
+    } else {
+        response = answer_(request, *who);
+    }
+    if (response.status == 401 && !(request.bearer + request.password).empty()) refusals_.add(request.peer);
+    return response;
 }
 
 std::vector<int> RemoteControl::listening() const {

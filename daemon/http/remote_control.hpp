@@ -6,8 +6,9 @@
 #pragma once
 
 #include "config/model.hpp"
+#include "daemon/base/refusals.hpp"
 #include "daemon/files/tokens.hpp"
-#include "daemon/http/server.hpp"
+#include "daemon/http/routes.hpp"
 #include "dns/sockets.hpp"
 
 #include <functional>
@@ -24,16 +25,10 @@ class RemoteControl {
   public:
     using Answer = std::function<HttpResponse(const HttpRequest&, const std::string& who)>;
 
-    /// Told from where a token came that is nobody's. Any thread.
-    using Refused = std::function<void(const std::string& address)>;
-
-    /// Whether a request that ExternalDNS sends has the token of its datacenter. Any thread.
-    using Knows = std::function<bool(const HttpRequest& head)>;
-
     /// Listens, if the settings say so; throws std::runtime_error. Where certificate, key or tokens cannot be
     /// used problem() says why, and nobody is answered until a reload brings others.
-    RemoteControl(const ControlSettings& settings, Answer answer, dns::GivenSockets* given = nullptr,
-                  Refused refused = {}, Knows external_dns = {});
+    RemoteControl(const ControlSettings& settings, const Routes& routes, Answer answer, Refusals& refusals,
+                  dns::GivenSockets* given);
 
     const std::string& problem() const { return problem_; }
     void configure(GuestLimits limits); ///< of those who come from now on
@@ -51,9 +46,9 @@ class RemoteControl {
     std::optional<std::string> owner(const std::string& token) const;
     void serve(const HttpTls& tls);
 
+    const Routes& routes_;
     Answer answer_;
-    Refused refused_;
-    Knows external_dns_;
+    Refusals& refusals_;
     GuestLimits limits_;
     std::string problem_;
     std::vector<std::pair<SocketAddress, Descriptor>> sockets_;

@@ -27,6 +27,7 @@ struct HttpRequest {
     bool anybody = false; ///< asked where nobody says who he is: what targets print is not for him
     std::function<bool()> still_may{}; ///< a stream ends once this says no; unset: it never does
 
+    bool reads() const { return method == "GET" || method == "HEAD"; }
     std::string argument(const std::string& key) const { ///< of the query; empty if it is not there
         const auto found = query.find(key);
         return found == query.end() ? std::string() : found->second;

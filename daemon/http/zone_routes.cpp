@@ -1,13 +1,13 @@
-#include "daemon/http/zone_routes.hpp"
-
+// /v1/zone: what is served, zone by zone and name by name. The control thread only hands the snapshot over.
 #include "daemon/http/control_api.hpp"
-#include "daemon/http/errors.hpp"
 #include "daemon/json/dns_text.hpp"
 #include "daemon/json/parts.hpp"
 #include "dns/random.hpp"
+#include "dns/zone_listing.hpp"
 
 #include <algorithm>
 #include <charconv>
+#include <mutex>
 #include <random>
 
 namespace fairway::daemon {
@@ -54,9 +54,28 @@ HttpResponse zones(const dns::NameOrder& order) {
     return {200, Json{{"zones", names}}.dump()};
 }
 
-} // namespace
+/// Keeps the order of the names for as long as their configuration is served.
+class NameOrderCache {
+  public:
+    std::shared_ptr<const dns::NameOrder> of(const dns::Snapshot& served) {
+        const std::lock_guard lock(mutex_);
+        if (!order_ || ordered_.lock() != served.fixed) {
+            order_ = std::make_shared<dns::NameOrder>(*served.fixed);
+            ordered_ = served.fixed;
+        }
+        return order_;
+    }
 
-HttpResponse ZoneRoutes::answer(const HttpRequest& request) {
+  private:
+    std::mutex mutex_;
+    std::weak_ptr<const dns::StaticPart> ordered_;
+    std::shared_ptr<const dns::NameOrder> order_;
+};
+
+/// Without `name` the zones there are. With it, names at and below it in pages of `limit`, from behind
+/// `after` on; `client` is whom services' answers are shown for.
+HttpResponse list_zone(const HttpRequest& request, ControlThread& control, const DnsFront& front,
+                       NameOrderCache& orders) {
     const auto client = IpAddress::parse(request.argument("client"));
     if (!client && !request.argument("client").empty())
         return error(400, "client must be an address, such as 192.0.2.1");
@@ -67,9 +86,9 @@ HttpResponse ZoneRoutes::answer(const HttpRequest& request) {
                after = Name::parse(behind.empty() ? "." : behind);
     if (!top || !after) return error(400, "name and after must be domain names");
 
-    const auto served = control_.ask(served_, ControlApi::patience);
+    const auto served = control.ask([&front] { return front.snapshot(); });
     if (!served) return error(503, "the daemon did not answer in time. Try again");
-    const auto order = order_of(**served);
+    const auto order = orders.of(**served);
     if (name.empty()) return zones(*order);
     if (std::ranges::none_of(order->zones(), [&](auto& zone) { return top->is_under(zone); }))
         return error(404, top->to_string() + " is in none of our zones");
@@ -87,13 +106,13 @@ HttpResponse ZoneRoutes::answer(const HttpRequest& request) {
     return {200, page.dump(-1, ' ', false, Json::error_handler_t::replace)};
 }
 
-std::shared_ptr<const dns::NameOrder> ZoneRoutes::order_of(const dns::Snapshot& served) {
-    const std::lock_guard lock(mutex_);
-    if (!order_ || ordered_.lock() != served.fixed) {
-        order_ = std::make_shared<dns::NameOrder>(*served.fixed);
-        ordered_ = served.fixed;
-    }
-    return order_;
+} // namespace
+
+void add_zone_route(Routes& routes, ControlThread& control, const DnsFront& front) {
+    routes.add("GET /v1/zone", {.parameters = {"name", "after", "limit", "client"}},
+               [&, orders = std::make_shared<NameOrderCache>()](auto& request, auto&) {
+                   return list_zone(request, control, front, *orders);
+               });
 }
 
 } // namespace fairway::daemon

@@ -2,7 +2,6 @@
 #include "daemon/base/sockets.hpp"
 #include "daemon/ctl/client.hpp"
 #include "daemon/http/control_api.hpp"
-#include "daemon/http/pages.hpp"
 #include "probes/uv_loop.hpp"
 #include "tests/unit/daemon/a_report.hpp"
 #include "tests/unit/daemon/scratch.hpp"
@@ -50,38 +49,35 @@ struct Control {
     }
 };
 
-struct Api {
+struct Api : OperatorRequests {
     Control control;
     Scratch scratch;
     std::string path = (scratch.path / "control.sock").string();
     std::vector<Command> commands;        // only touched in the control thread and after an answer
     std::optional<std::string> disk = ""; ///< what it says; unset: the daemon ends before
-    ControlApi api{control.control_thread, control.reports, callbacks()};
+    Routes routes;
     HttpServer server{listen_unix(path),
-                      [this](const HttpRequest& r) { return api.answer(r, peer_user(r.connection)); }};
+                      [this](const HttpRequest& r) { return routes.answer(r, peer_user(r.connection)); }};
     Client client{{.socket = path}};
 
-    ControlCallbacks callbacks() {
-        return {
-            .command = [this](const Command& c, const Asker&) -> std::variant<Commanded, BadRequest> {
-                commands.push_back(c);
-                if (std::holds_alternative<Approve>(c.what)) return BadRequest{"unknown"};
-                std::promise<std::string> stored;
-                if (disk) stored.set_value(*disk);
-                return Commanded{{commands.size() == 1, "message", {"detail"}}, stored.get_future().share()};
-            },
-            .explain =
-                [](const Name& n, std::uint16_t type, std::optional<IpAddress> from) {
-                    Explained e;
-                    e.decision = {.name = n.to_string(), .client = from ? from->to_string() : ""};
-                    e.wire = {.rcode = "NOERROR", .answer = {"TYPE" + std::to_string(type)}};
-                    return e;
-                },
-            .reload =
-                [](const Asker& asker, bool) {
-                    return CommandResult{false, asker.who, {"a.yaml:1:2: error: x"}};
-                },
-            .about = {"1.2.3", "/etc/fairway.yaml", {}, 42}};
+    Api() {
+        add_status_routes(routes, control.reports, {"1.2.3", "/etc/fairway.yaml", {}, 42});
+        add_command_routes(routes, control.control_thread, *this);
+    }
+
+    std::variant<Commanded, BadRequest> command(const Command& c, const Asker&) override {
+        commands.push_back(c);
+        if (std::holds_alternative<Approve>(c.what)) return BadRequest{"unknown"};
+        std::promise<std::string> stored;
+        if (disk) stored.set_value(*disk);
+        return Commanded{{commands.size() == 1, "message", {"detail"}}, stored.get_future().share()};
+    }
+
+    Explained explain(const Name& n, std::uint16_t type, std::optional<IpAddress> from) const override {
+        Explained e;
+        e.decision = {.name = n.to_string(), .client = from ? from->to_string() : ""};
+        e.wire = {.rcode = "NOERROR", .answer = {"TYPE" + std::to_string(type)}};
+        return e;
     }
 };
 
@@ -130,7 +126,6 @@ TEST_CASE("the control API over a real Unix socket: what is read") {
     CHECK(a.client.get("/v1/explain").status == 400);
     CHECK(a.client.get("/v1/explain?name=shop.test&clinet=192.0.2.1").body.text("error") ==
           "there is no parameter `clinet` (did you mean `client`?)");
-    CHECK(a.client.get("/v1/what-if?loose=east").status == 400); // not: "nothing would change"
     CHECK(a.client.get("/v2/status").status == 404);
     CHECK(a.client.get("/v1/").status == 404);
 }
@@ -146,7 +141,6 @@ TEST_CASE("commands carry the name of the user at the other end") {
     CHECK(refused.status == 409);
     CHECK(refused.body.text("message") == "message");
     CHECK(refused.body.at("details").items().at(0).text() == "detail");
-    CHECK(a.client.post("/v1/reload", "{}").body.text("message") == me());
 }
 
 TEST_CASE("who commands is told what is not on disk") {
@@ -174,6 +168,51 @@ TEST_CASE("bad requests are answered, not obeyed") {
     CHECK(a.commands.empty());
     CHECK(a.client.post("/v1/approve", R"({"id":"x"})").status == 404);
     CHECK(a.client.get("/v1/version").ok());
+}
+
+TEST_CASE("the most specific route answers, and readers reach no command") {
+    Routes routes;
+    for (const char* pattern : {"*", "/page", "POST /v1/*", "GET /v1/a", "POST /v1/a", "POST /v1/push/*", "/v1/own/*"})
+        routes.add(pattern, {.own_token = pattern == std::string("/v1/own/*")},
+                   [pattern](auto&, auto&) { return HttpResponse{200, pattern}; });
+    struct Row {
+        std::string method, path, for_operator, for_reader; ///< the pattern that answers, or the status
+    };
+    for (const Row& row : std::vector<Row>{{"GET", "/page", "404", "/page"},
+                                           {"GET", "/other", "404", "*"},
+                                           {"POST", "/page", "404", "405"},
+                                           {"GET", "/v1/a", "GET /v1/a", "GET /v1/a"},
+                                           {"HEAD", "/v1/a", "GET /v1/a", "GET /v1/a"},
+                                           {"POST", "/v1/a", "POST /v1/a", "405"},
+                                           {"PUT", "/v1/a", "405", "405"},
+                                           {"GET", "/v1/ab", "404", "404"},
+                                           {"POST", "/v1/ab", "POST /v1/*", "405"},
+                                           {"POST", "/v1/push/x", "POST /v1/push/*", "405"},
+                                           {"GET", "/v1/push/x", "404", "404"},
+                                           {"GET", "/v1/own/x", "/v1/own/*", "404"},
+                                           {"PUT", "/v1/own/x", "/v1/own/*", "405"}}) {
+        const auto answer = [&](bool anybody) {
+            const auto r = routes.answer({.method = row.method, .path = row.path, .anybody = anybody}, "");
+            return r.status == 200 ? r.body : std::to_string(r.status);
+        };
+        INFO(row.method, " ", row.path);
+        CHECK(answer(false) == row.for_operator);
+        CHECK(answer(true) == row.for_reader);
+    }
+}
+
+TEST_CASE("a route with fields is given who asks, and only a JSON object with those fields") {
+    Routes routes;
+    routes.add("POST /v1/reload", {}, with_fields({"force"}, [](const JsonValue&, const Asker& asker) {
+                   return HttpResponse{200, asker.who + " at " + asker.from};
+               }));
+    const auto post = [&](const char* body) {
+        return routes.answer({.method = "POST", .path = "/v1/reload", .body = body}, "ann");
+    };
+    CHECK(post("").body == "ann at control socket");
+    CHECK(post(R"({"force":true})").status == 200);
+    CHECK(post("[]").status == 400);
+    CHECK(post(R"({"forse":true})").body == error_json("unknown field forse"));
 }
 
 TEST_CASE("a control thread that is closed or busy is not waited for for ever") {
@@ -312,24 +351,19 @@ TEST_CASE("large requests have room together for one of the largest, and small o
     CHECK(again == "HTTP/1.1 200 OK");
 }
 
-TEST_CASE("the pages: alive, ready, status and metrics; nothing else, and nothing but reading") {
-    Control control;
-    Metrics metrics;
-    Scratch scratch;
-    History history(scratch.path / "journal.db", [] { return WallTime{}; });
-    Pages pages(control.control_thread, control.reports, metrics, history,
-                {[] { return Vitals{}; }, [](const Title&, std::optional<IpAddress>) { return std::nullopt; },
-                 "ns1"});
-    const auto get = [&](const char* path) { return pages.answer({.method = "GET", .path = path}); };
+TEST_CASE("alive, ready and status for readers; nothing else, and nothing but reading") {
+    Api a;
+    const auto get = [&](const char* path) {
+        return a.routes.answer({.method = "GET", .path = path, .anybody = true}, "");
+    };
     CHECK(get("/healthz").status == 200);
     CHECK(get("/readyz").status == 200);
     const auto status = get("/status").shared;
     REQUIRE(status);
     CHECK(status->starts_with("{\"at\":"));
     CHECK(get("/status").shared == status); // who is sent the same report is sent the same text
-    CHECK(get("/metrics").body.find("fairway_generation 7") != std::string::npos);
     CHECK(get("/v1/drain").status == 404);
-    CHECK(pages.answer({.method = "POST", .path = "/status"}).status == 405);
+    CHECK(a.routes.answer({.method = "POST", .path = "/status", .anybody = true}, "").status == 405);
 }
 
 TEST_CASE("what the control thread has begun is waited for, and what it has not begun never happens") {
@@ -367,10 +401,9 @@ TEST_CASE("not ready while a service is undecided") {
         },
         now);
     std::thread thread([&] { loop.run(); });
-    Metrics metrics;
-    History history("/nowhere", [] { return WallTime{}; });
-    const auto ready = Pages(control_thread, reports, metrics, history, {[] { return Vitals{}; }, {}, "ns1"})
-                           .answer({.method = "GET", .path = "/readyz"});
+    Routes routes;
+    add_status_routes(routes, reports, {});
+    const auto ready = routes.answer({.method = "GET", .path = "/readyz", .anybody = true}, "");
     CHECK(ready.status == 503);
     CHECK(ready.body == "b.test: undecided\n");
     loop.stop();

@@ -104,16 +104,18 @@ TEST_CASE("configurations are compared one after the other, which holds up nothi
     Inherited given;
     std::promise<void> go_on;
     std::atomic<int> now = 0, most = 0;
-    HttpListeners listeners(model, given);
-    listeners.open({.control =
-                        [&, go = go_on.get_future().share()](const HttpRequest& r) {
-                            if (r.path != "/v1/compare") return HttpResponse{};
-                            if (++now > most) most = now.load();
-                            go.wait();
-                            --now;
-                            return HttpResponse{};
-                        }},
-                   {}, given);
+    Routes routes;
+    routes.add("GET /v1/status", {}, [](auto&, auto&) { return HttpResponse{}; });
+    routes.add("POST /v1/compare", {.queue = RouteOptions::Queue::comparisons},
+               [&, go = go_on.get_future().share()](auto&, auto&) {
+                   if (++now > most) most = now.load();
+                   go.wait();
+                   --now;
+                   return HttpResponse{};
+               });
+    const Log log;
+    HttpListeners listeners(model, given, routes, log);
+    listeners.open({}, given, nullptr);
     const auto ask = [&](const char* path) {
         fairway::ctl::Client client({.socket = model.control.socket});
         return path[4] == 'c' ? client.post(path, "{}", 60s) : client.get(path, 60s);

@@ -1,8 +1,8 @@
 // What may be told to whom: names that a browser may say, what targets print, and who tries tokens.
 #include "daemon/base/refusals.hpp"
 #include "daemon/http/hosts.hpp"
-#include "daemon/http/strangers.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/report/strangers.hpp"
 #include "tests/unit/daemon/a_report.hpp"
 
 #include <doctest/doctest.h>

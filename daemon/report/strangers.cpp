@@ -1,4 +1,4 @@
-#include "daemon/http/strangers.hpp"
+#include "daemon/report/strangers.hpp"
 
 #include "daemon/json/parts.hpp"
 

@@ -1,7 +1,7 @@
-#include "daemon/http/control_thread.hpp"
+#include "daemon/report/newest_report.hpp"
 
-#include "daemon/http/strangers.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/report/strangers.hpp"
 
 #include <algorithm>
 

@@ -1,0 +1,84 @@
+// The routes that tell what would happen. The control thread only copies the engine, which costs a hundredth
+// of the response. Responses are built one at a time, so no copy is kept: a large installation has no room
+// for it.
+#include "daemon/http/control_api.hpp"
+#include "daemon/json/prospect_words.hpp"
+#include "daemon/json/what_if_words.hpp"
+#include "daemon/report/strangers.hpp"
+
+#include <filesystem>
+
+namespace fairway::daemon {
+
+namespace {
+
+/// A comparison brings the texts of a whole configuration.
+constexpr std::size_t most_compared = std::size_t{64} << 20;
+
+/// Returns the engine and its time, or null if the control thread has not answered.
+auto copy_engine(ControlThread& control, const Controller& controller) {
+    const auto copy = [&] {
+        return std::make_shared<const std::pair<policies::Engine, Now>>(controller.engine().copy(),
+                                                                        control.now());
+    };
+    return control.ask(copy).value_or(nullptr);
+}
+
+HttpResponse answer_what_if(const HttpRequest& request, ControlThread& control,
+                            const Controller& controller) {
+    const auto copy = copy_engine(control, controller);
+    if (!copy) return busy();
+    const auto& [engine, now] = *copy;
+    const auto question = read_question(
+        {request.argument("lose"), request.argument("down"), request.argument("load")}, engine.model());
+    if (const auto* wrong = std::get_if<std::string>(&question)) return error(400, *wrong);
+    auto answer = policies::what_if(engine, std::get<policies::WhatIfQuestion>(question), now);
+    if (request.anybody)
+        for (auto& service : answer.services) service.why = for_strangers(service.why);
+    return {200, to_json(answer)};
+}
+
+/// {"file": ..., "texts": {FILE: TEXT}}: what reloading it would change.
+HttpResponse compare_with(const std::string& running, const JsonValue& body, const Asker& asker,
+                          ControlThread& control, const Controller& controller, Loader& loader) {
+    Candidate candidate{.file = body.text("file").empty() ? running : body.text("file")};
+    const std::filesystem::path& file = candidate.file;
+    if (!file.is_absolute()) return error(400, "file must be an absolute path");
+    const JsonValue texts = body.at("texts");
+    if (!texts.is_null() && !texts.is_object())
+        return error(400, "texts must be a mapping of files to texts");
+    if (texts.is_object()) candidate.texts.emplace();
+    for (const std::string& name : texts.keys()) (*candidate.texts)[name] = texts.text(name);
+    if (asker.from != Routes::control_socket) candidate.below = std::filesystem::path(running).parent_path();
+    if (!candidate.may_be_read())
+        return error(400, "from afar only files in " + candidate.below.string() +
+                              " are read. Send the others with their `texts`, as fairwayctl does");
+    const std::string name = file.string();
+    auto reading = loader.look_at(std::move(candidate));
+    if (reading.wait_for(loading_timeout) != std::future_status::ready)
+        return error(503, "the configuration is still being read after a minute");
+    Prospect p;
+    try {
+        p = reading.get();
+    } catch (const std::exception& e) { return error(503, std::string("it could not be read: ") + e.what()); }
+    if (!p.model) return {200, refused_json(p, name)};
+    const auto copy = copy_engine(control, controller);
+    if (!copy) return busy();
+    return {200, to_json(p, policies::answer_changes(copy->first, p.model, copy->second))};
+}
+
+}
+
+void add_preview_routes(Routes& routes, ControlThread& control, const Controller& controller, Loader& loader,
+                        const std::string& configuration) {
+    routes.add("GET /v1/what-if", {.parameters = {"lose", "down", "load"}},
+               [&](auto& request, auto&) { return answer_what_if(request, control, controller); });
+    routes.add(
+        "POST /v1/compare",
+        {.queue = RouteOptions::Queue::comparisons, .max_body = most_compared, .idempotency_key = false},
+        with_fields({"file", "texts"}, [&, configuration](auto& body, auto& asker) {
+            return compare_with(configuration, body, asker, control, controller, loader);
+        }));
+}
+
+} // namespace fairway::daemon

@@ -1,0 +1,57 @@
+// The routes from which programs read the state of the daemon.
+#include "daemon/http/control_api.hpp"
+
+namespace fairway::daemon {
+
+namespace {
+
+HttpResponse readiness(NewestReport& reports) {
+    const auto latest = reports.latest_for_strangers();
+    if (!latest.report) return no_report();
+    std::string undecided;
+    for (const auto& s : latest.report->services)
+        if (s.state == "undecided") undecided += s.name + ": undecided\n";
+        else if (s.awaited) undecided += s.name + ": decided, its first answer waits for the disk\n";
+    if (!undecided.empty()) return {503, undecided, plain_text};
+    std::string text = "ready\n"; // and what ails this node itself, which goes on answering all the same
+    for (const auto& a : latest.report->alarms)
+        if (a.service.empty() && a.datacenter.empty()) text += "but " + a.id + ": " + a.text + "\n";
+    return {200, std::move(text), plain_text};
+}
+
+}
+
+void add_status_routes(Routes& routes, NewestReport& reports, const About& about) {
+    const RouteOptions probe{.queue = RouteOptions::Queue::none, .monitoring = true};
+    routes.add("/healthz", probe, [](auto&, auto&) { return HttpResponse{200, "ok\n", plain_text}; });
+    routes.add("/readyz", probe, [&](auto&, auto&) { return readiness(reports); });
+    routes.add("/status", {}, [&](auto&, auto&) {
+        const auto latest = reports.latest_for_strangers();
+        return latest.report ? HttpResponse{.shared = reports.json(latest.report)} : no_report();
+    });
+    routes.add("GET /v1/status", {}, [&](auto& request, auto&) {
+        const auto latest = request.anybody ? reports.latest_for_strangers() : reports.latest();
+        const bool current = latest.report && latest.age < ControlThread::timeout;
+        return current ? HttpResponse{.shared = reports.json(latest.report)} : busy();
+    });
+    routes.add("GET /v1/version", {.queue = RouteOptions::Queue::none}, [about](auto&, auto&) {
+        return HttpResponse{200, to_json(about)};
+    });
+}
+
+void add_metrics_route(Routes& routes, MetricSources from) {
+    routes.add("/metrics", {.queue = RouteOptions::Queue::metrics, .monitoring = true}, [from](auto&, auto&) {
+        const auto latest = from.reports.latest();
+        if (!latest.report) return no_report();
+        const Vitals vitals{from.front.counts(),
+                            from.alerts.counts(),
+                            from.worker.lag(),
+                            from.listeners.streams(),
+                            from.listeners.refused_tokens(),
+                            from.kubernetes.vitals()};
+        return HttpResponse{200, from.carried.over(from.metrics.text(*latest.report, vitals, latest.age)),
+                            "text/plain; version=0.0.4; charset=utf-8"};
+    });
+}
+
+} // namespace fairway::daemon
