@@ -36,7 +36,6 @@ void Adoption::start(const Loaded& first) {
     }
     parts_.controller.start();
     parts_.kubernetes.configure(*first.model, parts_.controller.engine().aliases(), first.joining);
-    parts_.events.configure(first.web->readers, first.web->operators);
     prove_good();
     renew_signatures();
 }
@@ -50,7 +49,6 @@ bool Adoption::reload(const Loaded& loaded) {
             parts_.learner.configure(loaded.model->learned);
             reload_remote(loaded.model->control);
             parts_.listeners.configure(*loaded.web, loaded.model->node.name);
-            parts_.events.configure(loaded.web->readers, loaded.web->operators);
             parts_.alarms.hosts_configured();
             parts_.alerts.configure(loaded.model->alerts, loaded.model->node.name);
             parts_.controller.announce(Change::configuration_loaded, Severity::info, file_ + " is in force.");

@@ -3,12 +3,11 @@
 #pragma once
 
 #include "daemon/alerts/alerts.hpp"
+#include "daemon/base/control_thread.hpp"
+#include "daemon/base/web_server.hpp"
 #include "daemon/cluster/neighbours.hpp"
 #include "daemon/controller.hpp"
 #include "daemon/dns_front.hpp"
-#include "daemon/http/control_thread.hpp"
-#include "daemon/http/events.hpp"
-#include "daemon/http/listeners.hpp"
 #include "daemon/kubernetes/clusters.hpp"
 #include "daemon/loader.hpp"
 #include "daemon/log/log.hpp"
@@ -33,8 +32,7 @@ class Adoption {
         KubernetesClusters& kubernetes;
         ZoneVersions& zones;
         Learner& learner;
-        HttpListeners& listeners;
-        Events& events;
+        WebServer& listeners;
         Alerts& alerts;
         OwnAlarms& alarms;
         Recorder& recorder;

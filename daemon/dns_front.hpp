@@ -3,8 +3,8 @@
 // Belongs to the control thread, but for counts().
 #pragma once
 
-#include "daemon/http/metrics.hpp"
 #include "daemon/loader.hpp"
+#include "daemon/metrics.hpp"
 #include "dns/random.hpp"
 #include "dns/server.hpp"
 #include "policies/engine/engine.hpp"

@@ -2,8 +2,6 @@
 
 #include "config/system/text_file.hpp"
 #include "daemon/files/tokens.hpp"
-#include "daemon/http/control_api.hpp"
-#include "daemon/http/errors.hpp"
 #include "daemon/json/external_dns_words.hpp"
 
 #include <algorithm>
@@ -59,6 +57,18 @@ load::Join join_of(const Record& r, const std::string& datacenter) {
 
 } // namespace
 
+ExternalDns::ExternalDns(Routes& routes, ControlThread& control_thread, const Controller& controller,
+                         KubernetesClusters& clusters, const Log& log)
+    : control_(control_thread), controller_(controller), clusters_(clusters), log_(log) {
+    routes.add("/v1/external-dns/*",
+               {.queue = RouteOptions::Queue::none,
+                .max_body = std::size_t{8} << 20, // a request lists all records of a cluster
+                .idempotency_key = false,
+                .own_token = true,
+                .has_own_token = [this](const HttpRequest& head) { return knows(head); }},
+               [this](const HttpRequest& request, const Asker& asker) { return answer(request, asker.who); });
+}
+
 std::optional<ExternalDns::Site> ExternalDns::site(const HttpRequest& request) {
     return control_.ask(
         [this, name = std::string(datacenter_of(request.path)),
@@ -71,7 +81,7 @@ std::optional<ExternalDns::Site> ExternalDns::site(const HttpRequest& request) {
                 for (const Zone& z : model.zones) s.zones.push_back(z.name.to_string());
             return s;
         },
-        ControlApi::patience);
+        ControlThread::timeout);
 }
 
 bool ExternalDns::knows(const HttpRequest& head) {

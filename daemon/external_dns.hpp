@@ -6,9 +6,9 @@
 // isRetryableError). Any thread.
 #pragma once
 
+#include "daemon/base/control_thread.hpp"
 #include "daemon/controller.hpp"
-#include "daemon/http/control_thread.hpp"
-#include "daemon/http/server.hpp"
+#include "daemon/http/routes.hpp"
 #include "daemon/kubernetes/clusters.hpp"
 #include "daemon/log/log.hpp"
 
@@ -24,9 +24,8 @@ namespace fairway::daemon {
 
 class ExternalDns {
   public:
-    ExternalDns(ControlThread& control_thread, const Controller& controller, KubernetesClusters& clusters,
-                const Log& log)
-        : control_(control_thread), controller_(controller), clusters_(clusters), log_(log) {}
+    ExternalDns(Routes& routes, ControlThread& control_thread, const Controller& controller,
+                KubernetesClusters& clusters, const Log& log);
 
     /// `who` asks; without a name the request has to bring the token of its datacenter.
     HttpResponse answer(const HttpRequest& request, const std::string& who);

@@ -5,11 +5,11 @@
 #include "config/load/load.hpp"
 #include "config/load/programs.hpp"
 #include "daemon/base/memory.hpp"
+#include "daemon/base/name_servers.hpp"
 #include "daemon/base/notify.hpp"
 #include "daemon/cluster/node_certificate.hpp"
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
-#include "daemon/http/hosts.hpp"
 
 #include <algorithm>
 #include <exception>

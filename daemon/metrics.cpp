@@ -1,4 +1,4 @@
-#include "daemon/http/metrics.hpp"
+#include "daemon/metrics.hpp"
 
 #include "daemon/base/process_vitals.hpp"
 #include "daemon/base/version.hpp"

@@ -6,8 +6,8 @@
 
 #include "daemon/controller.hpp"
 #include "daemon/hooks/link.hpp"
-#include "daemon/http/control_thread.hpp"
 #include "daemon/log/log.hpp"
+#include "daemon/report/newest_report.hpp"
 #include "policies/clock_evidence.hpp"
 #include "probes/async/loop.hpp"
 

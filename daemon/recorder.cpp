@@ -1,7 +1,6 @@
 #include "daemon/recorder.hpp"
 
 #include "daemon/base/clock.hpp"
-#include "daemon/http/history.hpp"
 #include "daemon/json/serialize.hpp"
 
 #include <memory>
@@ -52,7 +51,7 @@ void Recorder::command(const Asker& asker, JournalEntry e, const policies::Comma
 }
 
 void Recorder::store(JournalEntry e) {
-    to_.events.publish(word(e.kind), to_json(JournalLine{0, e, {}}));
+    to_.events.publish(e);
     to_.storage.append(std::move(e));
 }
 

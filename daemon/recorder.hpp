@@ -4,10 +4,10 @@
 
 #include "daemon/alerts/alerts.hpp"
 #include "daemon/base/asker.hpp"
-#include "daemon/http/control_thread.hpp"
-#include "daemon/http/events.hpp"
-#include "daemon/http/metrics.hpp"
+#include "daemon/base/web_server.hpp"
 #include "daemon/log/log.hpp"
+#include "daemon/metrics.hpp"
+#include "daemon/report/newest_report.hpp"
 #include "daemon/store/storage.hpp"
 #include "probes/async/loop.hpp"
 
@@ -21,7 +21,7 @@ class Recorder {
         Metrics& metrics;
         NewestReport& reports;
         Alerts& alerts;
-        Events& events;
+        WebServer& events;
         Storage& storage;
     };
     explicit Recorder(const Places& places) : to_(places) {}

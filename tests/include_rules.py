@@ -25,24 +25,27 @@ TREE = {
     "probes/async/": ["config/time.hpp"],
     "probes/": ["config/*", "config/system/", "policies/observation.hpp", "probes/async/"],
     "dns/": ["config/*", "config/system/", "policies/answer_plan.hpp"],
-    "daemon/base/": ["config/", "policies/*", "dns/sockets.hpp"],
+    "daemon/base/": ["config/", "policies/*", "dns/sockets.hpp", "probes/async/"],
     "daemon/files/": ["config/", "dns/", "probes/", "daemon/base/"],
     "daemon/json/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/files/"],
     "daemon/log/": ["config/", "policies/", "daemon/base/", "daemon/json/"],
     "daemon/store/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/json/"],
     "daemon/hooks/": ["config/", "policies/", "probes/", "daemon/base/", "daemon/json/"],
     "daemon/post/": ["config/", "policies/", "daemon/hooks/", "daemon/log/"],
-    "daemon/cluster/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/hooks/runner.hpp", "daemon/json/"],
+    "daemon/cluster/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/controller.hpp", "daemon/hooks/runner.hpp", "daemon/json/"],
     "daemon/kubernetes/": ["config/", "policies/", "probes/async/", "daemon/base/", "daemon/cluster/shared_store.hpp", "daemon/cluster/shared_text.hpp", "daemon/json/"],
     "daemon/upgrade/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/json/"],
     "daemon/page/": ["config/", "policies/", "daemon/json/", "daemon/store/"],
-    "daemon/http/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/files/", "daemon/json/", "daemon/kubernetes/clusters.hpp", "daemon/page/", "daemon/post/",
-                     "daemon/store/", "daemon/upgrade/"],
-    "daemon/alerts/": ["config/", "policies/", "daemon/base/", "daemon/http/", "daemon/json/", "daemon/post/"],
+    "daemon/report/": ["config/", "policies/", "daemon/base/", "daemon/json/", "daemon/store/journal_reader.hpp"],
+    "daemon/http/": ["config/", "policies/", "dns/", "probes/", "daemon/"],
+    "daemon/alerts/": ["config/", "policies/", "daemon/base/", "daemon/json/", "daemon/post/", "daemon/report/"],
     "daemon/ctl/": ["config/", "policies/", "daemon/base/", "daemon/cluster/node_certificate.hpp", "daemon/files/", "daemon/json/"],
     "daemon/": ["config/", "policies/", "probes/", "dns/", "daemon/"],
     "tests/": ["config/", "policies/", "probes/", "dns/", "daemon/"],
 }
+
+# daemon/http/ is the edge: it calls the parts of the daemon, and only these may include it.
+HTTP_USERS = ("daemon/http/", "daemon/daemon.cpp", "daemon/external_dns.", "tests/")
 
 # These see nothing but the standard library: no system calls, no clock, no library.
 PURE = ["config/", "policies/"]
@@ -70,7 +73,7 @@ LIBRARIES = {
     "nlohmann-json": (["nlohmann/"], ["probes/", "daemon/json/ *", "daemon/http/", "daemon/ctl/ *", "tests/ *"]),
     "OpenSSL": (["openssl/"], ["config/load/", "dns/ *", "probes/ *", "daemon/cluster/ *", "tests/ *"]),
     "PCRE2": (["pcre2.h"], ["config/load/", "probes/"]),
-    "prometheus-cpp": (["prometheus/"], ["daemon/http/"]),
+    "prometheus-cpp": (["prometheus/"], ["daemon/"]),
     "spdlog": (["spdlog/"], ["daemon/log/"]),
     "SQLite": (["sqlite3.h"], ["daemon/store/", "tests/ *"]),
     "yaml-cpp": (["yaml-cpp/"], ["config/load/ *", "tests/ *"]),
@@ -96,6 +99,8 @@ def tree_breach(path, header):
     folder = folder_of(path)
     if folder_of(header) is None:
         return f'"{header}" is no header of the tree by its path from the root'
+    if header.startswith("daemon/http/") and not path.startswith(HTTP_USERS):
+        return f"only {', '.join(HTTP_USERS)} may include {header}"
     if folder_of(header) == folder:
         return None
     for allowed in TREE[folder]:

@@ -4,8 +4,8 @@
 // configure() and happened() belong to the control thread. counts() may be called by any.
 #pragma once
 
-#include "daemon/http/control_thread.hpp"
 #include "daemon/post/courier.hpp"
+#include "daemon/report/newest_report.hpp"
 
 #include <memory>
 #include <mutex>

@@ -11,10 +11,8 @@ constexpr auto node_certificate_warning = std::chrono::days(30);
 }
 
 Neighbours::Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given,
-                       Peers::Callbacks callbacks, std::function<void(bool)> records_answer)
-    : loop_(loop),
-      callbacks_(tracking_alarms(std::move(callbacks))),
-      records_answer_(std::move(records_answer)) {
+                       Peers::Callbacks callbacks)
+    : loop_(loop), callbacks_(tracking_alarms(std::move(callbacks))) {
     if (!cluster) return;
     parts_ = std::make_unique<Parts>(loop, cluster, callbacks_);
     parts_->streams.listen(given);
@@ -38,10 +36,10 @@ void Neighbours::share() {
     parts_->records.emplace(
         loop_, *parts_->etcd,
         SharedRecords::Callbacks{
-            callbacks_.engine,
-            [this, self = c.self](const policies::VoteMessage& m) { callbacks_.told(self, m); },
+            [this]() -> const policies::Engine& { return callbacks_.controller.engine(); },
+            [this, self = c.self](const policies::VoteMessage& m) { callbacks_.controller.told(self, m); },
             [this](const std::string& problem) { records(problem); },
-            [this] { callbacks_.heard_token(callbacks_.token() + RunbookRight::tokens_lost); }});
+            [this] { callbacks_.right.hear_of(callbacks_.right.token() + RunbookRight::tokens_lost); }});
 }
 
 void Neighbours::records(const std::string& problem) {
@@ -50,7 +48,7 @@ void Neighbours::records(const std::string& problem) {
     text += problem + ". Answers go on, and no hook of a runbook begins by itself";
     if (full) text += ". Make room: etcdctl compact REVISION; etcdctl defrag; etcdctl alarm disarm";
     callbacks_.alarm("shared_records", problem.empty() ? "" : text);
-    records_answer_(problem.empty());
+    callbacks_.controller.records_answer(problem.empty());
 }
 
 void Neighbours::start_parts() {

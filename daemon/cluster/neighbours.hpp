@@ -19,9 +19,7 @@ namespace fairway::daemon {
 class Neighbours {
   public:
     /// Binds; throws std::runtime_error with what is in the way.
-    /// `records_answer`: whether the shared store does.
-    Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given, Peers::Callbacks callbacks,
-               std::function<void(bool)> records_answer);
+    Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given, Peers::Callbacks callbacks);
 
     void start();                           ///< nobody is called or heard before that
     void configure(const Cluster& cluster); ///< of a reload: nodes may have come and gone
@@ -63,7 +61,6 @@ class Neighbours {
     Loop& loop_;
     std::set<std::string> raised_; ///< ids of the alarms that are active
     const Peers::Callbacks callbacks_;
-    const std::function<void(bool)> records_answer_;
     std::unique_ptr<Parts> parts_;
     std::vector<policies::Member> members_;
     bool started_ = false;

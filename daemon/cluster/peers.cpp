@@ -122,7 +122,7 @@ void Peers::understand(Peer& peer) {
 
 /// An older node knows only this, and would wait for a node that cannot reach etcd.
 bool Peers::runs_hooks() const {
-    const Engine& engine = callbacks_.engine();
+    const Engine& engine = callbacks_.controller.engine();
     return engine.model().node.runbook && (!cluster_.etcd || engine.records_answer());
 }
 
@@ -225,7 +225,7 @@ std::optional<Votes> Peers::translated(VoteMessage message) const {
 }
 
 void Peers::tell_all(NodeIndex n) {
-    if (const auto all = translated(callbacks_.engine().votes(loop_.now()))) send(n, *all);
+    if (const auto all = translated(callbacks_.controller.engine().votes(loop_.now()))) send(n, *all);
     if (callbacks_.zones) send(n, callbacks_.zones());
 }
 
@@ -267,7 +267,7 @@ void Peers::take(NodeIndex n, Votes votes) {
         o.node = peer.nodes[o.node];
         return !ours(o.member);
     });
-    callbacks_.told(n, said);
+    callbacks_.controller.told(n, said);
 }
 
 // ---- commands for the node that has the switch
@@ -306,7 +306,8 @@ void Peers::set_heard(NodeIndex n, bool heard, const std::string& why) {
     peers_[n].why = why;
     if (!heard) compare_answers(n);
     const Peer& peer = peers_[n];
-    callbacks_.peer(n, {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock});
+    callbacks_.controller.peer(n,
+                               {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock});
 }
 
 std::uint32_t Peers::hears() const {
@@ -318,7 +319,7 @@ std::uint32_t Peers::hears() const {
 }
 
 Heartbeat Peers::own_heartbeat() const {
-    return {hears(), answers_digest_, loop_.now().wall, callbacks_.token ? callbacks_.token() : 0};
+    return {hears(), answers_digest_, loop_.now().wall, callbacks_.right.token()};
 }
 
 void Peers::beat() {
@@ -326,9 +327,9 @@ void Peers::beat() {
         const auto spent = std::move(beating_); // alive until we are done: it is what called us
         beat();
     });
-    callbacks_.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
+    callbacks_.controller.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
     const Now now = loop_.now();
-    const Engine& engine = callbacks_.engine();
+    const Engine& engine = callbacks_.controller.engine();
     answers_.clear();
     std::uint64_t all = basis;
     for (ServiceIndex s = 0; s < engine.model().services.size(); ++s)
@@ -362,7 +363,7 @@ void Peers::take(NodeIndex n, const Heartbeat& beat) {
     peer.latest = now.mono;
     peer.answers = beat.answers;
     peer.clock = std::chrono::duration_cast<Duration>(beat.clock - now.wall);
-    if (callbacks_.heard_token) callbacks_.heard_token(beat.token);
+    callbacks_.right.hear_of(beat.token);
     // Who does not hear us may see another world than ours: a way that works in one direction is none.
     std::uint32_t self = 0;
     for (std::size_t i = 0; i < peer.nodes.size() && i < Cluster::most_nodes; ++i)
@@ -385,12 +386,12 @@ void Peers::compare_answers(NodeIndex n) {
     const auto beats = (now - *peer.differs) / heartbeat;
     const auto round = beats % (differ_for / heartbeat);
     // The other node may lack a record of a third one that it does not hear.
-    if (round == 1) send(n, Votes{callbacks_.engine().records()});
+    if (round == 1) send(n, Votes{callbacks_.controller.engine().records()});
     if (beats > 0 && round == 0) send(n, ServiceAnswers{answers_});
 }
 
 void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
-    const Model& model = callbacks_.engine().model();
+    const Model& model = callbacks_.controller.engine().model();
     std::vector<std::string> others;
     for (const Service& s : model.services) {
         const std::uint64_t name = fingerprint(basis, s.title());
@@ -403,7 +404,7 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
     }
     const std::string& node = cluster_.nodes[n].name;
     // The fingerprints have the names of the datacenters.
-    if (others.empty() || callbacks_.engine().has_other_names(n))
+    if (others.empty() || callbacks_.controller.engine().has_other_names(n))
         return callbacks_.alarm("answers_differ_" + node, "");
     std::string text = node + " gives other answers than this name server for " + others.front();
     if (others.size() > 1) text += " and " + counted(others.size() - 1, "other service");

@@ -4,7 +4,9 @@
 #pragma once
 
 #include "daemon/cluster/messages.hpp"
+#include "daemon/cluster/runbook_right.hpp"
 #include "daemon/cluster/streams.hpp"
+#include "daemon/controller.hpp"
 #include "policies/engine/engine.hpp"
 #include "probes/async/loop.hpp"
 
@@ -28,16 +30,13 @@ class Peers {
         10s; ///< then somebody is told which services are answered otherwise
 
     struct Callbacks {
-        std::function<void(NodeIndex, const policies::VoteMessage&)> told;
-        std::function<void(NodeIndex, const policies::PeerState&)> peer;
-        std::function<const policies::Engine&()> engine;
+        Controller& controller;
+        RunbookRight& right; ///< has the highest token that is known of hooks (L28)
         /// A condition of the cluster's own, by its id; without a text it is over.
         std::function<void(const std::string& id, const std::string& text)> alarm;
         std::string version;
         /// An operator's command about a switch that is here.
         std::function<policies::CommandResult(const policies::Command&)> command{};
-        std::function<std::uint64_t()> token{}; ///< the highest that is known of hooks (L28)
-        std::function<void(std::uint64_t)> heard_token{};
         std::function<ZoneNumbers()> zones{}; ///< as this node serves them
         std::function<void(const ZoneNumbers&)> heard_zones{};
     };

@@ -247,7 +247,7 @@ class Grouping {
     }
 
     /// What a target printed is quoted only of a failure, and behind its reason: whoever may not read it is
-    /// shown the reason alone (daemon/http/strangers.hpp).
+    /// shown the reason alone (daemon/report/strangers.hpp).
     static std::string state_of(const MemberReport& m, const std::string& since) {
         if (m.verdict != Readiness::unready)
             return " does not find what it requires since " + since +

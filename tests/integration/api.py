@@ -173,13 +173,20 @@ def _(world):
 
 @story("every path that the server knows is described")
 def _(world):
-    source = {name: (ROOT / "daemon" / name).read_text() for name in ("http/control_api.cpp", "http/pages.cpp", "json/requests.cpp")}
-    served = {"/v1/" + p for p in re.findall(r'what == "([a-z-]+)"', source["http/control_api.cpp"])}
+    source = {name: (ROOT / "daemon" / name).read_text() for name in ("http/pages.cpp", "json/requests.cpp")}
+    served = {p for file in (ROOT / "daemon/http").iterdir() for p in re.findall(r'routes\.add\(\s*"(?:[A-Z]+ )?(/[^"*]*)"', file.read_text())}
     served |= {"/v1/" + p for p in re.findall(r'\{"([a-z-]+)",\s*(?:set|end|[a-z_]+)[<}]', source["json/requests.cpp"])}
     served |= set(re.findall(r'path == "(/[^"]*)"', source["http/pages.cpp"]))
     check(len(served) > 25, f"paths found in the sources: {sorted(served)}")
     equal(served - set(API["paths"]), set(), "paths that are not described")
     equal({p for p in API["paths"] if "{" not in p} - served, set(), "described paths that are not served")
+
+
+@story("a misspelled parameter is refused, and not answered as if it had not been given")
+def _(world):
+    for path in ("explain", "latency", "what-if", "zone"):
+        status, _, body = world.ask("GET", f"/v1/{path}?loose=east")
+        check(status == 400 and "there is no parameter" in json.loads(body)["error"], f"{path}: {status} {body}")
 
 
 @story("the same request with one Idempotency-Key is done once; another request with it is refused")

@@ -102,8 +102,8 @@ struct ClusterStory::Node::Process {
                 {n.name, [&s, &node](const std::string& site) { return hook_reaches(s, node, site); }}),
           right(loop, hooks, n.name + std::to_string(++n.starts), n.disk.restored().token,
                 right_callbacks()) {
-        if (n.model->cluster) links.emplace(*this, n.model->cluster);
         controller.emplace(loop, reports, store, right, outlets(), n.model, n.disk.restored());
+        if (n.model->cluster) links.emplace(*this, n.model->cluster);
         hooks.begins = [this](const Service& service, const HookRequest& request) {
             if (story.invariants_) story.invariants_->hook_begins(story.views(), n.machine, service, request);
         };
@@ -135,16 +135,11 @@ struct ClusterStory::Node::Process {
     }
 
     daemon::Peers::Callbacks peer_callbacks() {
-        return {[this](NodeIndex from, const VoteMessage& m) { controller->told(from, m); },
-                [this](NodeIndex node, const PeerState& is) { controller->peer(node, is); },
-                [this]() -> const Engine& { return controller->engine(); },
+        return {*controller, right,
                 [this](const std::string& id, const std::string& text) {
                     controller->alarm(id, Severity::warning, text);
                 },
-                "simulated",
-                [this](const Command& c) { return controller->command(c); },
-                [this] { return right.token(); },
-                [this](std::uint64_t token) { right.hear_of(token); }};
+                "simulated", [this](const Command& c) { return controller->command(c); }};
     }
 
     daemon::RunbookRight::Callbacks right_callbacks() {
