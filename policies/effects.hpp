@@ -2,9 +2,9 @@
 #pragma once
 
 #include "policies/command.hpp"
+#include "policies/node_message.hpp"
 #include "policies/observation.hpp"
 #include "policies/transition.hpp"
-#include "policies/votes.hpp"
 
 #include <vector>
 
@@ -22,7 +22,7 @@ struct Effects {
     std::vector<HookRequest> hooks;      ///< run these; each is answered by hook_ended()
     std::vector<StoredService> services; ///< write these records
     std::vector<MemberRecord> members;   ///< write these records (health is a hint: losing one is harmless)
-    VoteMessage votes;                   ///< tell the other nodes
+    NodeMessage message;                 ///< send to the other nodes
     bool overrides = false;              ///< write all of overrides()
     bool aliases = false;                ///< write all of aliases()
     bool names_changed = false;          ///< other names() are to be resolved than before

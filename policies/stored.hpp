@@ -4,6 +4,7 @@
 // out.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -11,6 +12,10 @@
 #include <vector>
 
 namespace fairway::policies {
+
+/// `Of` or `const Of`, so that one description of fields serves both reading and writing.
+template<class T, class Of>
+concept Is = std::same_as<std::remove_const_t<T>, Of>;
 
 struct Stored {
     struct Field;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "config/cluster.hpp"
-#include "policies/command.hpp"
 #include "policies/observation.hpp"
 
 #include <cstdint>
@@ -75,79 +74,13 @@ struct Announcement {
     std::map<std::string, std::uint64_t> sections; ///< as in Model
 };
 
-/// Where an active/passive service without `follow` is (L27). The higher number counts.
-struct SharedLatch {
-    std::string service, datacenter;
-    std::uint64_t moves = 0;
-    /// The sender has moved the service from there without a majority.
-    struct Provisional {
-        std::string datacenter;
-        std::uint64_t moves = 0;
-        bool operator==(const Provisional&) const = default;
-    };
-    std::optional<Provisional> provisional{};
-    bool refutes = false; ///< a reply to that: a majority was running, and finds `datacenter` healthy
-    std::string author{}; ///< in etcd: the node that wrote it; empty: an older version did
-    bool operator==(const SharedLatch&) const = default;
-};
-
-/// An endpoint that flaps, and how long the node that tells this holds it out still (L5, L23).
-struct SharedHold {
-    std::string service, datacenter;
-    Duration left{};
-};
-
-/// The primary that a service follows (L27). policies/service/shared_claim.hpp says which of two counts.
-struct SharedClaim {
-    std::string service, datacenter, system, counted_by;
-    std::optional<std::uint64_t> epoch{};
-    std::uint64_t term = 0;
-    /// The datacenters whose primary Fairway has replaced (L13), and those of them that have rejoined since.
-    std::vector<std::string> superseded{}, rejoined{};
-    std::string author{}; ///< as in SharedLatch
-};
-
-/// A record that travels and is kept in etcd in its stored form: the ends of a service's switches, a frozen
-/// answer, or the names of the datacenters.
-struct SharedDocument {
-    std::string key; ///< "ends/shop.example.com"
-    std::string tag;
-    std::uint64_t order = 0;
-    Stored body;
-
-    /// Whether it is written over the one in etcd, which the writer has read before.
-    bool replaces(const SharedDocument& other) const { return tag != other.tag || order > other.order; }
-};
-
-/// A switch, as the node that has it tells the others (L28). Its record names none once it has ended.
-struct SharedSwitch {
-    StoredService record;
-    WallTime clock{}; ///< of the node, when it told this: the times in the record are those of this clock
-};
-
-/// What one node tells the others at once.
+/// What one node reports about the targets that it probes.
 struct VoteMessage {
-    bool whole = false; ///< all that it knows: what it said before is void
     std::vector<Ballot> ballots;
     std::vector<Objection> objections;
     std::vector<Observation> seen; ///< answers of databases, for who cannot see them (L26), and reports (L22)
 
-    std::vector<Override> overrides; ///< set or ended
-    std::vector<SharedLatch> latches;
-    std::vector<SharedClaim> claims;
-    std::vector<SharedHold> holds;
-    std::vector<SharedSwitch> switches; ///< those of this node; with `whole` it has no others
-    std::vector<SharedDocument> documents;
-    std::optional<Announcement> announcement;
-
-    bool has_records() const { ///< of those that etcd keeps
-        return !overrides.empty() || !latches.empty() || !claims.empty() || !documents.empty();
-    }
-    bool empty() const {
-        return !whole && ballots.empty() && objections.empty() && seen.empty() && !has_records() &&
-               holds.empty() && switches.empty() && !announcement;
-    }
-    void append(VoteMessage other);
+    bool empty() const { return ballots.empty() && objections.empty() && seen.empty(); }
 };
 
 } // namespace fairway::policies

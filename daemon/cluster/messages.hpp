@@ -7,7 +7,7 @@
 
 #include "config/cluster.hpp"
 #include "config/time.hpp"
-#include "policies/votes.hpp"
+#include "policies/node_message.hpp"
 #include "policies/zone_version.hpp"
 
 #include <cstdint>
@@ -37,7 +37,7 @@ struct CheckNames {
 
 /// MemberId is the place in the sender's list.
 struct Votes {
-    policies::VoteMessage said;
+    policies::NodeMessage said;
 };
 
 struct Heartbeat {

@@ -210,22 +210,22 @@ void Peers::take(NodeIndex n, const Goodbye&) {
 
 // ---- votes
 
-std::optional<Votes> Peers::translated(VoteMessage message) const {
+std::optional<Votes> Peers::translated(NodeMessage message) const {
     const auto number = [&](MemberId& id) {
         const auto found = number_.find(id);
         if (found == number_.end()) return false;
         id = found->second;
         return true;
     };
-    std::erase_if(message.ballots, [&](Ballot& b) { return !number(b.member); });
-    std::erase_if(message.objections, [&](Objection& o) { return !number(o.member); });
-    std::erase_if(message.seen, [&](Observation& o) { return !number(o.member); });
+    std::erase_if(message.votes.ballots, [&](Ballot& b) { return !number(b.member); });
+    std::erase_if(message.votes.objections, [&](Objection& o) { return !number(o.member); });
+    std::erase_if(message.votes.seen, [&](Observation& o) { return !number(o.member); });
     if (message.empty()) return std::nullopt;
     return Votes{std::move(message)};
 }
 
 void Peers::tell_all(NodeIndex n) {
-    if (const auto all = translated(callbacks_.engine().votes(loop_.now()))) send(n, *all);
+    if (const auto all = translated(callbacks_.engine().full_message(loop_.now()))) send(n, *all);
     if (callbacks_.zones) send(n, callbacks_.zones());
 }
 
@@ -238,7 +238,7 @@ void Peers::take(NodeIndex, const ZoneNumbers& zones) {
     if (callbacks_.heard_zones) callbacks_.heard_zones(zones);
 }
 
-void Peers::tell(VoteMessage message) {
+void Peers::tell(NodeMessage message) {
     waiting_.append(std::move(message));
     if (!flushing_) flushing_ = loop_.after(gathered_for, [this] { flush(); });
 }
@@ -259,7 +259,7 @@ void Peers::take(NodeIndex n, Votes votes) {
         id = peer.ours[id];
         return true;
     };
-    VoteMessage& said = votes.said;
+    VoteMessage& said = votes.said.votes;
     std::erase_if(said.ballots, [&](Ballot& b) { return !ours(b.member); });
     std::erase_if(said.seen, [&](Observation& o) { return !ours(o.member); });
     std::erase_if(said.objections, [&](Objection& o) {
@@ -267,7 +267,7 @@ void Peers::take(NodeIndex n, Votes votes) {
         o.node = peer.nodes[o.node];
         return !ours(o.member);
     });
-    callbacks_.told(n, said);
+    callbacks_.told(n, votes.said);
 }
 
 // ---- commands for the node that has the switch
@@ -385,7 +385,7 @@ void Peers::compare_answers(NodeIndex n) {
     const auto beats = (now - *peer.differs) / heartbeat;
     const auto round = beats % (differ_for / heartbeat);
     // The other node may lack a record of a third one that it does not hear.
-    if (round == 1) send(n, Votes{callbacks_.engine().records()});
+    if (round == 1) send(n, Votes{{.records = callbacks_.engine().records()}});
     if (beats > 0 && round == 0) send(n, ServiceAnswers{answers_});
 }
 

@@ -28,7 +28,7 @@ class Peers {
         10s; ///< then somebody is told which services are answered otherwise
 
     struct Callbacks {
-        std::function<void(NodeIndex, const policies::VoteMessage&)> told;
+        std::function<void(NodeIndex, const policies::NodeMessage&)> told;
         std::function<void(NodeIndex, const policies::PeerState&)> peer;
         std::function<const policies::Engine&()> engine;
         /// A condition of the cluster's own, by its id; without a text it is over.
@@ -46,7 +46,7 @@ class Peers {
 
     void start();
     void members(std::span<const policies::Member> all); ///< what is looked at from now on
-    void tell(policies::VoteMessage message);            ///< Effects::votes
+    void tell(policies::NodeMessage message);            ///< Effects::message
     void tell_zones();                                   ///< whenever a number is another
     void say_goodbye();
     bool hears(std::string_view node) const;
@@ -101,7 +101,7 @@ class Peers {
     void review_clocks();
     std::uint32_t hears() const;
     template<class M> void send(NodeIndex n, const M& message);
-    std::optional<Votes> translated(policies::VoteMessage message) const; ///< into our numbers
+    std::optional<Votes> translated(policies::NodeMessage message) const; ///< into our numbers
 
     Loop& loop_;
     PeerStreams& streams_;
@@ -112,7 +112,7 @@ class Peers {
     std::vector<MemberId> by_number_;
     std::vector<std::string> texts_; ///< by number, for people
     std::map<MemberId, std::uint32_t> number_;
-    policies::VoteMessage waiting_;
+    policies::NodeMessage waiting_;
     Loop::HandlePtr flushing_, beating_;
     std::vector<ServiceAnswers::One> answers_;
     std::uint64_t answers_digest_ = 0;

@@ -67,8 +67,8 @@ void SharedRecords::take(const Follower::Update& update) {
         return callbacks_.answers(update.problem);
     }
     if (update.restored && callbacks_.restored) callbacks_.restored();
-    VoteMessage news;
-    const VoteMessage ours = update.changed.empty() ? VoteMessage{} : callbacks_.engine().records();
+    RecordSet news;
+    const RecordSet ours = update.changed.empty() ? RecordSet{} : callbacks_.engine().records();
     for (const SharedStore::Entry& e : update.changed) {
         if (e.key.starts_with(override_key)) {
             const auto o = override_record(e.value);
@@ -124,7 +124,7 @@ void SharedRecords::write_news() {
         bytes += writes.back().value.size();
     };
     const Engine& engine = callbacks_.engine();
-    VoteMessage ours = engine.records();
+    RecordSet ours = engine.records();
     // The names of the datacenters come first, because the other records use them.
     for (const SharedDocument& d : ours.documents)
         if (d.key.starts_with("names/")) put(document_key + d.key, replaced_by(d), d);

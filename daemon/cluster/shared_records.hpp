@@ -17,7 +17,7 @@ class SharedRecords {
   public:
     struct Callbacks {
         std::function<const policies::Engine&()> engine;
-        std::function<void(const policies::VoteMessage&)> told;
+        std::function<void(const policies::RecordSet&)> told;
         std::function<void(const std::string& problem)> answers; ///< it does again, or why it does not
         std::function<void()> restored{};                        ///< it has lost its latest records
     };

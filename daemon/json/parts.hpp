@@ -15,6 +15,9 @@ std::int64_t whole_ms(Duration d);
 
 template<class T> Json maybe(const std::optional<T>& v) { return v ? Json(*v) : Json(nullptr); }
 
+Json json(const policies::Stored& s);
+policies::Stored stored(const Json& j);
+
 Json switch_record(const policies::Switch& s); ///< times in milliseconds
 Json claim(const std::optional<policies::ClaimRecord>& c);
 Json shown(const policies::Override& o); ///< times for people

@@ -23,51 +23,6 @@ std::optional<WallTime> moment(const Json& j, const char* field) {
     return found == j.end() || found->is_null() ? std::nullopt : std::optional(wall(*found));
 }
 
-/// Overrides name their kind.
-Override::Kind kind_of(const Json& j) {
-    const auto text = j.get<std::string>();
-    for (int i = 0; i <= static_cast<int>(Override::Kind::drill); ++i)
-        if (to_string(static_cast<Override::Kind>(i)) == text) return static_cast<Override::Kind>(i);
-    throw Json::other_error::create(501, "unknown word " + text, &j);
-}
-
-Json json(const Stored& s) {
-    const auto written = [](const auto& v) -> Json {
-        using T = std::decay_t<decltype(v)>;
-        if constexpr (std::is_same_v<T, Stored::List>) {
-            Json list = Json::array();
-            for (const Stored& one : v) list.push_back(json(one));
-            return list;
-        } else if constexpr (std::is_same_v<T, Stored::Fields>) {
-            Json object = Json::object();
-            for (const Stored::Field& f : v) object[f.name] = json(f.value);
-            return object;
-        } else return v;
-    };
-    return std::visit(written, s.value);
-}
-
-Stored stored(const Json& j) {
-    switch (j.type()) {
-    case Json::value_t::boolean: return {j.get<bool>()};
-    case Json::value_t::number_integer: return {j.get<std::int64_t>()};
-    case Json::value_t::number_unsigned: return {j.get<std::uint64_t>()};
-    case Json::value_t::number_float: return {j.get<double>()};
-    case Json::value_t::string: return {j.get<std::string>()};
-    case Json::value_t::array: {
-        Stored::List list;
-        for (const Json& one : j) list.push_back(stored(one));
-        return {std::move(list)};
-    }
-    case Json::value_t::object: {
-        Stored::Fields fields;
-        for (const auto& [name, value] : j.items()) fields.push_back({name, stored(value)});
-        return {std::move(fields)};
-    }
-    default: return {nullptr};
-    }
-}
-
 std::vector<IpAddress> addresses_of(const Json& texts) {
     std::vector<IpAddress> all;
     for (const auto& text : texts.get<std::vector<std::string>>())
@@ -128,24 +83,6 @@ MemberRecord member_of(const Json& j) {
             .excused = j.value("excused", false)};
 }
 
-Override override_of(const Json& j) {
-    return {.id = j.at("id"),
-            .kind = kind_of(j.at("kind")),
-            .scope = {j.at("service"), j.at("datacenter"), j.value("tag", "")},
-            .reason = j.at("reason"),
-            .operator_name = j.at("operator"),
-            .since = wall(j.at("since")),
-            .expires = wall(j.at("expires")),
-            .with_hooks = j.value("with_hooks", false),
-            .instance = j.value("instance", ""),
-            .beside = j.value("beside", std::vector<std::string>()),
-            .forced = j.value("forced", false),
-            .this_node = j.value("this_node", false),
-            .ended = j.value("ended", false),
-            .unsure = j.value("unsure", false),
-            .ended_by = j.value("ended_by", "")};
-}
-
 AliasRecord alias_of(const Json& j) {
     return {j.at("service"), j.at("datacenter"), j.at("name"), addresses_of(j.at("addresses")),
             j.value("deleted", false)};
@@ -181,6 +118,43 @@ template<class F> auto read(std::string_view text, F f) -> std::optional<decltyp
 }
 
 namespace parts {
+
+Json json(const Stored& s) {
+    const auto written = [](const auto& v) -> Json {
+        using T = std::decay_t<decltype(v)>;
+        if constexpr (std::is_same_v<T, Stored::List>) {
+            Json list = Json::array();
+            for (const Stored& one : v) list.push_back(json(one));
+            return list;
+        } else if constexpr (std::is_same_v<T, Stored::Fields>) {
+            Json object = Json::object();
+            for (const Stored::Field& f : v) object[f.name] = json(f.value);
+            return object;
+        } else return v;
+    };
+    return std::visit(written, s.value);
+}
+
+Stored stored(const Json& j) {
+    switch (j.type()) {
+    case Json::value_t::boolean: return {j.get<bool>()};
+    case Json::value_t::number_integer: return {j.get<std::int64_t>()};
+    case Json::value_t::number_unsigned: return {j.get<std::uint64_t>()};
+    case Json::value_t::number_float: return {j.get<double>()};
+    case Json::value_t::string: return {j.get<std::string>()};
+    case Json::value_t::array: {
+        Stored::List list;
+        for (const Json& one : j) list.push_back(stored(one));
+        return {std::move(list)};
+    }
+    case Json::value_t::object: {
+        Stored::Fields fields;
+        for (const auto& [name, value] : j.items()) fields.push_back({name, stored(value)});
+        return {std::move(fields)};
+    }
+    default: return {nullptr};
+    }
+}
 
 std::string dump(const Json& j) { return j.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
@@ -257,19 +231,6 @@ std::string to_json(const MemberRecord& r) {
                  {"excused", r.excused}});
 }
 
-std::string to_json(const Override& o) {
-    Json j = shown(o);
-    j["since"] = ms(o.since);
-    j["expires"] = ms(o.expires);
-    if (!o.instance.empty()) j["instance"] = o.instance;
-    if (!o.ended_by.empty()) j["ended_by"] = o.ended_by;
-    if (!o.beside.empty()) j["beside"] = o.beside;
-    for (const auto& [key, is] : {std::pair("forced", o.forced), std::pair("this_node", o.this_node),
-                                  std::pair("ended", o.ended), std::pair("unsure", o.unsure)})
-        if (is) j[key] = true;
-    return dump(j);
-}
-
 std::string to_json(const AliasRecord& r) {
     Json j{{"service", r.service},
            {"datacenter", r.datacenter},
@@ -296,11 +257,7 @@ std::optional<StoredService> service_record(std::string_view json) {
         return StoredService{j.at("service").get<std::string>(), stored(j)};
     });
 }
-std::optional<Stored> stored_value(std::string_view json) {
-    return read(json, [](const Json& j) { return stored(j); });
-}
 std::optional<MemberRecord> member_record(std::string_view json) { return read(json, member_of); }
-std::optional<Override> override_record(std::string_view json) { return read(json, override_of); }
 std::optional<AliasRecord> alias_record(std::string_view json) { return read(json, alias_of); }
 std::optional<LearnedRecord> learned_record(std::string_view json) { return read(json, learned_of); }
 

@@ -1,7 +1,7 @@
 #include "daemon/json/shared_records.hpp"
 
 #include "daemon/json/parts.hpp"
-#include "daemon/json/serialize.hpp"
+#include "policies/record_fields.hpp"
 
 namespace fairway::daemon {
 
@@ -10,103 +10,113 @@ using parts::Json;
 
 namespace {
 
+struct FieldWriter {
+    Json object = Json::object();
+
+    void operator()(const auto&, field::NotStored, field::Slot) {}
+    template<class T> void operator()(const T& value, field::Key key, field::Slot) {
+        if constexpr (std::equality_comparable<T>)
+            if (key.presence == field::Key::sparse && value == T{}) return;
+        object[key.name] = of(value);
+    }
+
+    static Json of(const auto& value) { return value; }
+    static Json of(const std::optional<std::uint64_t>& n) { return parts::maybe(n); }
+    static Json of(const Stored& body) { return parts::json(body); }
+    static Json of(Override::Kind kind) { return to_string(kind); }
+    static Json of(Duration d) { return parts::whole_ms(d); }
+    static Json of(WallTime t) { return t.time_since_epoch().count(); }
+};
+
+/// Throws Json::exception if a required field is missing or a field has another type.
+struct FieldReader {
+    const Json& object;
+    bool with_marked;
+
+    void operator()(auto&, field::NotStored, field::Slot) const {}
+    void operator()(auto& value, field::Key key, field::Slot) const {
+        const bool required = key.presence == field::Key::required;
+        if (key.presence == field::Key::marked ? with_marked : required || object.contains(key.name))
+            get(object.at(key.name), value);
+    }
+
+    static void get(const Json& j, auto& value) { j.get_to(value); }
+    static void get(const Json& j, Stored& body) { body = parts::stored(j); }
+    static void get(const Json& j, Duration& d) { d = std::chrono::milliseconds(j.get<std::int64_t>()); }
+    static void get(const Json& j, WallTime& t) { t = WallTime(WallTime::duration(j.get<std::int64_t>())); }
+    static void get(const Json& j, std::uint64_t& n) {
+        if (!j.is_number_unsigned()) throw Json::other_error::create(501, "not an unsigned integer", &j);
+        n = j.get<std::uint64_t>();
+    }
+    static void get(const Json& j, std::optional<std::uint64_t>& n) {
+        if (!j.is_null()) get(j, n.emplace());
+    }
+    static void get(const Json& j, Override::Kind& kind) {
+        for (int i = 0; i <= static_cast<int>(Override::Kind::drill); ++i)
+            if (kind = static_cast<Override::Kind>(i); to_string(kind) == j.get<std::string>()) return;
+        throw Json::other_error::create(501, "unknown kind of override", &j);
+    }
+};
+
+Json fields_of(const auto& record) {
+    FieldWriter writer;
+    field::describe(writer, record);
+    return std::move(writer.object);
+}
+
+Json parsed(std::string_view text) { return Json::parse(text, nullptr, false); }
+
+template<class R> std::optional<R> record_in(const Json& object, bool with_marked = false) {
+    try {
+        R record;
+        field::describe(FieldReader{object, with_marked}, record);
+        return record;
+    } catch (const Json::exception&) { return std::nullopt; }
+}
+
 std::string over(std::string_view before, const Json& fields) {
-    Json all = Json::parse(before, nullptr, false);
+    Json all = parsed(before);
     if (!all.is_object()) all = Json::object();
     all.update(fields);
     return parts::dump(all);
 }
 
-template<class T, class F> std::optional<T> read(std::string_view text, F f) {
-    try {
-        return f(Json::parse(text));
-    } catch (const Json::exception&) { return std::nullopt; }
-}
-
+/// An older node rewrites a claim, and leaves its `marked` fields as they were. This text
+/// identifies the claim that they belong to.
 std::string marks_of(const SharedClaim& c) {
     return c.datacenter + " " + std::to_string(c.term) + " " + std::to_string(c.epoch.value_or(0));
 }
 
 } // namespace
 
-std::string shared_json(const Override& o, std::string_view before) {
-    return over(before, Json::parse(to_json(o)));
-}
-
-std::string shared_json(const SharedLatch& l, std::string_view before) {
-    return over(
-        before,
-        {{"service", l.service}, {"datacenter", l.datacenter}, {"moves", l.moves}, {"author", l.author}});
-}
+std::string to_json(const Override& o) { return parts::dump(fields_of(o)); }
+std::string shared_json(const Override& o, std::string_view before) { return over(before, fields_of(o)); }
+std::string shared_json(const SharedLatch& l, std::string_view before) { return over(before, fields_of(l)); }
+std::string shared_json(const SharedDocument& d, std::string_view) { return parts::dump(fields_of(d)); }
+std::string shared_json(const RunbookRecord& r) { return parts::dump(fields_of(r)); }
 
 std::string shared_json(const SharedClaim& c, std::string_view before) {
-    return over(before, {{"service", c.service},
-                         {"datacenter", c.datacenter},
-                         {"system", c.system},
-                         {"counted_by", c.counted_by},
-                         {"epoch", parts::maybe(c.epoch)},
-                         {"term", c.term},
-                         {"superseded", c.superseded},
-                         {"rejoined", c.rejoined},
-                         {"author", c.author},
-                         // An older node rewrites the record, and leaves the three fields above as they were.
-                         {"marks_of", marks_of(c)}});
+    Json fields = fields_of(c);
+    fields["marks_of"] = marks_of(c);
+    return over(before, fields);
 }
 
-std::string shared_json(const SharedDocument& d, std::string_view) {
-    const Stored::Fields fields{{"key", {d.key}}, {"tag", {d.tag}}, {"order", {d.order}}, {"body", d.body}};
-    return to_json(StoredService{d.key, {fields}});
-}
-
-std::optional<SharedDocument> shared_document(std::string_view json) {
-    const auto all = stored_value(json);
-    const Stored* order = all ? all->find("order") : nullptr;
-    const Stored* body = all ? all->find("body") : nullptr;
-    const auto* number = order ? std::get_if<std::uint64_t>(&order->value) : nullptr;
-    if (!number || !body) return std::nullopt;
-    return SharedDocument{all->text("key"), all->text("tag"), *number, *body};
-}
-
-std::string shared_json(const RunbookRecord& r) {
-    return parts::dump({{"node", r.node},
-                        {"process", r.process},
-                        {"switch", r.switch_id},
-                        {"step", r.step},
-                        {"token", r.token},
-                        {"limit_ms", parts::whole_ms(r.limit)},
-                        {"runs", r.runs}});
-}
-
+std::optional<Override> override_record(std::string_view json) { return record_in<Override>(parsed(json)); }
 std::optional<SharedLatch> shared_latch(std::string_view json) {
-    return read<SharedLatch>(json, [](const Json& j) {
-        return SharedLatch{j.at("service"), j.at("datacenter"),   j.at("moves"), {},
-                           false,           j.value("author", "")};
-    });
+    return record_in<SharedLatch>(parsed(json));
+}
+std::optional<SharedDocument> shared_document(std::string_view json) {
+    return record_in<SharedDocument>(parsed(json));
+}
+std::optional<RunbookRecord> runbook_record(std::string_view json) {
+    return record_in<RunbookRecord>(parsed(json));
 }
 
 std::optional<SharedClaim> shared_claim(std::string_view json) {
-    return read<SharedClaim>(json, [](const Json& j) {
-        SharedClaim c{j.at("service"), j.at("datacenter"), j.at("system"), j.at("counted_by"), {},
-                      j.at("term")};
-        if (!j.at("epoch").is_null()) c.epoch = j.at("epoch").get<std::uint64_t>();
-        if (j.value("marks_of", "") != marks_of(c)) return c;
-        c.superseded = j.at("superseded");
-        c.rejoined = j.at("rejoined");
-        c.author = j.at("author");
-        return c;
-    });
-}
-
-std::optional<RunbookRecord> runbook_record(std::string_view json) {
-    return read<RunbookRecord>(json, [](const Json& j) {
-        return RunbookRecord{.node = j.at("node"),
-                             .process = j.at("process"),
-                             .switch_id = j.at("switch"),
-                             .step = j.at("step"),
-                             .token = j.at("token"),
-                             .limit = std::chrono::milliseconds(j.at("limit_ms").get<std::int64_t>()),
-                             .runs = j.at("runs")};
-    });
+    const Json object = parsed(json);
+    const auto claim = record_in<SharedClaim>(object);
+    const bool current = claim && object.value("marks_of", Json()) == marks_of(*claim);
+    return current ? record_in<SharedClaim>(object, true) : claim;
 }
 
 } // namespace fairway::daemon

@@ -3,8 +3,8 @@
 // `before` is the record as it stands there: what a later version has added to it stays.
 #pragma once
 
+#include "policies/records.hpp"
 #include "policies/service/right.hpp"
-#include "policies/votes.hpp"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 // Drills: how they begin, what ends them, and what is marked as theirs.
 #include "config/counted.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 #include "config/sentence.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/when.hpp"
@@ -77,7 +77,7 @@ CommandResult Engine::State::start_drill(const SetOverride& set, const std::stri
     o.since = now.wall;
     o.expires = now.wall + std::chrono::duration_cast<std::chrono::milliseconds>(set.lasts);
     o.with_hooks = set.with_hooks;
-    share(o, set, out, now);
+    RecordSync(*this, out, now).share(o, set);
     result.message = begin_drill(o, out, now);
     return result;
 }
@@ -123,7 +123,7 @@ void Engine::State::adopt_drill(Now now) {
 void Engine::State::end_drill(Effects& out, const std::string& why, Severity severity, Now now,
                               const std::optional<std::string>& who) {
     for (const Override& o : overrides)
-        if (o.kind == Override::Kind::drill) share_end(o, out, now, who);
+        if (o.kind == Override::Kind::drill) RecordSync(*this, out, now).share_end(o, who);
     std::erase_if(overrides, [](auto& o) { return o.kind == Override::Kind::drill; });
     out.overrides = true;
     drill->report.running = false;

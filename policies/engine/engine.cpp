@@ -1,4 +1,4 @@
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 
 #include "policies/service/shared_database.hpp"
 #include "policies/service/superseded.hpp"
@@ -8,10 +8,25 @@
 
 namespace fairway::policies {
 
+template<class T> static void move_all(std::vector<T>& to, std::vector<T>& from) {
+    to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+}
+
+void NodeMessage::append(NodeMessage other) {
+    whole |= other.whole;
+    move_all(votes.ballots, other.votes.ballots);
+    move_all(votes.objections, other.votes.objections);
+    move_all(votes.seen, other.votes.seen);
+    move_all(records.overrides, other.records.overrides);
+    move_all(records.latches, other.records.latches);
+    move_all(records.claims, other.records.claims);
+    move_all(records.documents, other.records.documents);
+    move_all(holds, other.holds);
+    move_all(switches, other.switches);
+    if (other.announcement) announcement = std::move(other.announcement);
+}
+
 void Effects::append(Effects other) {
-    auto move_all = [](auto& to, auto& from) {
-        to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
-    };
     move_all(transitions, other.transitions);
     move_all(plans, other.plans);
     move_all(look, other.look);
@@ -20,7 +35,7 @@ void Effects::append(Effects other) {
     move_all(members, other.members);
     move_all(latched, other.latched);
     move_all(urgent, other.urgent);
-    votes.append(std::move(other.votes));
+    message.append(std::move(other.message));
     overrides |= other.overrides;
     aliases |= other.aliases;
     names_changed |= other.names_changed;
@@ -29,7 +44,7 @@ void Effects::append(Effects other) {
 
 bool Effects::empty() const {
     return transitions.empty() && plans.empty() && look.empty() && hooks.empty() && services.empty() &&
-           members.empty() && votes.empty() && !overrides && !aliases && !names_changed && !members_changed;
+           members.empty() && message.empty() && !overrides && !aliases && !names_changed && !members_changed;
 }
 
 Engine::Engine(ModelPtr model, const Restored& restored, Now now) : state_(std::make_unique<State>()) {
@@ -157,7 +172,7 @@ void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     else users.switching.erase(s);
     if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
     share_switch(s, out, now);
-    share_frozen(services[s], out);
+    RecordSync(*this, out, now).share_frozen(services[s]);
 }
 
 /// Every service of the database has to know that it is Fairway that moves the primary there (L13).
@@ -194,7 +209,7 @@ bool Engine::State::idle(Now now) const {
 Effects Engine::State::settle(Now now) {
     Effects out;
     expire_overrides(out, now);
-    review_claims(out, now);
+    RecordSync(*this, out, now).review_claims();
     for (auto due = dues.begin(); due != dues.end() && due->first <= now.mono; ++due) mark(due->second);
     out.append(turns(now));
     if (review_aliases(out, now)) {
@@ -255,7 +270,7 @@ Effects Engine::State::turns(Now now) {
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group
-    if (votes && std::exchange(votes.owes_announcement, false)) out.votes.announcement = announcement(now);
+    if (votes && std::exchange(votes.owes_announcement, false)) out.message.announcement = announcement(now);
     return out;
 }
 
@@ -328,7 +343,7 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
 Effects Engine::start(Now now) {
     Effects out;
     state_->follow_clock(out, now);
-    state_->join_cluster(out, now);
+    RecordSync(*state_, out, now).join_cluster();
     state_->review_freezes(out, now);
     state_->mark_all();
     out.append(state_->settle(now));

@@ -44,11 +44,11 @@ class Engine {
     /// Whether what is decided can be stored. As long as it cannot, no switch starts by itself (L17).
     Effects store(bool writes, Now now);
 
-    // ---- in a cluster (L22 to L26); Effects::votes is what the others are to be told
-    Effects told(NodeIndex from, const VoteMessage& message, Now now);
+    // ---- in a cluster (L22 to L26); Effects::message is what the others are to be told
+    Effects told(NodeIndex from, const NodeMessage& message, Now now);
     Effects peer(NodeIndex node, const PeerState& is, Now now);
-    VoteMessage votes(Now now) const; ///< all that this node says, for who has just come
-    VoteMessage records() const;      ///< of it what the shared store keeps (L27)
+    NodeMessage full_message(Now now) const; ///< all that this node says, for who has just come
+    RecordSet records() const;               ///< of it what the shared store keeps (L27)
     Effects records_answer(bool answers, Now now); ///< the shared store, to this node
     bool records_answer() const;
     bool has_other_names(NodeIndex node) const; ///< a datacenter is being renamed, and that node differs
@@ -98,6 +98,7 @@ class Engine {
     Explanation explain(ServiceIndex s, std::optional<IpAddress> client, Now now) const;
 
   private:
+    friend class RecordSync;
     struct State;
     explicit Engine(std::unique_ptr<State> state);
     std::unique_ptr<State> state_;

@@ -1,7 +1,7 @@
 // The answers that a freeze holds are a shared record (L27), so a node that starts under the freeze, or has
 // missed a change of them, serves what the others serve.
 #include "policies/choose/all_down.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 #include "policies/service/overrides.hpp"
 
 #include <algorithm>
@@ -42,13 +42,13 @@ AnswerPlan for_own_clients(const AnswerPlan& told, const ServiceState& s, const 
 } // namespace
 
 /// Of several freezes every node names the same one.
-std::string Engine::State::freeze_tag(const ServiceState& s) const {
+std::string RecordSync::freeze_tag(const State& engine, const ServiceState& s) {
     if (!s.frozen) return {};
-    const Service& service = model->services[s.index];
+    const Service& service = engine.model->services[s.index];
     const std::string title = service.title();
-    const Place place = place_of(*model, service, title);
+    const Place place = place_of(*engine.model, service, title);
     std::string tag;
-    for (const Override& o : overrides) {
+    for (const Override& o : engine.overrides) {
         if (!covers({o.scope.service, "", o.scope.tag}, place)) continue;
         if (o.this_node) return {};
         if (o.kind == Override::Kind::freeze && (tag.empty() || o.instance < tag)) tag = o.instance;
@@ -56,26 +56,26 @@ std::string Engine::State::freeze_tag(const ServiceState& s) const {
     return tag;
 }
 
-SharedDocument Engine::State::frozen_document(const ServiceState& s, std::string tag) const {
+SharedDocument RecordSync::frozen_document(const ServiceState& s, const Model& model, std::string tag) {
     AnswerPlan plan = *s.frozen;
     plan.by_client.resize(
         std::min<std::size_t>(plan.by_client.size(), 1)); // it only shows that there are classes
-    return {"frozen/" + model->services[s.index].title(), std::move(tag), s.frozen_order,
-            stored_plan(plan, *model, s.index)};
+    return {"frozen/" + model.services[s.index].title(), std::move(tag), s.frozen_order,
+            stored_plan(plan, model, s.index)};
 }
 
-void Engine::State::share_frozen(ServiceState& s, Effects& out) {
-    std::string tag = votes ? freeze_tag(s) : "";
+void RecordSync::share_frozen(ServiceState& s) {
+    std::string tag = votes_ ? freeze_tag(engine_, s) : "";
     const std::string is = tag.empty() ? "" : tag + " " + std::to_string(s.frozen_order);
     if (std::exchange(s.frozen_told, is) != is && !is.empty())
-        out.votes.documents.push_back(frozen_document(s, std::move(tag)));
+        outgoing_.documents.push_back(frozen_document(s, model_, std::move(tag)));
 }
 
-void Engine::State::take_frozen(ServiceIndex index, const SharedDocument& document, Effects& out, Now now) {
-    ServiceState& s = services[index];
-    const ServiceContext c = context(index, now);
+void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document) {
+    ServiceState& s = engine_.services[index];
+    const ServiceContext c = context(index);
     if (!freezing_override(c) || (s.frozen && document.order <= s.frozen_order)) return;
-    const auto told = plan_in(document.body, *model, index, other_names);
+    const auto told = plan_in(document.body, model_, index, engine_.other_names);
     const auto is_replaced = [&](const Choice& k) {
         return k.endpoint != no_endpoint && s.endpoints[k.endpoint].superseded;
     };
@@ -83,7 +83,7 @@ void Engine::State::take_frozen(ServiceIndex index, const SharedDocument& docume
     if (!told || !is_usable(*told) || std::ranges::any_of(told->choices, is_replaced)) return;
     const bool by_class = !told->by_client.empty() || told->kind == AnswerPlan::Kind::by_client;
     const auto before = std::exchange(s.frozen, by_class ? for_own_clients(*told, s, c) : *told);
-    if (s.frozen->undecided || freeze_tag(s) != document.tag) {
+    if (s.frozen->undecided || freeze_tag(engine_, s) != document.tag) {
         s.frozen = before;
         return;
     }
@@ -97,8 +97,7 @@ void Engine::State::take_frozen(ServiceIndex index, const SharedDocument& docume
     }
     s.served = true;
     s.keeps_plan = s.thawed = false;
-    out.services.push_back(stored(s, *model, now));
-    mark(index);
+    update(s);
 }
 
 } // namespace fairway::policies

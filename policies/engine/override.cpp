@@ -1,7 +1,7 @@
 // Overrides as operators set and end them: what is refused, what expires, and what a freeze holds (L19).
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/when.hpp"
 
@@ -184,11 +184,11 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     std::string replaced;
     for (const Override& other : overrides)
         if (other.id == o.id) {
-            share_end(other, out, now);
+            RecordSync(*this, out, now).share_end(other);
             replaced = ". It replaces what " + other.operator_name + " had ordered (" + other.reason + ")";
         }
     std::erase_if(overrides, [&](auto& other) { return other.id == o.id; });
-    share(o, set, out, now);
+    RecordSync(*this, out, now).share(o, set);
     overrides.push_back(o);
     out.overrides = true;
     result.message =
@@ -255,10 +255,10 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
                                .reason = who + " has ended the " + std::string(to_string(it->kind)) + " of " +
                                          scope.to_string() + ".",
                                .decided = now.mono});
-    share_end(*it, out, now, who);
+    RecordSync(*this, out, now).share_end(*it, who);
     overrides.erase(it);
     out.overrides = true;
-    review_rests(out, now);
+    RecordSync(*this, out, now).review_rests();
     if (end.kind == freeze) review_freezes(out, now);
     mark(scope);
     return result;
@@ -283,13 +283,13 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
                                                  o.scope.to_string() + " has expired",
                                        .decided = now.mono});
     for (const Override& o : overrides) // Without a record a node with another clock would bring it back.
-        if (expired(o) && !o.unsure) share_end(o, out, now);
+        if (expired(o) && !o.unsure) RecordSync(*this, out, now).share_end(o);
     bool thaws = false;
     for (const Override& o : overrides)
         if (expired(o)) mark(o.scope), thaws |= o.kind == Override::Kind::freeze;
     if (std::erase_if(overrides, expired) == 0) return;
     out.overrides = true;
-    review_rests(out, now);
+    RecordSync(*this, out, now).review_rests();
     const bool drilled = std::ranges::count(overrides, Override::Kind::drill, &Override::kind) > 0;
     if (drill && !drill->over && !drilled) end_drill(out, "its time is up", Severity::info, now);
     if (thaws) review_freezes(out, now);

@@ -1,5 +1,5 @@
 #include "config/fingerprint.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 
 #include <algorithm>
 
@@ -74,18 +74,19 @@ void Engine::State::review_names() {
     for (const auto& [key, layout] : other_layouts) other_names.merge(renamed(layout, whole));
 }
 
-void Engine::State::take_layout(const SharedDocument& document, Effects& out, Now now) {
+void RecordSync::take_layout(const SharedDocument& document) {
     Layout theirs = layout_in(document.body);
-    if (has_all_names(*model, theirs)) return;
-    Renamed names = renamed(theirs, layout_of(*configured));
-    if (other_layouts.size() >= most_layouts) other_layouts.erase(other_layouts.begin());
+    if (has_all_names(model_, theirs)) return;
+    Renamed names = renamed(theirs, layout_of(*engine_.configured));
+    if (engine_.other_layouts.size() >= most_layouts)
+        engine_.other_layouts.erase(engine_.other_layouts.begin());
     const std::string key = hash_of_names(theirs);
-    other_layouts.insert_or_assign(key, std::move(theirs));
-    const std::size_t known = other_names.size();
-    other_names.merge(names);
-    if (other_names.size() == known) return;
-    rename_overrides(other_names, out, now);
-    mark_all();
+    engine_.other_layouts.insert_or_assign(key, std::move(theirs));
+    const std::size_t known = engine_.other_names.size();
+    engine_.other_names.merge(names);
+    if (engine_.other_names.size() == known) return;
+    engine_.rename_overrides(engine_.other_names, out_, now_);
+    engine_.mark_all();
 }
 
 bool Engine::has_other_names(NodeIndex node) const {
@@ -100,13 +101,13 @@ bool Engine::has_other_names(NodeIndex node) const {
 }
 
 /// Each set of names has a key of its own, so that etcd keeps the names that its older records use.
-SharedDocument Engine::State::layout_document() const {
+SharedDocument RecordSync::layout_document(const State& engine) {
     TextHash marks;
-    for (const DatacenterMarks& d : own_layout)
+    for (const DatacenterMarks& d : engine.own_layout)
         for (const std::uint64_t mark : d.marks) marks.add(mark);
-    return {.key = "names/" + model->node.name + "/" + hash_of_names(own_layout),
+    return {.key = "names/" + engine.model->node.name + "/" + hash_of_names(engine.own_layout),
             .tag = marks.hex(),
-            .body = stored_layout(own_layout)};
+            .body = stored_layout(engine.own_layout)};
 }
 
 } // namespace fairway::policies

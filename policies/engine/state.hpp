@@ -167,7 +167,7 @@ struct Engine::State {
     void hear_witnesses(Effects& out, Now now);
     bool dates_are_doubtful(const MemberState& m) const;
     bool somebody_cannot_see(const Poll& poll) const;
-    void take_votes(NodeIndex from, const VoteMessage& message, Effects& out, Now now);
+    void take_message(NodeIndex from, const NodeMessage& message, Effects& out, Now now);
     void take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b, bool whole, Effects& out, Now now);
     void take_sight(const Observation& seen, Effects& out, Now now);
     void tell_agreed(const MemberState& m, const Shared& before, const Tally& t, Effects& out, Now now);
@@ -184,64 +184,19 @@ struct Engine::State {
     // ---- switches that other nodes have (switches.cpp)
     void share_switch(ServiceIndex s, Effects& out, Now now); ///< after each turn
     Announcement announcement(Now now) const;
-    void take_announcement(NodeIndex from, const VoteMessage& message);
+    void take_announcement(NodeIndex from, const NodeMessage& message);
     void take_rejoin(NodeIndex from, const std::string& service, std::optional<Rejoin> is,
                      WallTime::duration ahead);
-    void take_switches(NodeIndex from, const VoteMessage& message, Effects& out, Now now);
-    void tell_switches(VoteMessage& all, Now now) const;
+    void take_switches(NodeIndex from, const NodeMessage& message, Effects& out, Now now);
+    void tell_switches(NodeMessage& all, Now now) const;
     void report_switches(Report& r, Now now) const;
-    void take_hold(const SharedHold& hold, Now now); ///< an endpoint flaps (records.cpp)
-    void tell_holds(VoteMessage& all, Now now) const;
-
-    // ---- the ends of switches, and the progress of an open one (switch_records.cpp)
-    void share_ends(ServiceState& s, Effects& out, Now now);
-    void take_ends(ServiceIndex s, const SharedDocument& document, Effects& out, Now now);
-    SharedDocument ends_document(const ServiceState& s) const;
-    std::optional<SharedDocument> progress_document(const ServiceState& s) const;
-    void take_progress(ServiceIndex s, const SharedDocument& document, Now now);
-
-    // ---- the primary that all nodes follow (claims.cpp)
-    void share_claim(ServiceState& s, Effects& out); ///< a person has accepted it here
-    void tell_claims(VoteMessage& all) const;
-    void take_claim(SharedClaim claim, Effects& out, Now now);
-    void review_claims(Effects& out, Now now);
-    void follow_told(ServiceState& s, const SharedClaim& claim, Effects& out, Now now);
-    void follow_accepted(ServiceState& s, Followed claim, Now now);
-
-    // ---- records that all nodes have (records.cpp)
-    void share(Override& o, const SetOverride& set, Effects& out, Now now); ///< it is set here
-    /// The override ends here. `who`: the operator who ends it, and knows of the freezes in force.
-    void share_end(const Override& o, Effects& out, Now now, const std::optional<std::string>& who = {});
-    void join_cluster(Effects& out, Now now); ///< after a start or a reload
-    void take_documents(std::span<const SharedDocument> all, std::string_view kind, Effects& out, Now now);
-    void take_overrides(std::span<const Override> theirs, bool whole, Effects& out, Now now);
-    bool drop_unsure(std::span<const Override> theirs, Effects& out, Now now);
-    void thaw_for(const Override& o, Now now);
-    bool frozen_here(ServiceIndex s, Now now) const;
-    void thaw_once(ServiceIndex moved, EndpointIndex to);
-    bool take_override(const Override& o, Effects& out, Now now);
-    void review_rests(Effects& out, Now now);
-    void tell_records(VoteMessage& all) const;
-
-    // ---- where latched services are (latches.cpp)
-    void take_latch(NodeIndex from, const SharedLatch& latch, Effects& out, Now now);
-    void take_agreed_place(NodeIndex from, ServiceState& s, const SharedLatch& latch, Effects& out, Now now);
-    void take_provisional_place(NodeIndex from, ServiceState& s, const SharedLatch& latch, Effects& out, Now now);
-    void follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to, Effects& out, Now now);
-    void tell_latches(VoteMessage& all) const;
-
-    // ---- the answers that a freeze holds (frozen.cpp)
-    std::string freeze_tag(const ServiceState& s) const; ///< empty: its answer is this node's own affair
-    SharedDocument frozen_document(const ServiceState& s, std::string tag) const;
-    void share_frozen(ServiceState& s, Effects& out);
-    void take_frozen(ServiceIndex s, const SharedDocument& document, Effects& out, Now now);
+    void take_hold(const SharedHold& hold, Now now); ///< an endpoint flaps
+    void tell_holds(NodeMessage& all, Now now) const;
 
     // ---- datacenters that have other names elsewhere (renamed.cpp)
     void rename_overrides(const Renamed& names, Effects& out, Now now);
     void recall_names(const Restored& restored);
     void review_names();
-    void take_layout(const SharedDocument& document, Effects& out, Now now);
-    SharedDocument layout_document() const;
 
     // ---- drills (drill.cpp)
     CommandResult start_drill(const SetOverride& set, const std::string& who, Effects& out, Now now);
@@ -287,6 +242,7 @@ struct Engine::State {
     /// The hook has promoted a database that only speaks about us: so it is primary, as far as anybody knows.
     void believe_promotion(ServiceIndex index, const std::string& datacenter, Effects& out, Now now);
     void accept_claim(ServiceIndex index, EndpointIndex to, const std::string& who, Effects& out, Now now);
+    void follow_accepted(ServiceState& s, Followed claim, Now now);
     ServiceIndex leader_of(ServiceIndex s) const;
     std::optional<ServiceIndex> moved_by(const std::string& service) const;
 };

@@ -1,6 +1,6 @@
 // Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
 #include "config/sentence.hpp"
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/rules.hpp"
@@ -242,7 +242,7 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
     // Each other database that claims to be the primary is replaced by this one, too.
     for (const SiteClaim& k : claims_of(s, context(index, now))) s.endpoints[k.endpoint].promoted |= k.fresh;
     follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
-    share_claim(s, out);
+    RecordSync(*this, out, now).share_claim(s);
     out.services.push_back(stored(s, *model, now));
     out.transitions.push_back({.change = Change::primary_followed,
                                .severity = Severity::warning,

@@ -1,6 +1,6 @@
 // The engine's part in a cluster (L22 to L26): what this node votes, what it makes of the votes of others,
 // and when it is the one that is cut off.
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 
 #include <algorithm>
 
@@ -57,23 +57,6 @@ template<class Held> Held renumbered(Held all, const Cluster& before, const Clus
 }
 
 } // namespace
-
-void VoteMessage::append(VoteMessage other) {
-    const auto move_all = [](auto& to, auto& from) {
-        to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
-    };
-    whole |= other.whole;
-    move_all(ballots, other.ballots);
-    move_all(objections, other.objections);
-    move_all(seen, other.seen);
-    move_all(overrides, other.overrides);
-    move_all(latches, other.latches);
-    move_all(claims, other.claims);
-    move_all(holds, other.holds);
-    move_all(switches, other.switches);
-    move_all(documents, other.documents);
-    if (other.announcement) announcement = std::move(other.announcement);
-}
 
 /// After each start and reload: members are others, and nodes may be.
 void Engine::State::convene(Now now) {
@@ -153,12 +136,12 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
         for (NodeIndex n = 0; n < poll.casts.size(); ++n) {
             if (!(poll.hints & only(n))) continue;
             poll.casts[n].object(votes.self(), poll.casts[n].row);
-            out.votes.objections.push_back({m.id, n, poll.casts[n].row});
+            out.message.votes.objections.push_back({m.id, n, poll.casts[n].row});
         }
         poll.hints = 0;
         recount(slot, out, now);
     }
-    if (seen.facts.role && somebody_cannot_see(poll)) out.votes.seen.push_back(seen);
+    if (seen.facts.role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
     cast(slot, out, now);
     if (!dates_are_doubtful(m)) return;
     for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
@@ -203,7 +186,7 @@ void Engine::State::cast(MemberSlot slot, Effects& out, Now now) {
     const Ballot ballot = ballot_of(m, own, vote);
     if (ballot == own.ballot(m.id)) return;
     own.say(ballot);
-    out.votes.ballots.push_back(ballot);
+    out.message.votes.ballots.push_back(ballot);
     recount(slot, out, now);
 }
 
@@ -307,14 +290,14 @@ void Engine::State::recount_all(Effects& out, Now now) {
 }
 
 /// Others tell what they see.
-void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effects& out, Now now) {
+void Engine::State::take_message(NodeIndex from, const NodeMessage& message, Effects& out, Now now) {
     std::vector<MemberSlot> touched;
     const auto slot_for = [&](MemberId id) -> std::optional<MemberSlot> {
         if (id >= slot_of.size() || slot_of[id] < 0) return std::nullopt;
         touched.push_back(static_cast<MemberSlot>(slot_of[id]));
         return touched.back();
     };
-    for (const Ballot& b : message.ballots)
+    for (const Ballot& b : message.votes.ballots)
         if (const auto slot = slot_for(b.member)) take_ballot(*slot, from, b, message.whole, out, now);
     if (message.whole) { // A vote that is repeated keeps the objections to it.
         std::vector<bool> repeated(members.size());
@@ -326,20 +309,16 @@ void Engine::State::take_votes(NodeIndex from, const VoteMessage& message, Effec
             touched.push_back(slot);
         }
     }
-    for (const Objection& o : message.objections)
+    for (const Objection& o : message.votes.objections)
         if (const auto slot = slot_for(o.member); slot && o.node < votes.polls[*slot].casts.size())
             votes.polls[*slot].casts[o.node].object(from, o.row);
-    for (const Observation& seen : message.seen) take_sight(seen, out, now);
+    for (const Observation& seen : message.votes.seen) take_sight(seen, out, now);
     take_announcement(from, message);
-    take_documents(message.documents, "names/", out, now); // the other records use them
-    take_overrides(message.overrides, message.whole, out, now);
-    for (const SharedLatch& latch : message.latches) take_latch(from, latch, out, now);
-    for (const SharedClaim& claim : message.claims) take_claim(claim, out, now);
+    RecordSync records(*this, out, now);
+    records.take(from, message.records, message.whole);
     for (const SharedHold& hold : message.holds) take_hold(hold, now);
-    take_documents(message.documents, "frozen/", out, now);
-    take_documents(message.documents, "ends/", out, now);
     take_switches(from, message, out, now);
-    take_documents(message.documents, "progress/", out, now);
+    records.take_progress(message.records);
     std::ranges::sort(touched);
     const auto rest = std::ranges::unique(touched);
     touched.erase(rest.begin(), rest.end());
@@ -360,7 +339,7 @@ void Engine::State::take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b
     for (NodeIndex n = 0; unannounced && n < poll.casts.size(); ++n) {
         if (!votes.is_present(n) || poll.casts[n].vote != Vote::pass || poll.casts[n].failing) continue;
         c.object(n, b.row);
-        if (n == votes.self()) out.votes.objections.push_back({b.member, from, b.row});
+        if (n == votes.self()) out.message.votes.objections.push_back({b.member, from, b.row});
     }
     // A single vote can hold the runbook back, although it changes no verdict (L28).
     if (members[slot].health.verdict() == Readiness::unready) mark(members[slot]);
@@ -426,12 +405,12 @@ void Engine::State::go_alone() {
     votes = {};
 }
 
-Effects Engine::told(NodeIndex from, const VoteMessage& message, Now now) {
+Effects Engine::told(NodeIndex from, const NodeMessage& message, Now now) {
     State& st = *state_;
     Effects out;
     if (!st.votes || from >= st.votes.peers.size()) return out;
     st.follow_clock(out, now);
-    st.take_votes(from, message, out, now);
+    st.take_message(from, message, out, now);
     out.append(st.settle(now));
     return out;
 }
@@ -471,19 +450,18 @@ Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
     return out;
 }
 
-VoteMessage Engine::votes(Now now) const {
+NodeMessage Engine::full_message(Now now) const {
     const State& st = *state_;
-    VoteMessage all{.whole = true};
+    NodeMessage all{.whole = true, .records = records()};
     for (MemberSlot slot = 0; slot < st.votes.polls.size(); ++slot) {
         const Poll& poll = st.votes.polls[slot];
         const MemberId id = st.members[slot].id;
         const Cast& own = poll.casts[st.votes.self()];
-        if (own.vote != Vote::none || own.failing) all.ballots.push_back(own.ballot(id));
+        if (own.vote != Vote::none || own.failing) all.votes.ballots.push_back(own.ballot(id));
         for (NodeIndex n = 0; n < poll.casts.size(); ++n)
             if (poll.casts[n].despite & only(st.votes.self()))
-                all.objections.push_back({id, n, poll.casts[n].row});
+                all.votes.objections.push_back({id, n, poll.casts[n].row});
     }
-    st.tell_records(all);
     st.tell_switches(all, now);
     st.tell_holds(all, now);
     if (st.votes) all.announcement = st.announcement(now);

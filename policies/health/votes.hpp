@@ -8,6 +8,7 @@
 #include "config/cluster.hpp"
 #include "policies/health/binding.hpp"
 #include "policies/health/member.hpp"
+#include "policies/records.hpp"
 #include "policies/votes.hpp"
 
 #include <bit>

@@ -46,7 +46,7 @@ void move_place(Turn& t, EndpointIndex to, bool binds) {
     s.backers = 0;
     if (s.provisional && s.provisional->agreed == to)
         s.moves = std::exchange(s.provisional, std::nullopt)->moves;
-    if (t.c.votes) t.out.votes.latches.push_back(shared_latch_of(s, t.c.model));
+    if (t.c.votes) t.out.message.records.latches.push_back(shared_latch_of(s, t.c.model));
 }
 
 /// In a cluster a change that no higher epoch shows begins a new term (L27).
@@ -57,7 +57,7 @@ void take_primary(Turn& t, Followed next) {
     if (!t.c.votes) return;
     SharedClaim is = shared_claim_of(t.s, t.c.model);
     if (before && needs_new_term(*before, is)) is.term = t.s.term = next_term(t.s.term, t.c.votes->self());
-    t.out.votes.claims.push_back(std::move(is));
+    t.out.message.records.claims.push_back(std::move(is));
 }
 
 } // namespace
@@ -151,7 +151,7 @@ void apply(Turn& t, LatchDecision&& d) {
     if (d.confirmed) {
         t.s.provisional.reset();
         t.noted = true;
-        if (t.c.votes && t.s.active) t.out.votes.latches.push_back(shared_latch_of(t.s, t.c.model));
+        if (t.c.votes && t.s.active) t.out.message.records.latches.push_back(shared_latch_of(t.s, t.c.model));
     }
     if (d.settled) {
         t.s.opening.unsure = false;

@@ -19,9 +19,6 @@
 
 namespace fairway::policies {
 
-template<class T, class Of>
-concept Is = std::same_as<std::remove_const_t<T>, Of>;
-
 /// An endpoint of the service whose fields are described.
 struct Site {
     EndpointIndex endpoint = 0;

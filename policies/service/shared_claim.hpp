@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/model.hpp"
-#include "policies/votes.hpp"
+#include "policies/records.hpp"
 
 namespace fairway::policies {
 

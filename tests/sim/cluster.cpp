@@ -72,7 +72,7 @@ struct ClusterStory::Node::Process {
               shared(*p.story.etcd_, p.loop, p.n.eye.home->name),
               records(p.loop, shared,
                       {[&p]() -> const Engine& { return p.controller->engine(); },
-                       [&p, self = c.self](const VoteMessage& m) { p.controller->told(self, m); },
+                       [&p, self = c.self](const RecordSet& r) { p.controller->told(self, {.records = r}); },
                        [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); },
                        [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); }}) {
             shared.cut = p.n.no_etcd || !p.n.eye.uplink;
@@ -135,7 +135,7 @@ struct ClusterStory::Node::Process {
     }
 
     daemon::Peers::Callbacks peer_callbacks() {
-        return {[this](NodeIndex from, const VoteMessage& m) { controller->told(from, m); },
+        return {[this](NodeIndex from, const NodeMessage& m) { controller->told(from, m); },
                 [this](NodeIndex node, const PeerState& is) { controller->peer(node, is); },
                 [this]() -> const Engine& { return controller->engine(); },
                 [this](const std::string& id, const std::string& text) {
@@ -168,9 +168,9 @@ struct ClusterStory::Node::Process {
                         generation);
         };
         out.happened = [this](const auto& what) { n.journal.push_back({story.now(), what}); };
-        out.votes = [this](VoteMessage m) {
+        out.votes = [this](NodeMessage m) {
             if (!links) return;
-            if (m.has_records() && links->cluster.etcd) links->records.changed();
+            if (!m.records.empty() && links->cluster.etcd) links->records.changed();
             links->peers.tell(std::move(m));
         };
         out.members = [this](auto all) {

@@ -43,11 +43,11 @@ Observation sight() {
 Votes votes() {
     Votes v;
     v.said.whole = true;
-    v.said.ballots = {
+    v.said.votes.ballots = {
         {.member = 1, .vote = Vote::silent, .failing = true, .row = 65535, .addresses = 0x80000001},
         {.member = 70000, .vote = Vote::pass, .unmet = true, .behind = true, .degraded = true}};
-    v.said.objections = {{2, 15, 9}};
-    v.said.seen = {sight()};
+    v.said.votes.objections = {{2, 15, 9}};
+    v.said.votes.seen = {sight()};
     Override o{.id = "drain:datacenter east",
                .scope = {.datacenter = "east"},
                .reason = "works",
@@ -58,12 +58,12 @@ Votes votes() {
     o.beside = {"0f"};
     o.forced = true;
     o.ended_by = "bo";
-    v.said.overrides = {o};
-    v.said.latches = {{"shop.example.com", "west", 3}};
-    v.said.claims = {{"shop.example.com", "west", "7000000000000000001", "timeline", 9, 33}};
-    v.said.latches[0].provisional = {"eu", 4};
-    v.said.claims[0].superseded = {"east"};
-    v.said.documents = {{"ends/shop.example.com", "7f", 2, {std::string("body")}}};
+    v.said.records.overrides = {o};
+    v.said.records.latches = {{"shop.example.com", "west", 3}};
+    v.said.records.claims = {{"shop.example.com", "west", "7000000000000000001", "timeline", 9, 33}};
+    v.said.records.latches[0].provisional = {"eu", 4};
+    v.said.records.claims[0].superseded = {"east"};
+    v.said.records.documents = {{"ends/shop.example.com", "7f", 2, {std::string("body")}}};
     v.said.announcement = {{{"shop.example.com", {Ability::asks, true}}}, false, {{"checks", ~0ULL}}};
     Stored::Fields fields{{"service", {std::string("shop.example.com")}}, {"running", {nullptr}}};
     v.said.switches = {{{"shop.example.com", {fields}}, now.wall}};
@@ -84,23 +84,23 @@ TEST_CASE("messages arrive as they were sent, and moments as ages") {
     CHECK(hello.runbook);
     CHECK(sent(CheckNames{{1, 2, ~0ULL}}).names == std::vector<std::uint64_t>{1, 2, ~0ULL});
     const Votes v = sent(votes(), later);
-    CHECK(v.said.ballots == votes().said.ballots);
-    CHECK(v.said.objections == votes().said.objections);
-    REQUIRE(v.said.seen.size() == 1);
-    CHECK(v.said.seen[0].facts == sight().facts);
-    CHECK(v.said.seen[0].begun == later.mono - 30ms);
-    REQUIRE(v.said.overrides.size() == 1);
-    CHECK(v.said.overrides[0].instance == "1a");
-    CHECK(v.said.overrides[0].beside == std::vector<std::string>{"0f"});
-    CHECK(v.said.overrides[0].expires == later.wall + 1h);
-    CHECK(v.said.latches == votes().said.latches);
-    REQUIRE(v.said.claims.size() == 1);
-    CHECK(v.said.claims[0].epoch == 9);
-    CHECK(v.said.claims[0].term == 33);
-    CHECK(v.said.claims[0].superseded == std::vector<std::string>{"east"});
-    CHECK(v.said.overrides[0].ended_by == "bo");
-    REQUIRE(v.said.documents.size() == 1);
-    CHECK(v.said.documents[0].order == 2);
+    CHECK(v.said.votes.ballots == votes().said.votes.ballots);
+    CHECK(v.said.votes.objections == votes().said.votes.objections);
+    REQUIRE(v.said.votes.seen.size() == 1);
+    CHECK(v.said.votes.seen[0].facts == sight().facts);
+    CHECK(v.said.votes.seen[0].begun == later.mono - 30ms);
+    REQUIRE(v.said.records.overrides.size() == 1);
+    CHECK(v.said.records.overrides[0].instance == "1a");
+    CHECK(v.said.records.overrides[0].beside == std::vector<std::string>{"0f"});
+    CHECK(v.said.records.overrides[0].expires == later.wall + 1h);
+    CHECK(v.said.records.latches == votes().said.records.latches);
+    REQUIRE(v.said.records.claims.size() == 1);
+    CHECK(v.said.records.claims[0].epoch == 9);
+    CHECK(v.said.records.claims[0].term == 33);
+    CHECK(v.said.records.claims[0].superseded == std::vector<std::string>{"east"});
+    CHECK(v.said.records.overrides[0].ended_by == "bo");
+    REQUIRE(v.said.records.documents.size() == 1);
+    CHECK(v.said.records.documents[0].order == 2);
     REQUIRE(v.said.announcement);
     CHECK(v.said.announcement->hooks == votes().said.announcement->hooks);
     CHECK(v.said.announcement->sections == votes().said.announcement->sections);
@@ -151,7 +151,8 @@ TEST_CASE("whatever is cut off or changed is refused or read, and takes no more 
         for (int k = 0; k < 3; ++k) broken[random() % broken.size()] = static_cast<char>(random());
         const auto m = decode(broken, now);
         if (!m || !std::holds_alternative<Votes>(*m)) continue;
-        const VoteMessage& said = std::get<Votes>(*m).said;
-        REQUIRE(said.ballots.size() + said.objections.size() + said.seen.size() <= broken.size());
+        const NodeMessage& said = std::get<Votes>(*m).said;
+        REQUIRE(said.votes.ballots.size() + said.votes.objections.size() + said.votes.seen.size() <=
+                broken.size());
     }
 }

@@ -1,0 +1,49 @@
+#include "policies/engine/record_sync.hpp"
+
+#include "policies/service/shared_claim.hpp"
+
+namespace fairway::policies {
+
+RecordSet RecordSync::all(const State& engine) {
+    const Model& model = *engine.model;
+    RecordSet all;
+    add_overrides(engine, all);
+    add_latches(engine, all);
+    for (const ServiceState& s : engine.services)
+        if (s.followed) all.claims.push_back(shared_claim_of(s, model));
+    if (!engine.votes) return all;
+    all.documents.push_back(layout_document(engine));
+    for (const ServiceState& s : engine.services) {
+        if (auto progress = progress_document(s, model)) all.documents.push_back(std::move(*progress));
+        if (!s.ends.empty()) all.documents.push_back(ends_document(s, model));
+        if (std::string tag = freeze_tag(engine, s); !tag.empty())
+            all.documents.push_back(frozen_document(s, model, std::move(tag)));
+    }
+    return all;
+}
+
+void RecordSync::take(NodeIndex from, const RecordSet& records, bool whole) {
+    // The names of the datacenters come first, because the other records use them.
+    for (const SharedDocument& document : records.documents)
+        if (document.key.starts_with("names/")) take_layout(document);
+    take_overrides(records.overrides, whole);
+    for (const SharedLatch& latch : records.latches) take_latch(from, latch);
+    for (const SharedClaim& claim : records.claims) take_claim(claim);
+    take_documents(records, "frozen/", &RecordSync::take_frozen);
+    take_documents(records, "ends/", &RecordSync::take_ends);
+}
+
+/// Takes the documents whose key is `prefix` followed by the title of a service.
+void RecordSync::take_documents(const RecordSet& records, std::string_view prefix, TakeDocument take_one) {
+    for (const SharedDocument& document : records.documents)
+        if (document.key.starts_with(prefix))
+            if (const auto s = model_.find_titled(document.key.substr(prefix.size())))
+                (this->*take_one)(*s, document);
+}
+
+void RecordSync::update(const ServiceState& s) {
+    out_.services.push_back(stored(s, model_, now_));
+    engine_.mark(s.index);
+}
+
+} // namespace fairway::policies

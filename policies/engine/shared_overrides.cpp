@@ -1,0 +1,268 @@
+// Overrides as shared records (L27). No clock orders them.
+//
+// An override is known by its instance. What has ended is kept for a while, or a node that was away would
+// bring it back.
+#include "config/fingerprint.hpp"
+#include "policies/engine/record_sync.hpp"
+#include "policies/service/overrides.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// The nodes count an override down each by itself, and end within this time of each other.
+constexpr auto expires_alike = 1s;
+
+/// Nobody else makes the same one: another node has another name, and this one another moment.
+std::string instance_of(const Override& o, const std::string& node, Now now) {
+    TextHash hash;
+    hash.add(node).add(o.id).add(o.operator_name).add(std::to_string(now.wall.time_since_epoch().count()));
+    return hash.add(std::to_string(now.mono.time_since_epoch().count())).hex();
+}
+
+bool is_shared(const Override& o) { return !o.this_node; }
+bool takes_out(const Override& o) { return o.kind < Override::Kind::force_up; }
+
+/// Neither node knew of the other one.
+bool at_once(const Override& a, const Override& b) {
+    const auto knew = [](const Override& who, const Override& of) {
+        return std::ranges::find(who.beside, of.instance) != who.beside.end();
+    };
+    return !knew(a, b) && !knew(b, a);
+}
+
+} // namespace
+
+void RecordSync::share(Override& o, const SetOverride& set) {
+    o.forced = set.force;
+    o.this_node = set.this_node; // it counts if this node joins a cluster later
+    if (!votes_) return;
+    o.instance = instance_of(o, model_.node.name, now_);
+    for (const Override& other : overrides_) o.beside.push_back(other.instance);
+    if (is_shared(o)) outgoing_.overrides.push_back(o);
+}
+
+/// Overrides from the time when this node was alone hold for its cluster, too.
+void RecordSync::join_cluster() {
+    engine_.rename_overrides(engine_.other_names, out_, now_);
+    if (!votes_) return;
+    votes_.owes_announcement = true;
+    outgoing_.documents.push_back(layout_document(engine_));
+    for (Override& o : overrides_) {
+        if (!o.instance.empty() || o.kind == Override::Kind::drill) continue;
+        for (const Override& other : overrides_)
+            if (!other.instance.empty()) o.beside.push_back(other.instance);
+        o.instance =
+            instance_of(o, model_.node.name, {.mono = {}, .wall = o.since}); // the same after a crash
+        out_.overrides = true;
+        if (is_shared(o)) outgoing_.overrides.push_back(o);
+    }
+}
+
+void RecordSync::share_end(const Override& o, const std::optional<std::string>& who) {
+    if (!votes_ || o.instance.empty()) return;
+    Override end = o;
+    end.ended = true;
+    end.ended_by = who.value_or("");
+    end.unsure = false;
+    end.since = now_.wall;
+    end.beside.clear();
+    for (const Override& other : overrides_)
+        if (who && other.kind == Override::Kind::freeze) end.beside.push_back(other.instance);
+    end.expires =
+        std::min(end.expires, now_.wall); // a version that does not know of endings lets it go as well
+    std::erase_if(engine_.ended, [&](auto& e) { return e.since + endings_kept < now_.wall; });
+    std::erase_if(engine_.ended, [&](const Override& known) { return known.instance == end.instance; });
+    engine_.ended.push_back(end);
+    if (is_shared(o)) outgoing_.overrides.push_back(std::move(end));
+}
+
+void RecordSync::add_overrides(const State& engine, RecordSet& all) {
+    for (const Override& o : engine.overrides)
+        if (is_shared(o) && !o.instance.empty()) all.overrides.push_back(o);
+    for (const Override& o : engine.ended)
+        if (is_shared(o)) all.overrides.push_back(o);
+}
+
+/// Logs a change of an override. `predicate` completes "the drain of east".
+void RecordSync::log_override(const Override& o, Change change, const std::string& predicate,
+                              Severity severity) {
+    out_.transitions.push_back(
+        {.change = change,
+         .severity = severity,
+         .service = o.scope.service,
+         .datacenter = o.scope.datacenter,
+         .subject = o.id,
+         .reason = "the " + std::string(to_string(o.kind)) + " of " + o.scope.to_string() + predicate,
+         .decided = now_.mono});
+}
+
+/// True: what is in force is another.
+bool RecordSync::take_override(const Override& o) {
+    const auto same = [&](const Override& other) { return other.instance == o.instance; };
+    const auto mine = std::ranges::find_if(overrides_, same);
+    const auto past = std::ranges::find_if(engine_.ended, same);
+    if (o.ended) {
+        const std::string ended_there = o.ended_by.empty()
+                                            ? " has ended on another name server"
+                                            : " was ended on another name server by " + o.ended_by;
+        const bool recent = mine != overrides_.end() || o.since + endings_kept >= now_.wall;
+        if (past == engine_.ended.end() && recent) engine_.ended.push_back(o), out_.overrides = true;
+        if (mine == overrides_.end()) return false;
+        if (mine->expires <= now_.wall + expires_alike)
+            return false; // It is reported as expired in a moment.
+        if (o.kind == Override::Kind::drill) {
+            engine_.end_drill(out_, "it" + ended_there, Severity::info, now_);
+            return true;
+        }
+        overrides_.erase(mine);
+        log_override(o, Change::override_ended, ended_there);
+        return true;
+    }
+    if (past != engine_.ended.end()) { // it was away when this one ended
+        outgoing_.overrides.push_back(*past);
+        return false;
+    }
+    if (o.unsure) return false;
+    if (mine != overrides_.end() && std::erase_if(engine_.said_before, same) > 0) {
+        *mine = o; // Our own clock is not proved yet.
+        return true;
+    }
+    if (mine != overrides_.end() && mine->scope != o.scope && model_.find_datacenter(o.scope.datacenter) &&
+        !model_.find_datacenter(mine->scope.datacenter)) { // ours has a name that only an older node knew
+        engine_.rename_overrides({{mine->scope.datacenter, o.scope.datacenter}}, out_, now_);
+        return true;
+    }
+    if (mine != overrides_.end()) {
+        if (o.expires >= mine->expires) return false;
+        mine->expires = o.expires; // of two remaining times the shorter counts
+        out_.overrides = true;
+        return true;
+    }
+    if (o.expires <= now_.wall) return false;
+    if (o.kind == Override::Kind::drill) {
+        // Whoever cannot take part ends it for all: something real needs the site, or an eye on it.
+        if (engine_.doubt.active || (engine_.drill && !engine_.drill->over)) share_end(o);
+        else engine_.begin_drill(o, out_, now_);
+        return true;
+    }
+    const auto rival =
+        std::ranges::find(overrides_, o.id, &Override::id); // both were set at once: one is enough
+    if (rival != overrides_.end()) {
+        if (rival->instance > o.instance) {
+            share_end(o);
+            return false;
+        }
+        share_end(*rival);
+        overrides_.erase(rival);
+    }
+    overrides_.push_back(o);
+    log_override(o, Change::override_set,
+                 " was set on another name server by " + o.operator_name + ": " + o.reason + ", until " +
+                     fairway::to_string(o.expires));
+    return true;
+}
+
+/// A node that is unsure takes the others' set as a whole. It records no end, since a third node may know
+/// better.
+bool RecordSync::drop_unsure(std::span<const Override> theirs) {
+    const auto unknown = [&](const Override& o) {
+        return o.unsure && is_shared(o) && !o.instance.empty() && o.kind != Override::Kind::drill &&
+               std::ranges::find(theirs, o.instance, &Override::instance) == theirs.end();
+    };
+    for (const Override& o : overrides_)
+        if (unknown(o)) log_override(o, Change::override_ended, " has ended while this name server was away");
+    return std::erase_if(overrides_, unknown) > 0;
+}
+
+/// What a person has ordered with --while-frozen passes the same freeze on every node.
+void RecordSync::thaw_for(const Override& o) {
+    if (o.kind >= Override::Kind::freeze || o.beside.empty()) return;
+    for (const ServiceIndex s : engine_.touched({SetOverride{.scope = o.scope}})) {
+        const Override* freeze = engine_.services[s].frozen ? freezing_override(context(s)) : nullptr;
+        engine_.services[s].thawed |= freeze && std::ranges::count(o.beside, freeze->instance) > 0;
+    }
+}
+
+/// The other nodes do not know of a freeze with --this-node, so their moves wait for its end.
+bool RecordSync::frozen_here(ServiceIndex s) const {
+    const Override* freeze = engine_.services[s].frozen ? freezing_override(context(s)) : nullptr;
+    return freeze && freeze->this_node;
+}
+
+/// A move on another node counts under a freeze as well, for the service and for its group.
+void RecordSync::thaw_once(ServiceIndex moved, EndpointIndex to) {
+    const auto& frozen = engine_.services[moved].frozen;
+    if (!frozen || std::ranges::count(frozen->choices, to, &Choice::endpoint) > 0) return;
+    for (const ServiceIndex s : engine_.touched({Move{.service = model_.services[moved].title()}}))
+        engine_.services[s].thawed = engine_.services[s].frozen.has_value();
+}
+
+void RecordSync::take_overrides(std::span<const Override> theirs, bool whole) {
+    bool news = whole && drop_unsure(theirs);
+    if (news) engine_.mark_all();
+    for (Override o : theirs) {
+        if (o.instance.empty() || !is_shared(o)) continue;
+        rename(o, engine_.other_names);
+        const auto holds = [&] {
+            return std::ranges::count(overrides_, o.instance, &Override::instance) > 0;
+        };
+        const bool held = holds();
+        if (take_override(o)) news = true, engine_.mark(o.scope);
+        if (holds() != held) thaw_for(o);
+    }
+    if (!news) return;
+    out_.overrides = true;
+    review_rests();
+    engine_.review_freezes(out_, now_);
+}
+
+/// Two that were set on different nodes at once may together leave a service nothing: then the one with the
+/// higher instance rests, on every node alike.
+void RecordSync::review_rests() {
+    if (!votes_) return;
+    const auto covered = [&](const Service& service, const Endpoint& e, auto&& counts) {
+        const std::string name = service.title();
+        const Place place = place_of(model_, service, name, model_.datacenters[e.datacenter].name);
+        return e.weight == 0 || std::ranges::any_of(overrides_, [&](const Override& o) {
+                   return takes_out(o) && counts(o) && covers(o.scope, place);
+               });
+    };
+    for (Override& o : overrides_) {
+        const auto rival = [&](const Override& other) {
+            return &other != &o && takes_out(other) && !other.forced && other.instance < o.instance &&
+                   at_once(o, other);
+        };
+        const bool before = o.rests;
+        o.rests = false;
+        if (before) engine_.mark(o.scope);
+        if (!takes_out(o) || o.forced || o.instance.empty() || std::ranges::none_of(overrides_, rival))
+            continue;
+        o.rests = std::ranges::any_of(model_.services, [&](const Service& s) {
+            const auto all = [&](auto&& counts) {
+                return std::ranges::all_of(s.endpoints,
+                                           [&](const Endpoint& e) { return covered(s, e, counts); });
+            };
+            return all([](const Override&) { return true; }) &&
+                   !all([&](const Override& other) { return &other != &o; });
+        });
+        if (!o.rests || before) continue;
+        engine_.mark(o.scope);
+        log_override(o, Change::override_set,
+                     " by " + o.operator_name +
+                         " rests: another one was set at the same time, and both together would leave a "
+                         "service no site",
+                     Severity::critical);
+    }
+}
+
+std::vector<Override> Engine::stored_overrides() const {
+    const auto living = overrides();
+    std::vector<Override> all(living.begin(), living.end());
+    all.insert(all.end(), state_->ended.begin(), state_->ended.end());
+    return all;
+}
+
+} // namespace fairway::policies
