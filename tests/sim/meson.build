@@ -36,7 +36,7 @@ scenarios = files(
   'drills/primary_site_dies.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
   'drills/several_troubles.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
   'drills/why.cpp', 'drills/wrong_places.cpp',
-  'cluster/maintenance.cpp',
+  'cluster/follower.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/votes.cpp',
   'swarm/shrink_test.cpp')
