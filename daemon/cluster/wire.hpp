@@ -118,7 +118,11 @@ class WireReader {
         rest_.remove_prefix(t.size());
         good_ &= t.size() == size;
     }
-    void clock(WallTime& t) { t = WallTime(WallTime::duration(static_cast<std::int64_t>(eight_bytes()))); }
+    void clock(WallTime& t) {
+        constexpr std::int64_t latest = 7'258'118'400'000; // the year 2200: an offset must fit a Duration
+        const auto ms = static_cast<std::int64_t>(eight_bytes());
+        t = WallTime(std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, latest)));
+    }
     void age(Instant& t) { t = now.mono - duration(); }
     void age(WallTime& t, bool future) {
         const auto distance = std::chrono::floor<WallTime::duration>(duration());
