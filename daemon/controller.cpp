@@ -278,7 +278,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         if (e.members_changed) assign();
         if (e.names_changed) prober.resolve(engine.names());
         if (!e.look.empty()) prober.look(e.look);
-        if (!e.votes.empty() && outlets.votes) outlets.votes(std::move(e.votes));
+        if (!e.message.empty() && outlets.votes) outlets.votes(std::move(e.message));
         arm();
     }
 
@@ -415,7 +415,7 @@ void Controller::reload(ModelPtr model) {
     state_->carry_out(std::move(effects));
 }
 
-void Controller::told(NodeIndex from, const VoteMessage& votes) {
+void Controller::told(NodeIndex from, const NodeMessage& votes) {
     if (state_->still) return state_->missed.push_back([this, from, votes] { told(from, votes); });
     state_->carry_out(state_->engine.told(from, votes, state_->loop.now()));
 }

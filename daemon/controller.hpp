@@ -47,7 +47,7 @@ class Controller {
     void go_on();
 
     // ---- the other nodes of a cluster
-    void told(NodeIndex from, const policies::VoteMessage& votes);
+    void told(NodeIndex from, const policies::NodeMessage& votes);
     void peer(NodeIndex node, const policies::PeerState& is);
     void records_answer(bool answers);    ///< the shared store
     void keep_token(std::uint64_t token); ///< of a hook, on disk

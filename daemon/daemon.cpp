@@ -118,7 +118,7 @@ struct Daemon::State {
           right(loop, told_hooks, process_word(), restored.token, right_callbacks()),
           controller(loop, prober, storage, right, outlets(), model, restored),
           neighbours(loop, model->cluster, &given.sockets,
-                     {[this](NodeIndex from, const VoteMessage& votes) { controller.told(from, votes); },
+                     {[this](NodeIndex from, const NodeMessage& votes) { controller.told(from, votes); },
                       [this](NodeIndex node, const PeerState& is) { controller.peer(node, is); },
                       [this]() -> const Engine& { return controller.engine(); },
                       [this](const std::string& id, const std::string& text) { alarms.cluster(id, text); },
@@ -223,7 +223,7 @@ struct Daemon::State {
                                   std::uint64_t n) { front.publish(changed, e, n); },
                 .happened = [this](const LoggedTransition& h) { recorder.decided(h); },
                 .answered = [this](const LoggedTransition& h) { recorder.published(h); },
-                .votes = [this](VoteMessage votes) { neighbours.tell(std::move(votes)); },
+                .votes = [this](NodeMessage votes) { neighbours.tell(std::move(votes)); },
                 .members = [this](auto all) { neighbours.members(all); },
                 .last_id = last_id};
     }

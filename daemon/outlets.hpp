@@ -22,7 +22,7 @@ struct Outlets {
     /// Reports a transition that changed a plan again when its answer is served. `published` is set.
     std::function<void(const LoggedTransition&)> answered;
     /// Sends votes to the other nodes of a cluster.
-    std::function<void(policies::VoteMessage)> votes{};
+    std::function<void(policies::NodeMessage)> votes{};
     /// Gives the cluster the list of probed members whenever it changes.
     std::function<void(std::span<const policies::Member>)> members{};
     /// Transitions are numbered on from this id, which is the last one in the journal.

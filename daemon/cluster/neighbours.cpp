@@ -39,7 +39,7 @@ void Neighbours::share() {
         loop_, *parts_->etcd,
         SharedRecords::Callbacks{
             callbacks_.engine,
-            [this, self = c.self](const policies::VoteMessage& m) { callbacks_.told(self, m); },
+            [this, self = c.self](const policies::RecordSet& r) { callbacks_.told(self, {.records = r}); },
             [this](const std::string& problem) { records(problem); },
             [this] { callbacks_.heard_token(callbacks_.token() + RunbookRight::tokens_lost); }});
 }
@@ -58,9 +58,9 @@ void Neighbours::start_parts() {
     if (parts_->records) parts_->records->start();
 }
 
-void Neighbours::tell(policies::VoteMessage votes) {
+void Neighbours::tell(policies::NodeMessage votes) {
     if (!parts_) return;
-    if (votes.has_records() && parts_->records) parts_->records->changed();
+    if (!votes.records.empty() && parts_->records) parts_->records->changed();
     parts_->peers.tell(std::move(votes));
 }
 

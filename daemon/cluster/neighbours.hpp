@@ -26,7 +26,7 @@ class Neighbours {
     void start();                           ///< nobody is called or heard before that
     void configure(const Cluster& cluster); ///< of a reload: nodes may have come and gone
     void members(std::span<const policies::Member> all);
-    void tell(policies::VoteMessage votes);
+    void tell(policies::NodeMessage votes);
     void tell_zones() {
         if (parts_) parts_->peers.tell_zones();
     }

@@ -22,7 +22,6 @@ std::string to_json(const policies::Override& o);
 std::string to_json(const policies::AliasRecord& r);
 std::string to_json(const policies::LearnedRecord& r);
 std::optional<policies::StoredService> service_record(std::string_view json);
-std::optional<policies::Stored> stored_value(std::string_view json);
 std::optional<policies::MemberRecord> member_record(std::string_view json);
 std::optional<policies::Override> override_record(std::string_view json);
 std::optional<policies::AliasRecord> alias_record(std::string_view json);

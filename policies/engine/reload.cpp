@@ -1,5 +1,5 @@
 // A reload: what an unchanged service knew, decided and answered goes over to the new model.
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 
 #include <algorithm>
 
@@ -178,7 +178,7 @@ Effects Engine::reload(ModelPtr model, Now now) {
     for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
     for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
     st.adopt(std::move(model), {}, now, std::move(old_members), old_services, old.get());
-    st.join_cluster(out, now);
+    RecordSync(st, out, now).join_cluster();
     out.aliases = !st.aliases.empty();
     for (const MemberState& m : st.members) // what is looked at in another way from now on has its old role
         if (m.health.claim.known && m.health.last.begun == Instant{})

@@ -1,6 +1,6 @@
 // Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
 // node an operator's command is for.
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/shared_database.hpp"
@@ -36,7 +36,7 @@ SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, N
 void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     ServiceState& s = services[index];
     if (!votes) return s.ends_untold.clear();
-    if (!s.ends_untold.empty()) share_ends(s, out, now);
+    if (!s.ends_untold.empty()) RecordSync(*this, out, now).share_ends(s);
     if (s.running || s.rejoin) { // what was taken over is here now
         const std::string title = model->services[index].title();
         const auto rejoin = votes.rejoins.find(title);
@@ -55,12 +55,12 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     std::string is = gist(s);
     for (EndpointState& e : s.endpoints)
         if (std::exchange(e.hold_told, e.damping.suppressed) != e.damping.suppressed && e.damping.suppressed)
-            out.votes.holds.push_back(
+            out.message.holds.push_back(
                 hold_of(s, static_cast<EndpointIndex>(&e - s.endpoints.data()), *model, now));
     if (is == s.switch_told) return;
     s.switch_told = std::move(is);
-    out.votes.switches.push_back({stored_switch(s, *model), now.wall});
-    if (auto progress = progress_document(s)) out.votes.documents.push_back(std::move(*progress));
+    out.message.switches.push_back({stored_switch(s, *model), now.wall});
+    RecordSync(*this, out, now).share_progress(s);
 }
 
 Announcement Engine::State::announcement(Now now) const {
@@ -72,7 +72,7 @@ Announcement Engine::State::announcement(Now now) const {
     return own;
 }
 
-void Engine::State::take_announcement(NodeIndex from, const VoteMessage& message) {
+void Engine::State::take_announcement(NodeIndex from, const NodeMessage& message) {
     if (!message.announcement && !message.whole) return;
     const auto before = std::exchange(votes.peers[from].announced, message.announcement);
     if (before.has_value() != message.announcement.has_value()) return mark_all();
@@ -86,7 +86,7 @@ void Engine::State::take_announcement(NodeIndex from, const VoteMessage& message
         }
 }
 
-void Engine::State::tell_holds(VoteMessage& all, Now now) const {
+void Engine::State::tell_holds(NodeMessage& all, Now now) const {
     for (const ServiceState& s : services)
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
             if (s.endpoints[e].damping.suppressed) all.holds.push_back(hold_of(s, e, *model, now));
@@ -103,7 +103,7 @@ void Engine::State::take_hold(const SharedHold& hold, Now now) {
     mark(*index);
 }
 
-void Engine::State::take_switches(NodeIndex from, const VoteMessage& message, Effects& out, Now now) {
+void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Effects& out, Now now) {
     const auto stir = [&](const std::string& service) {
         const auto index = model->find_titled(service);
         if (!index) return;
@@ -159,7 +159,7 @@ void Engine::State::take_rejoin(NodeIndex from, const std::string& service, std:
     } else if (known != votes.rejoins.end() && known->second.node == from) votes.rejoins.erase(known);
 }
 
-void Engine::State::tell_switches(VoteMessage& all, Now now) const {
+void Engine::State::tell_switches(NodeMessage& all, Now now) const {
     for (const ServiceState& s : services)
         if (s.running || s.rejoin) all.switches.push_back({stored_switch(s, *model), now.wall});
 }
@@ -193,11 +193,7 @@ Effects Engine::records_answer(bool answers, Now now) {
 
 bool Engine::records_answer() const { return state_->votes.records_answer; }
 
-VoteMessage Engine::records() const {
-    VoteMessage all;
-    state_->tell_records(all);
-    return all;
-}
+RecordSet Engine::records() const { return RecordSync::all(*state_); }
 
 std::vector<std::string> Engine::locks_of(const std::string& service, Now now) const {
     const auto index = state_->model->find_titled(service);
