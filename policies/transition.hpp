@@ -97,9 +97,11 @@ enum class Change : std::uint8_t {
     replication_relaxed,
     replication_restored, // by the promote hook (L18)
     switch_recorded,      // another name server has ended a switch (L28)
+    alarm_raised,
+    alarm_cleared, // where no other transition reports it (policies/alarm_book.hpp)
 };
 /// How many there are: the last one counts.
-inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::switch_recorded) + 1;
+inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::alarm_cleared) + 1;
 std::string_view to_string(Change c); ///< "member-down": the message id
 
 struct Transition {
@@ -116,7 +118,7 @@ struct Transition {
     bool drill = false; ///< of a drill, not of the world
 };
 
-/// A condition that lasts and that somebody should know of. Raised and cleared by transitions.
+/// A condition that lasts and that somebody should know of. policies/alarms.hpp lists them.
 struct Alarm {
     std::string id; ///< "no_primary", "two_primaries", "self_doubt", ...
     Severity severity = Severity::warning;
@@ -127,6 +129,7 @@ struct Alarm {
     std::string incident{}; ///< which of Report::incidents it belongs to
     bool planned = false;   ///< that incident is an operator's work
     std::string next{};     ///< a command that a person may want to run; empty: none
+    std::string subject{};  ///< distinguishes alarms that differ in nothing but their text: a node, a store
 };
 
 } // namespace fairway::policies

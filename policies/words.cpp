@@ -129,7 +129,9 @@ std::string_view to_string(Change c) {
                                                                    "preflight-passed",
                                                                    "replication-relaxed",
                                                                    "replication-restored",
-                                                                   "switch-recorded"});
+                                                                   "switch-recorded",
+                                                                   "alarm-raised",
+                                                                   "alarm-cleared"});
     static_assert(words.size() == number_of_changes);
     return word(words, c);
 }

@@ -3,6 +3,7 @@
 #include "daemon/base/process_vitals.hpp"
 #include "daemon/base/version.hpp"
 #include "daemon/json/state_words.hpp"
+#include "policies/alarms.hpp"
 
 #include <prometheus/counter.h>
 #include <prometheus/histogram.h>
@@ -135,7 +136,7 @@ void daemon_itself(Page& page, const Report& r, Duration age) {
     }
     Family frozen(page, gauge, "freeze_age_seconds", "How long a freeze has held the answers of a service.");
     for (const auto& a : r.alarms)
-        if (a.id == "frozen")
+        if (a.id == policies::AlarmId::frozen)
             frozen.add({{"service", a.service}}, std::chrono::duration<double>(r.at.mono - a.since).count());
 }
 

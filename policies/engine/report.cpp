@@ -1,10 +1,12 @@
 // What the engine knows, as plain values: the report and its alarms.
 #include "config/sentence.hpp"
+#include "policies/alarms.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
@@ -184,70 +186,63 @@ class Alarms {
 
     void collect() {
         const Override* f = freezing_override(c_);
-        if (s_.frozen && f)
-            add("frozen", Severity::warning, deed(*f, "it", c_.now.wall), c_.now.at(f->since));
+        if (s_.frozen && f) add(AlarmId::frozen, deed(*f, "it", c_.now.wall), c_.now.at(f->since));
         if (!s_.fault_of_ours.empty())
-            add("internal_fault", Severity::critical, internal_fault_text(s_), s_.fault_of_ours_since);
-        if (s_.all_down) add("all_down", Severity::critical, all_down_text(c_.service), s_.all_down_since);
+            add(AlarmId::internal_fault, internal_fault_text(s_), s_.fault_of_ours_since);
+        if (s_.all_down) add(AlarmId::all_down, all_down_text(c_.service), s_.all_down_since);
         if (s_.opening.never_passed)
-            add("checks_never_passed", Severity::critical, never_passed_text(s_, c_),
-                *s_.opening.never_passed);
-        if (s_.all_excluded) add("all_excluded", Severity::critical, all_excluded_text(), s_.excluded_since);
-        if (s_.no_primary_critical)
-            add("no_primary", Severity::critical, reason_text(s_, c_),
-                s_.unclaimed_since.value_or(s_.plan_since));
-        else if (s_.no_primary)
-            add("no_primary", Severity::warning, reason_text(s_, c_),
-                s_.unclaimed_since.value_or(s_.plan_since));
+            add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *s_.opening.never_passed);
+        if (s_.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), s_.excluded_since);
+        if (s_.no_primary || s_.no_primary_critical) {
+            Alarm& a =
+                add(AlarmId::no_primary, reason_text(s_, c_), s_.unclaimed_since.value_or(s_.plan_since));
+            if (s_.no_primary_critical) a.severity = Severity::critical;
+        }
         if (!s_.primaries.empty())
-            add("two_primaries", Severity::critical, two_primaries_text(s_, c_, s_.primaries),
-                s_.primaries_since);
+            add(AlarmId::two_primaries, two_primaries_text(s_, c_, s_.primaries), s_.primaries_since);
         if (!s_.refused_claims.empty())
-            add("stale_claim", Severity::critical, stale_claim_text(s_, c_, s_.refused_claims.front()),
-                s_.refused_since, dc(s_.refused_claims.front()));
+            add(AlarmId::stale_claim, stale_claim_text(s_, c_, s_.refused_claims.front()), s_.refused_since,
+                dc(s_.refused_claims.front()));
         if (s_.another_history) {
             const SiteClaim site = claims_of(s_, c_)[s_.followed->endpoint];
-            add("another_history", Severity::critical, another_history_text(s_, c_, site), s_.history_since,
+            add(AlarmId::another_history, another_history_text(s_, c_, site), s_.history_since,
                 dc(site.endpoint));
         }
         if (s_.unreadable)
-            add("database_unreadable", Severity::critical, unreadable_text(s_, c_, s_.followed->endpoint),
+            add(AlarmId::database_unreadable, unreadable_text(s_, c_, s_.followed->endpoint),
                 unreadable_since(c_, s_.followed->endpoint).value_or(c_.now.mono), dc(s_.followed->endpoint));
         if (s_.partial_failure)
-            add("partial_failure", Severity::critical, partial_failure_text(s_, c_, s_.followed->endpoint),
+            add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
                 s_.partial_since, dc(s_.followed->endpoint));
         if (s_.running && s_.running->step == SwitchStep::awaiting_approval)
-            add("approval", Severity::critical,
+            add(AlarmId::approval,
                 waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
                 c_.now.at(s_.running->step_since), s_.running->to);
         if (s_.rejoin && !s_.rejoin->failure.empty())
-            add("rejoin", Severity::critical,
+            add(AlarmId::rejoin,
                 "the old database in " + s_.rejoin->datacenter +
                     " is no standby yet, because the rejoin hook failed: " + s_.rejoin->failure,
                 c_.now.at(s_.rejoin->since), s_.rejoin->datacenter);
         if (const auto place = seat(s_, c_); place && !s_.cannot_commit.empty())
-            add("cannot_commit", Severity::critical,
+            add(AlarmId::cannot_commit,
                 s_.cannot_commit +
                     ". No failover starts for this, because the standby often has the same problem",
                 s_.cannot_commit_since, dc(*place));
-        if (!s_.relaxed.empty())
-            add("replication_relaxed", Severity::warning, relaxed_text(s_), s_.relaxed_since);
+        if (!s_.relaxed.empty()) add(AlarmId::replication_relaxed, relaxed_text(s_), s_.relaxed_since);
         if (s_.diverging_since)
-            add("diverging", Severity::critical,
+            add(AlarmId::diverging,
                 "both sites take writes, and replication between them is down. Their data drift apart",
                 c_.now.at(*s_.diverging_since));
-        if (s_.awaiting_failback)
-            add("awaiting_failback", Severity::info, return_text(s_, c_), s_.active_since);
+        if (s_.awaiting_failback) add(AlarmId::awaiting_failback, return_text(s_, c_), s_.active_since);
         if (s_.awaiting_failback && c_.service.failback == Service::Failback::manual)
             out_.back().next = "fairwayctl failback " + c_.service.title();
         if (const Redundancy r = s_.redundancy.value_or(Redundancy{}); r.lost())
-            add("redundancy_lost", Severity::warning, redundancy_text(r, s_, c_), s_.redundancy_since);
-        const auto sites = loaded_sites(s_, c_);
+            add(AlarmId::redundancy_lost, redundancy_text(r, s_, c_), s_.redundancy_since);
+        const auto sites = c_.service.load ? loaded_sites(s_, c_) : std::vector<LoadedSite>();
         if (c_.service.load && nowhere_to_go(sites, *c_.service.load))
-            add("overloaded", Severity::critical, "Every site has too much to do. " + uses(sites),
-                s_.plan_since);
-        if (!s_.group_held.empty()) add("group_held", Severity::critical, s_.group_held, s_.group_held_since);
-        if (!s_.missed.empty()) add("objectives", Severity::warning, s_.missed, s_.missed_since);
+            add(AlarmId::overloaded, "Every site has too much to do. " + uses(sites), s_.plan_since);
+        if (!s_.group_held.empty()) add(AlarmId::group_held, s_.group_held, s_.group_held_since);
+        if (!s_.missed.empty()) add(AlarmId::objectives, s_.missed, s_.missed_since);
         for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) endpoint(e);
     }
 
@@ -255,33 +250,32 @@ class Alarms {
     void endpoint(EndpointIndex e) {
         const EndpointState& state = s_.endpoints[e];
         if (const std::string failure = preflight_text(s_, c_, e); !failure.empty()) {
-            add("preflight", Severity::warning, failure, *state.preflight_ended, dc(e));
+            add(AlarmId::preflight, failure, *state.preflight_ended, dc(e));
             out_.back().next = "fairwayctl preflight " + c_.service.title();
         }
         if (state.superseded && state.unfenced)
-            add("unfenced", Severity::warning,
+            add(AlarmId::unfenced,
                 "the old primary in " + dc(e) +
                     " was not fenced, and may accept writes. Keep it off until it has rejoined",
                 *state.superseded, dc(e));
         if (state.assessment.lost_v6)
-            add("lost_ipv6", Severity::warning,
+            add(AlarmId::lost_ipv6,
                 "too few IPv6 addresses in " + dc(e) + " work, so DNS answers no IPv6 address of it",
                 application_lost_since(e), dc(e));
         if (state.braked)
-            add("braked", Severity::warning,
+            add(AlarmId::braked,
                 dc(e) + " is not well, but stays in the answers, because too many sites would be out",
                 state.out_since.value_or(state.since), dc(e));
         if (state.damping.suppressed && state.readiness == Readiness::ready)
-            add("suppressed", Severity::warning, dc(e) + " stays out: " + unfit_reason(s_, c_, e),
+            add(AlarmId::suppressed, dc(e) + " stays out: " + unfit_reason(s_, c_, e),
                 state.out_since.value_or(state.since), dc(e));
         if (e < s_.shedding.limits.size() && s_.shedding.limits[e] < 1)
-            add("shedding", Severity::warning, load_text(s_, c_, e),
-                s_.shedding.acted.value_or(s_.plan_since), dc(e));
+            add(AlarmId::shedding, load_text(s_, c_, e), s_.shedding.acted.value_or(s_.plan_since), dc(e));
         if (auto since = load_unknown_since(s_, c_, e))
-            add("load_unknown", Severity::warning,
-                dc(e) + " reports no load. Traffic is not rebalanced until it does", *since, dc(e));
+            add(AlarmId::load_unknown, dc(e) + " reports no load. Traffic is not rebalanced until it does",
+                *since, dc(e));
         if (state.readiness == Readiness::unready && !state.excluded)
-            add("endpoint_unfit", Severity::warning, unfit_reason(s_, c_, e), state.since, dc(e));
+            add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e));
     }
     Instant application_lost_since(EndpointIndex e) const {
         const MemberState* m = culprit(c_.bound[e].application, c_.members);
@@ -308,16 +302,14 @@ class Alarms {
         return took;
     }
     std::string dc(EndpointIndex e) const { return c_.model.datacenter_of(c_.service, e).name; }
-    void add(std::string id, Severity severity, std::string text, Instant since,
-             std::string datacenter = {}) {
+    Alarm& add(AlarmId id, const std::string& text, Instant since, const std::string& datacenter = {}) {
+        Alarm& a = out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
         const bool about = !datacenter.empty() && under_maintenance(datacenter);
-        const bool by = id == "redundancy_lost" && only_maintenance_took();
-        if (about || by) {
-            severity = Severity::info;
-            text = "Under maintenance: " + as_sentence(text);
+        if (about || (id == AlarmId::redundancy_lost && only_maintenance_took())) {
+            a.severity = Severity::info;
+            a.text = "Under maintenance: " + a.text;
         }
-        out_.push_back(
-            {std::move(id), severity, c_.service.title(), std::move(datacenter), as_sentence(text), since});
+        return a;
     }
     std::vector<Alarm>& out_;
     const ServiceState& s_;
@@ -348,7 +340,16 @@ bool lacks_ipv6_route(const MemberState& m) {
            address->family == Family::v6;
 }
 
-void report_own_faults(std::span<const MemberState> members, std::vector<Alarm>& alarms) {
+void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Now now) {
+    for (const MemberState& m : members) {
+        const auto& since = m.health.claim.unreadable;
+        const Observation& last = m.health.last;
+        if (!since || now.mono - *since < unreadable_patience || last.begun == Instant{}) continue;
+        if (last.outcome == Outcome::unknown && last.about_us())
+            alarms.push_back(make_alarm(AlarmId::unreadable,
+                                        m.spec.target_text() + " answers, but " + refusal_text(m), *since, "",
+                                        m.spec.datacenter));
+    }
     if (const Affected blind(members, &MemberHealth::unknown_since); blind.first) {
         std::string text =
             "Fairway cannot check " + blind.first->spec.target_text() + ", by a fault of this machine: " +
@@ -357,15 +358,15 @@ void report_own_faults(std::span<const MemberState> members, std::vector<Alarm>&
             text +=
                 " IPv6 addresses without a route are not checked. They are answered while their datacenter "
                 "serves.";
-        alarms.push_back({"own_fault", Severity::warning, "", "", std::move(text), blind.since});
+        alarms.push_back(make_alarm(AlarmId::own_fault, text, blind.since));
     }
     if (const Affected late(members, &MemberHealth::delayed_since); late.first)
-        alarms.push_back(
-            {"probes_delayed", Severity::warning, "", "",
-             "The check " + late.first->spec.check->name + " of " + late.first->spec.target_text() +
-                 " waits for other probes and cannot keep its interval, so failures are detected later." +
-                 late.others() + " Raise `interval`, or lower the `timeout` of programs that hang.",
-             late.since});
+        alarms.push_back(make_alarm(
+            AlarmId::probes_delayed,
+            "The check " + late.first->spec.check->name + " of " + late.first->spec.target_text() +
+                " waits for other probes and cannot keep its interval, so failures are detected later." +
+                late.others() + " Raise `interval`, or lower the `timeout` of programs that hang.",
+            late.since));
 }
 
 } // namespace
@@ -387,68 +388,72 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     return stake;
 }
 
-/// Does the service answer in the site that a drill plays lost?
-static bool plays_in(const std::string& service, const Report& r) {
-    for (const ServiceReport& s : r.services)
-        if (s.name == service)
-            return std::ranges::any_of(s.endpoints,
-                                       [&](auto& e) { return e.datacenter == r.drill->datacenter; });
-    return false;
+std::vector<Alarm> Engine::alarms(Now now) const {
+    const State& st = *state_;
+    Report r;
+    if (st.doubt.active)
+        r.alarms.push_back(
+            make_alarm(AlarmId::self_doubt,
+                       "Nearly everything is silent, so this name server may be cut off itself. It "
+                       "leaves no site because of silence.",
+                       st.doubt.since));
+    if (st.doubt.references_silent)
+        r.alarms.push_back(make_alarm(AlarmId::references_silent,
+                                      "None of the references answers (self_doubt.references).",
+                                      st.doubt.references_since));
+    if (const auto window = hold_window(st.model->rules, now.wall))
+        r.alarms.push_back(make_alarm(AlarmId::hold_window, window->text(), now.at(window->since)));
+    for (const ServiceState& s : st.services) Alarms(r.alarms, s, st.context(s.index, now)).collect();
+    st.report_aliases(r);
+    report_members(st.members, r.alarms, now);
+    if (st.votes) {
+        st.report_nodes(r, now);
+        st.report_runbook(r);
+        st.report_splits(r, now);
+    }
+    for (const auto& [service, elsewhere] : st.votes.switches) {
+        const Switch& w = elsewhere.is;
+        const auto index = st.model->find_titled(service);
+        if (!index || w.step != SwitchStep::awaiting_approval) continue;
+        const ServiceState& s = st.services[*index];
+        const ServiceContext c = st.context(*index, now);
+        if (!s.running && void_reason(w, s, c).empty())
+            r.alarms.push_back(make_alarm(AlarmId::approval,
+                                          waiting_text(w, danger_of(s, c, w, claims_of(s, c))),
+                                          now.at(w.step_since), service, w.to));
+    }
+    if (!st.drill || !st.drill->report.running) return std::move(r.alarms);
+    const DrillReport& drill = st.drill->report;
+    for (Alarm& a : r.alarms) {
+        const auto s = a.datacenter.empty() ? st.model->find_titled(a.service) : std::nullopt;
+        const bool of_service = s && st.model->endpoint_in(st.model->services[*s], drill.datacenter);
+        a.drill = a.since >= drill.begun && (a.datacenter == drill.datacenter || of_service);
+        if (a.drill) a.text = "Drill: " + a.text;
+    }
+    const auto ordered = std::ranges::find(st.overrides, Override::Kind::drill, &Override::kind);
+    r.alarms.push_back(make_alarm(AlarmId::drill, "", drill.begun, "", drill.datacenter));
+    if (ordered != st.overrides.end()) r.alarms.back().text = deed(*ordered, drill.datacenter, now.wall);
+    r.alarms.back().drill = true;
+    return std::move(r.alarms);
 }
 
 Report Engine::report(Now now) const {
     const State& st = *state_;
-    Report r{.at = now, .doubt = st.doubt.active, .overrides = st.overrides};
+    Report r{.at = now, .doubt = st.doubt.active, .alarms = alarms(now), .overrides = st.overrides};
     if (st.drill) r.drill = st.drill->report;
-    if (st.doubt.active)
-        r.alarms.push_back({"self_doubt", Severity::critical, "", "",
-                            "Nearly everything is silent, so this name server may be cut off itself. It "
-                            "leaves no site because of silence.",
-                            st.doubt.since});
-    if (st.doubt.references_silent)
-        r.alarms.push_back({"references_silent", Severity::warning, "", "",
-                            "None of the references answers (self_doubt.references).",
-                            st.doubt.references_since});
-    if (const auto window = hold_window(st.model->rules, now.wall))
-        r.alarms.push_back(
-            {"hold_window", Severity::info, "", "", as_sentence(window->text()), now.at(window->since)});
-    for (ServiceIndex s = 0; s < st.services.size(); ++s) {
-        ServiceContext c = st.context(s, now);
-        r.services.push_back(report_of(st.services[s], c));
-        Alarms(r.alarms, st.services[s], c).collect();
-    }
     std::vector<ServiceContext> contexts;
-    for (ServiceIndex s = 0; s < st.services.size(); ++s) contexts.push_back(st.context(s, now));
+    for (ServiceIndex s = 0; s < st.services.size(); ++s) {
+        contexts.push_back(st.context(s, now));
+        r.services.push_back(report_of(st.services[s], contexts.back()));
+    }
     r.datacenters = datacenter_loads(*st.model, contexts, r.services);
     r.loads = load_reports(*st.model, contexts);
-    st.report_aliases(r);
     for (const MemberState& m : st.members) {
         r.members.push_back(report_of(m, st.started));
         for (ServiceIndex s : m.services) r.members.back().services.push_back(st.model->services[s].title());
-        const auto& last = r.members.back().last;
-        if (!last || last->outcome != Outcome::unknown) continue;
-        if (last->about_us()) { // of the followed site its service tells more
-            if (m.health.claim.unreadable && now.mono - *m.health.claim.unreadable >= unreadable_patience)
-                r.alarms.push_back({"unreadable", Severity::warning, "", m.spec.datacenter,
-                                    as_sentence(m.spec.target_text() + " answers, but " + refusal_text(m)),
-                                    *m.health.claim.unreadable});
-        }
     }
-    report_own_faults(st.members, r.alarms);
     st.report_votes(r, now);
     st.report_switches(r, now);
-    for (Alarm& a : r.alarms) a.text = as_sentence(a.text);
-    if (!r.drill || !r.drill->running) return r;
-    for (Alarm& a : r.alarms) {
-        const bool of_service = a.datacenter.empty() && plays_in(a.service, r);
-        const bool older = a.since < r.drill->begun;
-        a.drill = !older && (a.datacenter == r.drill->datacenter || of_service);
-        if (a.drill) a.text = "Drill: " + a.text;
-    }
-    const auto ordered = std::ranges::find(st.overrides, Override::Kind::drill, &Override::kind);
-    r.alarms.push_back({"drill", Severity::warning, "", r.drill->datacenter,
-                        ordered == st.overrides.end() ? "" : deed(*ordered, r.drill->datacenter, now.wall),
-                        r.drill->begun, true});
     return r;
 }
 

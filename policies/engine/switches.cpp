@@ -164,7 +164,7 @@ void Engine::State::tell_switches(VoteMessage& all, Now now) const {
         if (s.running || s.rejoin) all.switches.push_back({stored_switch(s, *model), now.wall});
 }
 
-/// A switch that another node has is shown here as well, and waits for a person here as well.
+/// A switch that another node has is shown here as well.
 void Engine::State::report_switches(Report& r, Now now) const {
     for (const auto& [service, elsewhere] : votes.switches) {
         const auto index = model->find_titled(service);
@@ -177,9 +177,6 @@ void Engine::State::report_switches(Report& r, Now now) const {
         if (elsewhere.is.step != SwitchStep::awaiting_approval) continue;
         const ServiceContext c = context(*index, now);
         r.services[*index].stake = stake_of(services[*index], c, elsewhere.is);
-        const Danger danger = danger_of(services[*index], c, elsewhere.is, claims_of(services[*index], c));
-        r.alarms.push_back({"approval", Severity::critical, service, elsewhere.is.to,
-                            waiting_text(elsewhere.is, danger), now.at(elsewhere.is.step_since)});
     }
 }
 

@@ -2,6 +2,7 @@
 #include "policies/engine/state.hpp"
 
 #include "config/counted.hpp"
+#include "policies/alarms.hpp"
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
 #include "policies/service/standbys.hpp"
@@ -54,15 +55,13 @@ void add(Splits& splits, const MemberState& m, const VoteSplit& seen, Instant si
 
 Alarm alarm_of(const Assembly& votes, NodeSet fail, const std::string& datacenter, const Split& split) {
     const auto reach = [](NodeSet nodes) { return std::popcount(nodes) > 1 ? " do" : " does"; };
-    return {"seen_differently",
-            Severity::warning,
-            "",
-            datacenter,
-            votes.names(fail) + reach(fail) + " not reach " + split.first +
-                (split.targets > 1 ? " and " + counted(split.targets - 1, "other target") : "") +
-                (datacenter.empty() ? "" : " in " + datacenter) + ", and " + votes.names(split.see) +
-                reach(split.see) + ". Look at the network between them, and at firewalls",
-            split.since};
+    return make_alarm(AlarmId::seen_differently,
+                      votes.names(fail) + reach(fail) + " not reach " + split.first +
+                          (split.targets > 1 ? " and " + counted(split.targets - 1, "other target") : "") +
+                          (datacenter.empty() ? "" : " in " + datacenter) + ", and " +
+                          votes.names(split.see) + reach(split.see) +
+                          ". Look at the network between them, and at firewalls",
+                      split.since, "", datacenter);
 }
 
 std::vector<std::string> differing_sections(const Model& own, const Announcement& other) {
@@ -98,14 +97,6 @@ void Engine::State::report_votes(Report& r, Now now) const {
     c.self = votes.cluster.nodes[votes.self()].name;
     c.cut_off = votes.cut_off;
     c.has_etcd = static_cast<bool>(votes.cluster.etcd);
-    report_nodes(r, now);
-    report_runners(r, now);
-    report_runbook(r);
-    report_splits(r, now);
-}
-
-/// Who is heard, and whether this name server is cut off.
-void Engine::State::report_nodes(Report& r, Now now) const {
     for (NodeIndex n = 0; n < votes.cluster.nodes.size(); ++n) {
         const ClusterNode& node = votes.cluster.nodes[n];
         const bool heard = (votes.heard & only(n)) != 0;
@@ -125,23 +116,39 @@ void Engine::State::report_nodes(Report& r, Now now) const {
                 shown.etcd = peer.announced->etcd,
                 shown.differs = differing_sections(*model, *peer.announced);
         }
-        if (heard || now.mono - started < first_contact) continue;
-        r.alarms.push_back({"node_lost", Severity::warning, "", "",
-                            "the name server " + node.name + " in " + node.datacenter +
-                                " is not heard: " + votes.peers[n].why,
-                            votes.peers[n].since});
+    }
+    for (MemberSlot slot = 0; slot < members.size(); ++slot) {
+        const Poll& poll = votes.polls[slot];
+        if (seen_by(poll, votes.heard).differ && !is_told(*members[slot].spec.check))
+            for (NodeIndex n = 0; n < poll.casts.size(); ++n)
+                r.members[slot].votes.push_back(votes.heard & only(n) ? poll.casts[n].vote : Vote::none);
+    }
+    report_runners(r, now);
+}
+
+/// The alarms about nodes that this one does not reach.
+void Engine::State::report_nodes(Report& r, Now now) const {
+    for (NodeIndex n = 0; n < votes.cluster.nodes.size(); ++n) {
+        if ((votes.heard & only(n)) || now.mono - started < first_contact) continue;
+        const ClusterNode& node = votes.cluster.nodes[n];
+        r.alarms.push_back(make_alarm(AlarmId::node_lost,
+                                      "the name server " + node.name + " in " + node.datacenter +
+                                          " is not heard: " + votes.peers[n].why,
+                                      votes.peers[n].since));
+        r.alarms.back().subject = node.name;
     }
     if (!votes.informed && votes.cluster.nodes.size() > 1 && now.mono - started >= first_contact)
-        r.alarms.push_back({"old_state", Severity::warning, "", "",
-                            "this name server has heard no other one since its start. It goes by its own "
-                            "records, and may not know of a drain or a move",
-                            started});
-    if (votes.cut_off)
         r.alarms.push_back(
-            {"cut_off", Severity::critical, "", "",
-             "this name server reaches too few of the others, and no reference. Its answers stay as "
-             "they are, and a site that falls silent is not left",
-             *votes.cut_off});
+            make_alarm(AlarmId::old_state,
+                       "this name server has heard no other one since its start. It goes by its own "
+                       "records, and may not know of a drain or a move",
+                       started));
+    if (votes.cut_off)
+        r.alarms.push_back(make_alarm(
+            AlarmId::cut_off,
+            "this name server reaches too few of the others, and no reference. Its answers stay as "
+            "they are, and a site that falls silent is not left",
+            *votes.cut_off));
 }
 
 /// Services with the same datacenter and the same node, or without one, are one entry.
@@ -168,11 +175,12 @@ void Engine::State::report_runbook(Report& r) const {
     for (NodeIndex n = 0; n < votes.peers.size(); ++n)
         if (votes.peers[n].runbook && (votes.heard & only(n))) runbook |= only(n);
     if (std::popcount(runbook) <= 1 || votes.cluster.etcd) return;
-    r.alarms.push_back({"runbook", Severity::warning, "", "",
-                        votes.names(runbook) + " are all set to run the hooks, and " +
-                            votes.cluster.nodes[static_cast<std::size_t>(std::countr_zero(runbook))].name +
-                            " does. Set `node: {runbook: true}` on one of them only",
-                        started});
+    r.alarms.push_back(
+        make_alarm(AlarmId::runbook,
+                   votes.names(runbook) + " are all set to run the hooks, and " +
+                       votes.cluster.nodes[static_cast<std::size_t>(std::countr_zero(runbook))].name +
+                       " does. Set `node: {runbook: true}` on one of them only",
+                   started));
 }
 
 /// What name servers see in two ways is one alarm for all targets of a datacenter.
@@ -180,12 +188,9 @@ void Engine::State::report_splits(Report& r, Now now) const {
     Splits splits;
     for (MemberSlot slot = 0; slot < members.size(); ++slot) {
         const Poll& poll = votes.polls[slot];
+        if (!poll.split || now.mono - *poll.split < split_patience) continue;
         const VoteSplit seen = seen_by(poll, votes.heard);
-        if (seen.differ && !is_told(*members[slot].spec.check))
-            for (NodeIndex n = 0; n < poll.casts.size(); ++n)
-                r.members[slot].votes.push_back(votes.heard & only(n) ? poll.casts[n].vote : Vote::none);
-        const bool lasts = poll.split && now.mono - *poll.split >= split_patience;
-        if (lasts && seen.fail != 0 && seen.pass != 0) add(splits, members[slot], seen, *poll.split);
+        if (seen.fail != 0 && seen.pass != 0) add(splits, members[slot], seen, *poll.split);
     }
     for (const auto& [who, split] : splits) r.alarms.push_back(alarm_of(votes, who.first, who.second, split));
 }

@@ -1,6 +1,7 @@
 #include "policies/preview/incidents.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/alarms.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/when.hpp"
 
@@ -24,11 +25,11 @@ constexpr Duration together = 1min;
 constexpr auto planned_for = 24h;
 
 /// What is wrong with a database itself, and would still be wrong if its datacenter were well.
-constexpr std::array of_database{"two_primaries"sv,       "stale_claim"sv, "another_history"sv,
-                                 "database_unreadable"sv, "diverging"sv,   "rejoin"sv,
-                                 "cannot_commit"sv};
+constexpr std::array of_database{AlarmId::two_primaries,       AlarmId::stale_claim, AlarmId::another_history,
+                                 AlarmId::database_unreadable, AlarmId::diverging,   AlarmId::rejoin,
+                                 AlarmId::cannot_commit};
 /// Warnings that stand by themselves, whatever else is wrong with the service.
-constexpr std::array of_runbook{"preflight"sv, "replication_relaxed"sv, "unfenced"sv};
+constexpr std::array of_runbook{AlarmId::preflight, AlarmId::replication_relaxed, AlarmId::unfenced};
 
 /// Without the sentence that ends with a command: that one is for whoever has read the whole alarm.
 std::string without_command(const std::string& text) {
@@ -51,20 +52,23 @@ bool looks_itself(const MemberReport& m) {
     return !m.datacenter.empty() && m.kind != "push" && m.kind != "prometheus" && m.kind != "exec";
 }
 
-/// The alarm that is raised for as long as a service is in this state.
-std::string_view alarm_of(std::string_view state) {
-    if (state.starts_with("all down")) return "all_down";
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 7> alarms{
-        {{"frozen", "frozen"},
-         {"excluded", "all_excluded"},
-         {"held: two primaries", "two_primaries"},
-         {"held: no primary", "no_primary"},
-         {"partial failure", "partial_failure"},
-         {"diverging", "diverging"},
-         {"awaiting failback", "awaiting_failback"}}};
-    const auto found =
-        std::ranges::find(alarms, state, &std::pair<std::string_view, std::string_view>::first);
-    return found == alarms.end() ? std::string_view() : found->second;
+bool is_one_of(const Alarm& a, std::span<const AlarmId> ids) {
+    return std::ranges::any_of(ids, [&](AlarmId id) { return a.id == id; });
+}
+
+/// Whether the alarm is the one that is raised for as long as a service is in this state.
+bool is_of_state(const Alarm& a, std::string_view state) {
+    constexpr std::array<std::pair<std::string_view, AlarmId>, 8> alarms{
+        {{"all down", AlarmId::all_down},
+         {"frozen", AlarmId::frozen},
+         {"excluded", AlarmId::all_excluded},
+         {"held: two primaries", AlarmId::two_primaries},
+         {"held: no primary", AlarmId::no_primary},
+         {"partial failure", AlarmId::partial_failure},
+         {"diverging", AlarmId::diverging},
+         {"awaiting failback", AlarmId::awaiting_failback}}};
+    return std::ranges::any_of(
+        alarms, [&](const auto& of) { return state.starts_with(of.first) && a.id == of.second; });
 }
 
 class Grouping {
@@ -86,13 +90,10 @@ class Grouping {
     }
 
     std::vector<Incident> all() {
-        const auto is_of_database = [](const Alarm& a) {
-            return std::ranges::find(of_database, a.id) != of_database.end();
-        };
         for (Alarm& a : r_.alarms) // first, since the service's other alarms may come of them
-            if (is_of_database(a)) belongs(a, cause_of(a));
+            if (is_one_of(a, of_database)) belongs(a, cause_of(a));
         for (Alarm& a : r_.alarms)
-            if (!is_of_database(a)) belongs(a, cause_of(a));
+            if (!is_one_of(a, of_database)) belongs(a, cause_of(a));
         std::vector<Incident> list;
         list.reserve(found_.size());
         for (auto& [id, i] : found_) {
@@ -128,7 +129,7 @@ class Grouping {
         Standing* s = standing(a.service);
         if (!s) return;
         if (i.services.empty() || i.services.back() != a.service) i.services.push_back(a.service);
-        if (a.id == "approval" && s->report->stake) next_act(i, *s->report->stake);
+        if (a.id == AlarmId::approval && s->report->stake) next_act(i, *s->report->stake);
         if (!a.next.empty()) i.next.push_back(a.next);
         weigh(*s, a);
     }
@@ -143,7 +144,7 @@ class Grouping {
     void weigh(Standing& s, const Alarm& a) const {
         ServiceReport& r = *s.report;
         const std::pair is(a.planned ? 1 : 2 + static_cast<int>(a.severity), r_.at.mono - a.since);
-        const bool of_state = a.id == alarm_of(r.state), had = s.state_known;
+        const bool of_state = is_of_state(a, r.state), had = s.state_known;
         s.state_known |= of_state;
         if (of_state || (!had && !a.planned && is > s.worst)) r.state_since = a.since;
         if (is <= s.worst) return;
@@ -313,33 +314,33 @@ class Grouping {
     Incident& cause_beside_services(const Alarm& a) {
         if (const auto dead = dead_.find(a.datacenter); dead != dead_.end())
             return site(a.datacenter, dead->second);
-        const std::string id = a.datacenter.empty()   ? "node-" + a.id
-                               : a.id == "kubernetes" ? a.id + "-" + a.datacenter
-                                                      : "database-" + a.datacenter + "-" + a.id;
+        const std::string id = a.datacenter.empty()          ? "node-" + a.id
+                               : a.id == AlarmId::kubernetes ? a.id + "-" + a.datacenter
+                                                             : "database-" + a.datacenter + "-" + a.id;
         Incident& i = open(id, as_sentence(a.text), a.since, a.datacenter);
-        i.planned = a.id == "hold_window";
+        i.planned = a.id == AlarmId::hold_window;
         return i;
     }
 
     Incident& cause_of(const Alarm& a, Standing& s) {
         const ServiceReport& r = *s.report;
-        if (a.id == "frozen")
+        if (a.id == AlarmId::frozen)
             for (std::size_t o = 0; o < r_.overrides.size(); ++o)
                 if (r_.overrides[o].kind == Override::Kind::freeze &&
                     r_.at.at(r_.overrides[o].since) == a.since)
                     return act(o);
-        if (a.id == "awaiting_failback")
+        if (a.id == AlarmId::awaiting_failback)
             return open("failback-" + r.preferred, with_capital(r.preferred) + " is well again.", a.since,
                         r.preferred);
-        if (std::ranges::find(of_database, a.id) != of_database.end()) {
+        if (is_one_of(a, of_database)) {
             const std::string known = r.followed ? r.followed->system : "";
             s.database = &open("database-" + (known.empty() ? r.name : known) + "-" + a.id,
                                as_sentence(without_command(a.text)), a.since, a.datacenter);
             return *s.database;
         }
-        if (std::ranges::find(of_runbook, a.id) == of_runbook.end()) {
+        if (!is_one_of(a, of_runbook)) {
             if (Incident* cause =
-                    cause_in(s, a.id == "approval" && r.running ? r.running->from : a.datacenter))
+                    cause_in(s, a.id == AlarmId::approval && r.running ? r.running->from : a.datacenter))
                 return *cause;
             if (s.database) return *s.database;
         }

@@ -23,7 +23,7 @@ struct Telling {
     bool of_services; ///< each service counts once
 };
 
-constexpr std::array<Telling, 9> tellings{
+constexpr std::array<Telling, 10> tellings{
     {{{"member-down"}, "check fails", "checks fail", false},
      {{"member-up"}, "check passes", "checks pass", false},
      {{"plan-changed", "failover", "failback"},
@@ -38,10 +38,8 @@ constexpr std::array<Telling, 9> tellings{
       "service has a second database that accepts writes",
       "services have a second database that accepts writes",
       true},
-     {{"redundancy-back"},
-      "service has its redundancy again",
-      "services have their redundancy again",
-      true}}};
+     {{"redundancy-back"}, "service has its redundancy again", "services have their redundancy again", true},
+     {{"alarm-raised"}, "other alarm is raised", "other alarms are raised", false}}};
 
 std::string told(std::span<const HistoryEntry> all) {
     std::string text;

@@ -1,0 +1,64 @@
+// The table of alarms: every alarm that Fairway can raise. docs/alarms.md is generated from it.
+#pragma once
+
+#include "policies/transition.hpp"
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace fairway::policies {
+
+// clang-format off
+/// In the order of the table.
+enum class AlarmId : std::uint8_t {
+    // Services
+    all_down, all_excluded, checks_never_passed, endpoint_unfit, braked, suppressed, lost_ipv6, alias, kubernetes,
+    redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
+    // Databases and failover
+    no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
+    cannot_commit, diverging, approval, preflight, rejoin, unfenced, replication_relaxed,
+    // Planned work
+    frozen, hold_window, drill,
+    // This name server
+    self_doubt, references_silent, own_fault, probes_delayed, configuration, configuration_copy, kubernetes_joins,
+    store, state_gone, state_set_aside, descriptors, hook_helper, http_host, remote_control, remote_certificate,
+    clock_wrong, clock_set, clock_doubt,
+    // The cluster
+    node_lost, cut_off, old_state, seen_differently, answers_differ, checks_differ, duplicate_name, clock,
+    cluster_certificate, cluster_link, cluster, runbook, shared_records,
+};
+// clang-format on
+
+struct AlarmKind {
+    /// How the beginning or the end of an alarm is reported.
+    struct Edge {
+        /// Transitions that report it in place of `alarm-raised` or `alarm-cleared`.
+        std::vector<Change> changes{};
+        /// The log message that OwnAlarms writes in place of the transition's line.
+        std::string_view message{};
+    };
+
+    AlarmId id;
+    std::string_view name; ///< the released id; one that ends with `_` is followed by the name of a node
+    Severity severity;     ///< unless `meaning` names a condition for another one
+    std::string_view meaning, remedy;
+    Edge raised{}, cleared{};
+};
+
+std::span<const AlarmKind> alarm_kinds();
+const AlarmKind& alarm_kind(AlarmId id);
+/// Returns the row for the value of Alarm::id, or null.
+const AlarmKind* find_alarm_kind(std::string_view name);
+
+/// The value of Alarm::id. Only the alarms that exist once for each node take `node`.
+std::string alarm_name(AlarmId id, std::string_view node = {});
+inline bool operator==(std::string_view name, AlarmId id) { return name == alarm_kind(id).name; }
+
+/// An alarm with the table's severity.
+Alarm make_alarm(AlarmId id, const std::string& text, Instant since = {}, std::string service = {},
+                 std::string datacenter = {});
+
+} // namespace fairway::policies
