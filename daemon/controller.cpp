@@ -2,6 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "daemon/publisher.hpp"
+#include "policies/alarm_book.hpp"
 #include "policies/preview/incidents.hpp"
 
 #include <algorithm>
@@ -54,8 +55,9 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     std::map<std::string, MemberRecord> members;  ///< the newest record of each, by key
     std::set<std::string> members_owed;           ///< by key
     bool overrides_owed = false, aliases_owed = false;
-    std::map<std::string, Alarm> store_alarms;                       ///< by part
-    std::map<std::pair<std::string, std::string>, Alarm> own_alarms; ///< by id and datacenter
+    /// The daemon's own alarms, by id, datacenter and subject.
+    std::map<std::tuple<std::string, std::string, std::string>, Alarm> own_alarms;
+    AlarmBook alarm_book;
 
     struct Played {
         Loop::HandlePtr timer; ///< its silent look ends, or the next begins
@@ -127,18 +129,47 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     LoggedTransition report(Transition t) {
         if (t.change == Change::drill_started) drill_published.reset(), played.clear();
         t.reason = as_sentence(t.reason);
+        alarm_book.note(t);
         LoggedTransition h{++last_id, std::move(t), std::nullopt};
         if (outlets.happened) outlets.happened(h);
         return h;
     }
 
+    // ---- alarms
+
+    bool set_alarm(Alarm alarm, bool announced) {
+        const std::tuple key(alarm.id, alarm.datacenter, alarm.subject);
+        const auto known = own_alarms.find(key);
+        const bool was_raised = known != own_alarms.end(), raised = !alarm.text.empty();
+        if (!was_raised && !raised) return false;
+        alarm.since = was_raised ? known->second.since : loop.now().mono;
+        if (raised) own_alarms[key] = alarm;
+        else own_alarms.erase(known);
+        if (announced || !still)
+            if (auto t = alarm_book.update(alarm, loop.now().mono); t && !announced) report(std::move(*t));
+        return raised != was_raised;
+    }
+
+    /// Completes the engine's alarms with our own. A process that is handing over reports nothing.
+    void review_alarms(std::vector<Alarm>& alarms) {
+        for (const auto& [key, alarm] : own_alarms) alarms.push_back(alarm);
+        if (still) return;
+        for (Transition& t : alarm_book.review(alarms, loop.now().mono)) report(std::move(t));
+    }
+
+    bool store_fails(const std::string& part) const {
+        return own_alarms.contains({alarm_name(AlarmId::store), "", part});
+    }
+
+    bool set_store_alarm(const std::string& part, const std::string& text) {
+        Alarm alarm = make_alarm(AlarmId::store, text);
+        alarm.subject = part;
+        return set_alarm(std::move(alarm), true);
+    }
+
     void store_failed(const std::string& part, const std::string& why) {
-        const auto [alarm, fresh] = store_alarms.try_emplace(part);
-        if (!fresh) return;
-        alarm->second = {.id = "store",
-                         .severity = Severity::critical,
-                         .text = as_sentence(part + " fails: " + why),
-                         .since = loop.now().mono};
+        if (store_fails(part)) return;
+        set_store_alarm(part, part + " fails: " + why);
         report({.change = Change::store_failed,
                 .severity = Severity::critical,
                 .subject = part,
@@ -151,7 +182,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     void store_recovered(const std::string& part) {
-        if (!store_alarms.erase(part)) return;
+        if (!set_store_alarm(part, "")) return;
         report({.change = Change::store_recovered,
                 .subject = part,
                 .from = "failed",
@@ -286,7 +317,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     void hold(Effects& e, std::vector<LoggedTransition> causes, const StateStore::Done& stored) {
         const Publisher::Ticket ticket = publisher.queue(std::move(e.latched), std::move(causes));
         hooks_held[ticket] = std::move(e.hooks);
-        const bool wait = durable(e) && !store_alarms.contains(state_part);
+        const bool wait = durable(e) && !store_fails(state_part);
         if (wait) unless_answered(ticket, [ticket](State& self) { self.await_store(ticket); });
         if (writes(e)) write(e, ticket, stored);
         if (!wait) let_go(ticket);
@@ -335,7 +366,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     // ---- another process takes over
 
     std::string not_stored() const {
-        if (!store_alarms.empty()) return store_alarms.begin()->second.text;
+        for (const auto& [key, alarm] : own_alarms)
+            if (alarm.id == AlarmId::store) return alarm.text;
         const bool owes = !owed.empty() || !members_owed.empty() || overrides_owed || aliases_owed;
         return owes ? "the last change is not saved yet" : "";
     }
@@ -381,6 +413,7 @@ void Controller::start() {
     state_->assign();
     state_->prober.resolve(state_->engine.names());
     state_->carry_out(state_->engine.start(state_->loop.now()));
+    state_->alarm_book.restore(state_->engine.alarms(state_->loop.now()));
     state_->beat_once();
 }
 
@@ -449,17 +482,15 @@ void Controller::storage(const std::string& part, const std::string& error) {
     error.empty() ? state_->store_recovered(part) : state_->store_failed(part, error);
 }
 
-bool Controller::alarm(const std::string& id, Severity severity, const std::string& text,
-                       const std::string& datacenter) {
-    if (text.empty()) return state_->own_alarms.erase({id, datacenter}) > 0;
-    const auto [entry, fresh] = state_->own_alarms.try_emplace({id, datacenter});
-    Alarm& alarm = entry->second;
-    alarm = {.id = id,
-             .severity = severity,
-             .datacenter = datacenter,
-             .text = as_sentence(text), // newer words for what has lasted
-             .since = fresh ? state_->loop.now().mono : alarm.since};
-    return fresh;
+bool Controller::alarm(Alarm alarm, bool announced) { return state_->set_alarm(std::move(alarm), announced); }
+
+void Controller::review_alarms() {
+    auto alarms = state_->engine.alarms(state_->loop.now());
+    state_->review_alarms(alarms);
+}
+
+void Controller::inherit_alarms(std::span<const Transition> history) {
+    for (const Transition& t : history) state_->alarm_book.inherit(t, state_->loop.now().mono);
 }
 
 std::string Controller::hold_still() { return state_->hold_still(); }
@@ -472,8 +503,7 @@ Report Controller::report() const {
     for (ServiceIndex s = 0; s < r.services.size(); ++s)
         r.services[s].awaited = state_->publisher.awaits_first(s);
     if (r.drill && state_->drill_published) r.drill->published = *state_->drill_published - r.drill->begun;
-    for (const auto& [part, alarm] : state_->store_alarms) r.alarms.push_back(alarm);
-    for (const auto& [id, alarm] : state_->own_alarms) r.alarms.push_back(alarm);
+    state_->review_alarms(r.alarms);
     group_incidents(r);
     return r;
 }

@@ -59,11 +59,17 @@ class Controller {
     /// A part of storage besides the state store fails ("the journal", its error) or is well again ("").
     void storage(const std::string& part, const std::string& error);
 
-    /// An alarm of the daemon's own, besides those of the engine and the store; without a text it is over.
-    /// True: that is news. `datacenter`: where it is, if it is about one.
-    bool alarm(const std::string& id, policies::Severity severity, const std::string& text,
-               const std::string& datacenter = {});
+    /// Raises an alarm of the daemon's own, or ends it if its text is empty. Returns whether it began or
+    /// ended. `announced`: the caller reports this with announce(), so no second transition is needed.
+    bool alarm(policies::Alarm alarm, bool announced = false);
+    /// Reports the beginnings and ends of alarms that no transition has reported yet. It visits every
+    /// service, so it is called at an interval and not after each change.
+    void review_alarms();
+    /// The `alarm-raised` and `alarm-cleared` entries of the history, oldest first. Call it before any
+    /// alarm().
+    void inherit_alarms(std::span<const policies::Transition> history);
 
+    /// Reviews the alarms, too: every alarm that a reader is shown has been reported by a transition.
     policies::Report report() const;
     policies::Explanation explain(ServiceIndex s, std::optional<IpAddress> client) const;
     const policies::Engine& engine() const;

@@ -4,56 +4,108 @@
 #include "config/sentence.hpp"
 #include "daemon/base/descriptors.hpp"
 #include "daemon/files/remote_files.hpp"
+#include "daemon/json/value.hpp"
+#include "daemon/store/journal_reader.hpp"
+
+#include <cassert>
 
 namespace fairway::daemon {
 
+using policies::Alarm;
+using policies::AlarmId;
+using policies::make_alarm;
 using policies::Severity;
 
-void OwnAlarms::raise(const std::string& id, Severity severity, const std::string& text) {
-    if (controller_.alarm(id, severity, as_sentence(text))) reports_.changed();
+namespace {
+
+/// The newest `alarm-raised` entries of a journal and the `alarm-cleared` entries after them, oldest first.
+std::vector<policies::Transition> alarm_history(const std::filesystem::path& file) {
+    using policies::Change;
+    constexpr std::int64_t most = 1000;
+    JournalReader journal(file);
+    std::map<std::int64_t, policies::Transition> found;
+    std::int64_t complete_from = 0;
+    for (const Change change : {Change::alarm_raised, Change::alarm_cleared}) {
+        const auto lines = journal.read({.what = std::string(to_string(change)), .limit = most});
+        if (lines.empty()) break;
+        if (lines.size() == most) complete_from = std::max(complete_from, lines.back().number);
+        for (const JournalLine& line : lines) {
+            const JsonValue record = JsonValue::parse(line.entry.record).value_or(JsonValue());
+            policies::Transition& t = found[line.number];
+            t = {.change = change,
+                 .service = line.entry.service,
+                 .datacenter = line.entry.datacenter,
+                 .subject = record.text("subject")};
+            for (const Severity s : {Severity::warning, Severity::critical})
+                if (record.text("severity") == to_string(s)) t.severity = s;
+            for (const JsonValue& service : record.at("evidence").items())
+                t.evidence.push_back(service.text());
+        }
+    }
+    std::vector<policies::Transition> history;
+    for (auto& [number, t] : found)
+        if (number >= complete_from) history.push_back(std::move(t));
+    return history;
 }
 
-void OwnAlarms::raise_for(Duration time, const std::string& id, Severity severity, const std::string& text) {
+Alarm with_severity(Alarm alarm, Severity severity) {
+    alarm.severity = severity;
+    return alarm;
+}
+
+} // namespace
+
+OwnAlarms::OwnAlarms(Loop& loop, Log& log, Controller& controller, NewestReport& reports,
+                     std::string state_file)
+    : loop_(loop), log_(log), controller_(controller), reports_(reports), state_file_(std::move(state_file)) {
+    try {
+        controller_.inherit_alarms(
+            alarm_history(std::filesystem::path(state_file_).replace_filename("journal.db")));
+    } catch (const std::runtime_error&) {
+        // Without a readable journal, an alarm that lasts is reported once more.
+    }
+}
+
+bool OwnAlarms::set(Alarm alarm, bool announced) {
+    const bool news = controller_.alarm(std::move(alarm), announced);
+    if (news) reports_.changed();
+    return news;
+}
+
+void OwnAlarms::raise_for(Duration time, AlarmId id, const std::string& text) {
     ends_[id] = loop_.now().mono + time;
-    raise(id, severity, text);
+    set(make_alarm(id, text));
 }
 
-void OwnAlarms::end(const std::string& id) {
+void OwnAlarms::end(AlarmId id) {
     ends_.erase(id);
-    raise(id, Severity::info, "");
-}
-
-void OwnAlarms::end_old() {
-    for (const auto& [id, end_of_it] : std::map(ends_))
-        if (loop_.now().mono >= end_of_it) end(id);
+    set(make_alarm(id, ""));
 }
 
 void OwnAlarms::configuration(const std::string& file, const std::string& why) {
     // From the refused reload on: whoever restarts the daemon should know that its file is not what is
     // served.
-    raise("configuration", Severity::critical,
-          why.empty() ? "" : "Fairway does not use " + file + " as it is now: " + why);
+    const std::string text = why.empty() ? "" : "Fairway does not use " + file + " as it is now: " + why;
+    set(make_alarm(AlarmId::configuration, text), true);
 }
 
 void OwnAlarms::configuration_copy(const std::string& error) {
     loop_.post([this, error] {
-        const std::string text = error.empty() ? ""
-                                               : "Fairway cannot save a copy of its configuration. If the "
-                                                 "file is bad at the next start, there is "
-                                                 "nothing to start from: " +
-                                                     error;
-        if (!controller_.alarm("configuration_copy", Severity::warning, text)) return;
-        reports_.changed();
-        if (!error.empty()) log_.write(Severity::warning, "configuration-not-kept", {{"why", error}});
+        const std::string text = "Fairway cannot save a copy of its configuration. If the file is bad at the "
+                                 "next start, there is nothing to start from: ";
+        if (error.empty()) end(AlarmId::configuration_copy);
+        else if (set(make_alarm(AlarmId::configuration_copy, text + error)))
+            log_.write(Severity::warning, "configuration-not-kept", {{"why", error}});
     });
 }
 
 void OwnAlarms::unknown_state(std::span<const std::string> sentences, WallTime until) {
     std::string text;
     for (const std::string& sentence : sentences) add_sentence(text, sentence);
-    const WallTime now = loop_.now().wall;
-    const Duration lasts = until > now ? Duration(until - now) : Duration(1h);
-    if (!text.empty()) raise_for(lasts, "state_set_aside", Severity::critical, text);
+    const Now now = loop_.now();
+    if (set(make_alarm(AlarmId::state_set_aside, text), true))
+        ends_[AlarmId::state_set_aside] =
+            now.mono + (until > now.wall ? Duration(until - now.wall) : Duration(1h));
 }
 
 void OwnAlarms::hook_helper(const HookLink::Loss& l) {
@@ -67,14 +119,14 @@ void OwnAlarms::hook_helper(const HookLink::Loss& l) {
     if (over) log_.write(Severity::info, "hook-helper-started", {});
     else log_.write(Severity::critical, "hook-helper-died", {{"why", text}});
     if (over) text = "the process that runs hooks had died. Another one runs them now";
-    raise_for(l.no_other.empty() ? seen : for_good, "hook_helper", Severity::critical, text);
+    raise_for(l.no_other.empty() ? seen : for_good, AlarmId::hook_helper, text);
 }
 
 void OwnAlarms::unknown_host(const std::string& name) {
     loop_.post([this, name] {
-        if (ends_.contains("http_host")) return; // one name at a time: strangers can send any
+        if (ends_.contains(AlarmId::http_host)) return; // one name at a time: strangers can send any
         log_.write(Severity::warning, "host-refused", {{"host", name}});
-        raise_for(1h, "http_host", Severity::warning,
+        raise_for(1h, AlarmId::http_host,
                   "somebody asked for the status page by the name " + name +
                       ", and was refused. If the name is yours, add it: http: {hosts: [" + name +
                       "]}. If not, a web page of somebody else's has tried to read it");
@@ -82,32 +134,29 @@ void OwnAlarms::unknown_host(const std::string& name) {
 }
 
 void OwnAlarms::remote_control(Severity severity, const std::string& why) {
-    raise("remote_control", severity, why);
-}
-
-void OwnAlarms::remote_control_loaded() {
-    end("remote_control");
-    certificate_ = Severity::info; // the new certificate may end at another time
-    end("remote_certificate");
+    // A reload that keeps the old files announces that itself.
+    set(with_severity(make_alarm(AlarmId::remote_control, why), severity), severity == Severity::warning);
 }
 
 void OwnAlarms::cluster(const std::string& id, const std::string& text) {
-    if (id != "cluster_link" && !id.starts_with("duplicate_name_")) return raise(id, Severity::warning, text);
-    if (!controller_.alarm(id, Severity::critical, as_sentence(text))) return;
-    reports_.changed();
-    if (!text.empty()) log_.write(Severity::critical, "cluster-problem", {{"alarm", id}, {"why", text}});
+    const policies::AlarmKind* kind = policies::find_alarm_kind(id);
+    assert(kind);
+    Alarm alarm = make_alarm(kind ? kind->id : AlarmId::cluster, text);
+    alarm.id = id;
+    const bool critical = alarm.severity == Severity::critical;
+    if (set(std::move(alarm)) && critical && !text.empty())
+        log_.write(Severity::critical, "cluster-problem", {{"alarm", id}, {"why", text}});
 }
 
 void OwnAlarms::kubernetes(const std::string& datacenter, const std::string& text) {
-    if (!controller_.alarm("kubernetes", Severity::warning, text, datacenter)) return;
-    reports_.changed();
+    if (!set(make_alarm(AlarmId::kubernetes, text, {}, "", datacenter))) return;
     if (text.empty()) log_.write(Severity::info, "kubernetes-watched", {{"datacenter", datacenter}});
     else log_.write(Severity::warning, "kubernetes-trouble", {{"datacenter", datacenter}, {"why", text}});
 }
 
 void OwnAlarms::kubernetes_joins(const std::string& why) {
     const std::string text = "objects of Kubernetes clusters wait to join services, or to leave them: ";
-    raise("kubernetes_joins", Severity::warning, why.empty() ? "" : text + why);
+    set(make_alarm(AlarmId::kubernetes_joins, why.empty() ? "" : text + why));
 }
 
 void OwnAlarms::review(std::optional<WallTime> certificate_ends) {
@@ -115,13 +164,14 @@ void OwnAlarms::review(std::optional<WallTime> certificate_ends) {
     review_state_file();
     review_certificate(certificate_ends);
     review_clock();
-    end_old();
+    for (const auto& [id, until] : std::map(ends_))
+        if (loop_.now().mono >= until) end(id);
+    controller_.review_alarms();
 }
 
 void OwnAlarms::review_descriptors() {
     const std::string why = descriptors_short();
-    if (!controller_.alarm("descriptors", Severity::critical, why)) return;
-    reports_.changed();
+    if (!set(make_alarm(AlarmId::descriptors, why))) return;
     if (why.empty()) log_.write(Severity::info, "descriptors-enough", {});
     else log_.write(Severity::critical, "descriptors-short", {{"why", why}});
 }
@@ -137,9 +187,8 @@ void OwnAlarms::review_state_file() {
                                                            "and switches, and where each service is. Look at "
                                                            "fairwayctl status, and restart fairwayd when "
                                                            "nothing moves.";
-    if (!controller_.alarm("state_gone", Severity::critical, why)) return;
-    reports_.changed();
-    if (!why.empty()) log_.write(Severity::critical, "state-gone", {{"why", why}});
+    if (set(make_alarm(AlarmId::state_gone, why)) && !why.empty())
+        log_.write(Severity::critical, "state-gone", {{"why", why}});
 }
 
 namespace {
@@ -167,7 +216,9 @@ void OwnAlarms::signs(std::optional<WallTime> alive) {
         add_sentence(text, "by the clock of this machine Fairway has not run for " + about(absence) +
                                ". If it has, the clock is ahead");
     add_sentence(text, goes_by_it);
-    raise_for(1h, "clock_doubt", behind ? Severity::critical : Severity::warning, text);
+    ends_[AlarmId::clock_doubt] = loop_.now().mono + 1h;
+    set(with_severity(make_alarm(AlarmId::clock_doubt, text),
+                      behind ? Severity::critical : Severity::warning));
 }
 
 void OwnAlarms::review_clock() {
@@ -180,7 +231,7 @@ void OwnAlarms::review_clock() {
         add_sentence(text, "the clock of this machine was set " + about(step) +
                                (step > Duration{} ? " ahead" : " back"));
         add_sentence(text, goes_by_it);
-        raise_for(1h, "clock_set", Severity::warning, text);
+        raise_for(1h, AlarmId::clock_set, text);
     }
     std::string text;
     if (const auto wrong = clocks_.wrong_by(now)) {
@@ -190,24 +241,20 @@ void OwnAlarms::review_clock() {
         add_sentence(text, goes_by_it);
         add_sentence(text, "set it, and look why it is not set by itself: timedatectl timesync-status");
     }
-    raise("clock_wrong", Severity::critical, text);
+    set(make_alarm(AlarmId::clock_wrong, text));
 }
 
 /// An operator who commands from afar would notice the end of the certificate too late.
 void OwnAlarms::review_certificate(std::optional<WallTime> ends) {
     const auto left = ends ? *ends - loop_.now().wall : WallTime::duration::max();
-    const auto is = left <= WallTime::duration::zero() ? Severity::critical
-                    : left < certificate_ends_soon     ? Severity::warning
-                                                       : Severity::info;
-    if (std::exchange(certificate_, is) == is) return;
-    end("remote_certificate");
-    if (is == Severity::info) return;
-    raise("remote_certificate", is,
-          "the certificate of remote control " +
-              std::string(is == Severity::critical ? "has ended" : "ends") + " on " +
-              to_string(*ends).substr(0, 10) +
-              ". Without it remote control answers nobody. Renew it, then: "
-              "fairwayctl reload");
+    if (left >= certificate_ends_soon) return end(AlarmId::remote_certificate);
+    const bool expired = left <= WallTime::duration::zero();
+    const std::string text = "the certificate of remote control " +
+                             std::string(expired ? "has ended" : "ends") + " on " +
+                             to_string(*ends).substr(0, 10) +
+                             ". Without it remote control answers nobody. Renew it, then: fairwayctl reload";
+    set(with_severity(make_alarm(AlarmId::remote_certificate, text),
+                      expired ? Severity::critical : Severity::warning));
 }
 
 } // namespace fairway::daemon

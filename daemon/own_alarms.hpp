@@ -8,6 +8,7 @@
 #include "daemon/hooks/link.hpp"
 #include "daemon/http/control_thread.hpp"
 #include "daemon/log/log.hpp"
+#include "policies/alarms.hpp"
 #include "policies/clock_evidence.hpp"
 #include "probes/async/loop.hpp"
 
@@ -22,12 +23,8 @@ namespace fairway::daemon {
 
 class OwnAlarms {
   public:
-    OwnAlarms(Loop& loop, Log& log, Controller& controller, NewestReport& reports, std::string state_file)
-        : loop_(loop),
-          log_(log),
-          controller_(controller),
-          reports_(reports),
-          state_file_(std::move(state_file)) {}
+    /// Reads from the journal beside `state_file` which alarms the previous process left open.
+    OwnAlarms(Loop& loop, Log& log, Controller& controller, NewestReport& reports, std::string state_file);
 
     /// The configuration file is not what is served, and why; or it is, and `why` is empty.
     void configuration(const std::string& file, const std::string& why);
@@ -39,11 +36,11 @@ class OwnAlarms {
     void hook_helper(const HookLink::Loss& loss);
     /// A reader asked for the status page by a name that is not ours. Any thread.
     void unknown_host(const std::string& name);
-    void hosts_configured() { end("http_host"); }
+    void hosts_configured() { end(policies::AlarmId::http_host); }
     /// Remote control answers nobody, or keeps its old certificate and tokens.
     void remote_control(policies::Severity severity, const std::string& why);
-    void remote_control_loaded();
-    /// A condition of the cluster's, by its id; without a text it is over.
+    void remote_control_loaded() { end(policies::AlarmId::remote_control); }
+    /// A condition of the cluster's, by its policies::alarm_name(); without a text it is over.
     void cluster(const std::string& id, const std::string& text);
 
     /// A Kubernetes cluster cannot be watched, or misses too much; without a text that is over.
@@ -56,16 +53,16 @@ class OwnAlarms {
     /// empty.
     void kubernetes_joins(const std::string& why);
 
-    /// Looks at what changes without anybody telling us. `certificate_ends`: that of remote control.
+    /// Checks what changes without an event, and has the controller review all alarms. Call it at an
+    /// interval. `certificate_ends`: that of remote control.
     void review(std::optional<WallTime> certificate_ends);
 
   private:
-    void raise(const std::string& id, policies::Severity severity, const std::string& text);
+    /// As Controller::alarm().
+    bool set(policies::Alarm alarm, bool announced = false);
     /// An alarm about something that is over: people have to see it all the same.
-    void raise_for(Duration time, const std::string& id, policies::Severity severity,
-                   const std::string& text);
-    void end(const std::string& id);
-    void end_old();
+    void raise_for(Duration time, policies::AlarmId id, const std::string& text);
+    void end(policies::AlarmId id);
     void review_descriptors();
     void review_clock();
     void review_state_file();
@@ -76,13 +73,12 @@ class OwnAlarms {
     Controller& controller_;
     NewestReport& reports_;
     const std::string state_file_;
-    std::map<std::string, Instant> ends_; ///< of alarms that end by themselves
+    std::map<policies::AlarmId, Instant> ends_; ///< of alarms that end by themselves
     std::pair<std::uint64_t, std::uint64_t>
         in_use_; ///< device and number of the state file; zero: not seen yet
     policies::ClockEvidence clocks_;
     std::optional<WallTime>
         zero_; ///< the time of day when the loop's clock was zero; it changes if one is set
-    policies::Severity certificate_ = policies::Severity::info; ///< of the alarm about its end
 };
 
 } // namespace fairway::daemon

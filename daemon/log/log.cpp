@@ -2,6 +2,7 @@
 
 #include "config/text.hpp"
 #include "daemon/json/parts.hpp"
+#include "policies/alarm_book.hpp"
 
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>
@@ -202,6 +203,7 @@ void Log::write(Severity severity, std::string_view id, const std::vector<LogFie
 
 void Log::write(const LoggedTransition& h) const {
     const auto& t = h.transition;
+    if (policies::has_own_message(t)) return;
     write(t.severity, policies::to_string(t.change),
           {{"id", std::to_string(h.id)},
            {"service", t.service},

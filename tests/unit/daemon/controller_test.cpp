@@ -1,5 +1,6 @@
 // The controller with simulated seams: what is published when, whatever the store does.
 #include "daemon/controller.hpp"
+#include "policies/alarms.hpp"
 #include "tests/unit/policies/builders.hpp"
 #include "tests/unit/probes/virtual_loop.hpp"
 
@@ -251,7 +252,7 @@ TEST_CASE("the store hears of us every 5 s, and one that is silent for so long i
 TEST_CASE("an alarm of the node's own lasts since it was raised, whatever is said of it meanwhile") {
     Bench b;
     const auto say = [&](const char* text) {
-        b.controller->alarm("configuration", policies::Severity::critical, text);
+        b.controller->alarm(policies::make_alarm(policies::AlarmId::configuration, text));
         const auto alarms = b.controller->report().alarms;
         const auto own = std::ranges::find(alarms, "configuration", &policies::Alarm::id);
         return own == alarms.end() ? Instant{} : own->since;
@@ -353,4 +354,33 @@ TEST_CASE("over 100,000 interleavings the generation never goes back and no olde
     CHECK(b.published.front().generation > 5000);
     CHECK(b.published.size() > 1'000);
     CHECK(b.controller->generation() == b.published.back().generation);
+}
+
+TEST_CASE("an alarm of the node's own is one transition when it begins, and one when it ends") {
+    using policies::AlarmId;
+    Bench b;
+    CHECK(b.controller->alarm(make_alarm(AlarmId::state_gone, "it is gone")));
+    CHECK(b.happened.back().transition.subject == "state_gone");
+    CHECK(b.happened.back().transition.severity == policies::Severity::critical);
+    CHECK_FALSE(b.controller->alarm(make_alarm(AlarmId::state_gone, "it is still gone")));
+    CHECK(b.controller->alarm(make_alarm(AlarmId::configuration, "a typo"), true));
+    b.controller->storage("the journal", "disk full");
+    b.controller->review_alarms();
+    CHECK(b.controller->alarm(make_alarm(AlarmId::state_gone, "")));
+    CHECK(b.controller->alarm(make_alarm(AlarmId::configuration, ""), true));
+    b.controller->storage("the journal", "");
+    b.controller->review_alarms();
+    CHECK(b.said(Change::alarm_raised) == 1);
+    CHECK(b.said(Change::alarm_cleared) == 1);
+}
+
+TEST_CASE("an alarm that begins during a handover is reported only if the handover fails") {
+    Bench b;
+    REQUIRE(b.controller->hold_still() == "");
+    b.controller->alarm(make_alarm(policies::AlarmId::clock_wrong, "it is wrong"));
+    CHECK(b.controller->report().alarms.size() == 1);
+    CHECK(b.said(Change::alarm_raised) == 0);
+    b.controller->go_on();
+    b.controller->review_alarms();
+    CHECK(b.said(Change::alarm_raised) == 1);
 }

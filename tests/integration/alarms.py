@@ -1,0 +1,139 @@
+#!/usr/bin/python3
+"""The beginning and the end of an alarm reach the webhook, the history and the log once."""
+
+import datetime
+import http.server
+import json
+import subprocess
+import threading
+import time
+from typing import Any
+
+from world import Fairwayd, check, equal, story, tell, wait_until
+from lab import Lab
+
+CONFIG = """
+dns: {listen: ["$dns"]}
+http: {listen: "$http"}
+control: {socket: "$socket", listen: ["$remote"], tls: {cert: own.pem, key: own.key}, tokens: control.tokens}
+state: {directory: "$state"}
+alerts: {webhooks: ["http://$east:$port/hook"]}
+zones: {gtm.example.com: {nameservers: {ns1: [$dns_address]}}}
+datacenters: {east: {region: us-east}, west: {region: us-west}}
+checks: {web: {type: http, port: $port, interval: 1s}}
+$rules
+services:
+  www.gtm.example.com:
+    policy: weighted
+    application: web
+    endpoints: {east: {addresses: [$east]}, west: {addresses: [$west]}}
+"""
+CLEARED = ("alarm-cleared", "info")
+
+
+class Server(http.server.ThreadingHTTPServer):
+    """A probed web server whose clock is `behind` by so many seconds, and a webhook receiver."""
+
+    def __init__(self, address: str, port: int) -> None:
+        super().__init__((address, port), Handler)
+        self.behind = 0
+        self.transitions: list[dict[str, Any]] = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    server: Server
+
+    def do_GET(self) -> None:
+        self.send_response(200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def do_POST(self) -> None:
+        self.server.transitions += json.loads(self.rfile.read(int(self.headers["Content-Length"])))["transitions"]
+        self.do_GET()
+
+    def date_time_string(self, timestamp: float | None = None) -> str:
+        return super().date_time_string(time.time() - self.server.behind)
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+class World:
+    def __init__(self, lab: Lab) -> None:
+        east, west = lab.address(1), lab.address(2)
+        port = lab.free_port(east, west)
+        self.servers = [Server(address, port) for address in (east, west)]
+        self.fairway = Fairwayd(lab, CONFIG, port=port, east=east, west=west, rules="", remote=f"127.0.0.1:{lab.free_port('127.0.0.1')}")
+        tokens = self.fairway.home / "control.tokens"
+        tokens.touch(mode=0o600)
+        tokens.write_text("ann ann-0123456789abcdef0123\n")
+        self.certificate(days=90)
+        self.fairway.start()
+
+    def certificate(self, days: int) -> None:
+        home = self.fairway.home
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", str(days),
+                        "-subj", "/CN=localhost", "-keyout", home / "own.key", "-out", home / "own.pem"], check=True, capture_output=True)
+
+    def posted(self, alarm: str) -> list[tuple[str, str]]:
+        return [(t["change"], t["severity"]) for t in self.servers[0].transitions if t["subject"] == alarm]
+
+    def history(self, alarm: str) -> list[tuple[str, str]]:
+        entries = json.loads(self.fairway.ctl("--json", "history", "--kind", "transition", "--limit", "1000"))["entries"]
+        return [(e["what"], e["record"]["severity"]) for e in reversed(entries) if e["record"]["subject"] == alarm]
+
+    def expect(self, alarm: str, *transitions: tuple[str, str]) -> None:
+        """Waits without reading the status, which would make the daemon review its alarms."""
+        for name, read in (("the webhook", self.posted), ("the history", self.history)):
+            wait_until(f"{name} has {transitions} of {alarm}", lambda: len(read(alarm)) >= len(transitions), 20, every=0.2)
+            equal(read(alarm), list(transitions), f"{alarm} in {name}")
+
+
+@story("state_gone: the log has its released message and no second line")
+def _(world: World) -> None:
+    file = world.fairway.state / "state.db"
+    aside = file.rename(file.with_name("aside"))
+    world.expect("state_gone", ("alarm-raised", "critical"))
+    aside.rename(file)
+    world.expect("state_gone", ("alarm-raised", "critical"), CLEARED)
+    wait_until("the end is logged", lambda: "msg=alarm-cleared" in world.fairway.log(), 10)
+    equal([world.fairway.log().count(f"msg={message} ") for message in ("state-gone", "alarm-raised")], [1, 0], "lines in the log")
+
+
+@story("clock_wrong and remote_certificate: neither a reload, an upgrade nor a restart reports them again")
+def _(world: World) -> None:
+    fairway = world.fairway
+    raised = {"clock_wrong": ("alarm-raised", "critical"), "remote_certificate": ("alarm-raised", "warning")}
+    for server in world.servers:
+        server.behind = 14 * 86400
+    world.certificate(days=3)
+    fairway.reload()
+    for alarm, transition in raised.items():
+        world.expect(alarm, transition)
+        wait_until(f"{alarm} is logged", lambda: f"subject={alarm} " in fairway.log(), 10)
+    for step in (fairway.reload, fairway.upgrade, lambda: (fairway.stop(), fairway.start())):
+        step()
+        wait_until("both alarms are shown", lambda: raised.keys() <= set(fairway.alarms()), 20, every=0.2)
+    for server in world.servers:
+        server.behind = 0
+    world.certificate(days=90)
+    fairway.reload()
+    for alarm, transition in raised.items():
+        world.expect(alarm, transition, CLEARED)
+
+
+@story("an alarm that begins without any transition, such as a hold window, is found by the periodic review")
+def _(world: World) -> None:
+    now = datetime.datetime.now(datetime.timezone.utc)
+    window = "-".join((now + datetime.timedelta(hours=offset)).strftime("%a %H:%M") for offset in (-1, 1))
+    world.fairway.configure(CONFIG, rules=f"rules: {{hold_windows: [{{when: '{window}'}}]}}").reload()
+    world.expect("hold_window", ("alarm-raised", "info"))
+    world.fairway.configure(CONFIG, rules="").reload()
+    world.expect("hold_window", ("alarm-raised", "info"), CLEARED)
+    check("hold_window" not in world.fairway.alarms(), "the status agrees")
+
+
+if __name__ == "__main__":
+    tell(World)
