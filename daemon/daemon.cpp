@@ -376,6 +376,7 @@ struct Daemon::State {
     // ---- start and stop
 
     void start(const Loaded& first) {
+        alerts.configure(model->alerts, model->node.name); // before the first alarm
         for (const auto* list : {&set_aside, &unknown})
             for (const auto& what : *list)
                 controller.announce(Change::state_set_aside, Severity::critical, what);

@@ -1,5 +1,5 @@
 policies_lib = static_library('policies',
-  'observation.cpp', 'words.cpp',
+  'alarm_book.cpp', 'alarms.cpp', 'observation.cpp', 'words.cpp',
   'health/alias.cpp', 'health/binding.cpp', 'health/brake.cpp', 'health/damping.cpp', 'health/doubt.cpp', 'health/lag.cpp', 'health/member.cpp',
   'health/readiness.cpp',
   'choose/active_passive.cpp', 'choose/all.cpp', 'choose/all_down.cpp', 'choose/by_network.cpp', 'choose/geo.cpp', 'choose/in_turn.cpp',

@@ -2,6 +2,8 @@
 
 #include "daemon/cluster/runbook_right.hpp"
 
+#include "policies/alarms.hpp"
+
 #include <stdexcept>
 
 namespace fairway::daemon {
@@ -49,7 +51,7 @@ void Neighbours::records(const std::string& problem) {
     std::string text = full ? "the etcd is full and refuses writes: " : "this node cannot use etcd: ";
     text += problem + ". Answers go on, and no hook of a runbook begins by itself";
     if (full) text += ". Make room: etcdctl compact REVISION; etcdctl defrag; etcdctl alarm disarm";
-    callbacks_.alarm("shared_records", problem.empty() ? "" : text);
+    callbacks_.alarm(alarm_name(policies::AlarmId::shared_records), problem.empty() ? "" : text);
     records_answer_(problem.empty());
 }
 
@@ -82,7 +84,7 @@ void Neighbours::configure(const Cluster& cluster) {
     } catch (const std::runtime_error& e) {
         why = std::string("other nodes cannot connect to this node: ") + e.what();
     }
-    callbacks_.alarm("cluster", why);
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster), why);
     review_certificate();
 }
 
@@ -93,7 +95,7 @@ void Neighbours::replace_parts(const Cluster& cluster) {
     // The new parts know nothing of the old parts' alarms. Only those that are decided anew in any case stay.
     for (const std::string& id : std::set(raised_)) {
         const bool stays =
-            id == "shared_records" ? cluster && cluster.etcd : cluster && id.starts_with("cluster");
+            id == policies::AlarmId::shared_records ? cluster && cluster.etcd : cluster && id.starts_with("cluster");
         if (!stays) callbacks_.alarm(id, "");
     }
     if (!cluster) return;
@@ -110,7 +112,7 @@ void Neighbours::replace_parts(const Cluster& cluster) {
 
 void Neighbours::review_certificate() {
     const std::string why = parts_ ? parts_->streams.certificate_problem() : "";
-    callbacks_.alarm("cluster_link", why.empty() ? "" : why + ". Correct it, then: fairwayctl reload");
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster_link), why.empty() ? "" : why + ". Correct it, then: fairwayctl reload");
 }
 
 void Neighbours::review_names() {
@@ -123,7 +125,7 @@ void Neighbours::review_names() {
                         : "two machines, " + at->first.to_string() + " and " + at->second.to_string() + ",") +
                    " use the node name " + name +
                    ". Stop one, or give it its own `node.name` and certificate";
-        callbacks_.alarm("duplicate_name_" + name, text);
+        callbacks_.alarm(alarm_name(policies::AlarmId::duplicate_name, name), text);
     }
 }
 
@@ -136,7 +138,7 @@ void Neighbours::review(WallTime now) {
     review_names();
     const auto ends = parts_ ? parts_->streams.certificate_ends() : std::nullopt;
     const bool soon = ends && *ends - now < node_certificate_warning;
-    callbacks_.alarm("cluster_certificate",
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster_certificate),
                      !soon ? ""
                            : "the certificate of this name server " +
                                  std::string(*ends <= now ? "has ended at " : "ends at ") + to_string(*ends) +

@@ -2,6 +2,8 @@
 
 #include "config/counted.hpp"
 
+#include "policies/alarms.hpp"
+
 #include <algorithm>
 #include <cstdlib>
 #include <numeric>
@@ -376,7 +378,7 @@ void Peers::take(NodeIndex n, const Heartbeat& beat) {
 void Peers::compare_answers(NodeIndex n) {
     Peer& peer = peers_[n];
     if (!peer.heard || peer.answers == 0 || peer.answers == answers_digest_) {
-        if (peer.differs) callbacks_.alarm("answers_differ_" + cluster_.nodes[n].name, "");
+        if (peer.differs) callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, cluster_.nodes[n].name), "");
         peer.differs.reset();
         return;
     }
@@ -404,10 +406,10 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
     const std::string& node = cluster_.nodes[n].name;
     // The fingerprints have the names of the datacenters.
     if (others.empty() || callbacks_.engine().has_other_names(n))
-        return callbacks_.alarm("answers_differ_" + node, "");
+        return callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, node), "");
     std::string text = node + " gives other answers than this name server for " + others.front();
     if (others.size() > 1) text += " and " + counted(others.size() - 1, "other service");
-    callbacks_.alarm("answers_differ_" + node, text + ". Compare `fairwayctl explain` on both");
+    callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, node), text + ". Compare `fairwayctl explain` on both");
 }
 
 // ---- what differs between the nodes' files and machines
@@ -415,7 +417,7 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
 void Peers::review_lists() {
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         const Peer& peer = peers_[n];
-        const std::string id = "checks_differ_" + cluster_.nodes[n].name;
+        const std::string id = alarm_name(policies::AlarmId::checks_differ, cluster_.nodes[n].name);
         if (!peer.greeted || !peer.names || beats_ < lists_differ_for) continue;
         std::vector<std::uint64_t> lacks;
         std::ranges::set_difference(*names_, *peer.names, std::back_inserter(lacks));
@@ -445,7 +447,7 @@ void Peers::review_clocks() {
     std::ranges::sort(ahead);
     const Duration middle = ahead[ahead.size() / 2];
     const bool wrong = ahead.size() >= 3 && std::chrono::abs(middle) > clocks_may_differ;
-    callbacks_.alarm("clock",
+    callbacks_.alarm(alarm_name(policies::AlarmId::clock),
                      wrong ? "the clock of this machine is " + to_string(std::chrono::abs(middle)) +
                                  (middle > Duration{} ? " behind" : " ahead of") +
                                  " most of the other name servers. Certificates and hold windows depend on it"

@@ -10,6 +10,8 @@
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
 
+#include "policies/alarms.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -242,7 +244,7 @@ void show_other_nodes(Context& c) {
     const Answer answer = c.client.get("/v1/status");
     if (!answer.ok()) return;
     for (const daemon::JsonValue& alarm : answer.body.at("alarms").items())
-        if (alarm.text("id").starts_with("checks_differ_")) c.terminal.note(alarm.text("text"));
+        if (alarm.text("id").starts_with(alarm_name(policies::AlarmId::checks_differ))) c.terminal.note(alarm.text("text"));
 }
 
 int run_check_config(Context& c) {

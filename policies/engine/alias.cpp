@@ -1,6 +1,7 @@
 // Aliases in the engine, and objects of clusters: whose addresses they are, and when the model takes them
 // over.
 #include "config/sentence.hpp"
+#include "policies/alarms.hpp"
 #include "policies/engine/state.hpp"
 
 #include <algorithm>
@@ -215,9 +216,9 @@ void Engine::State::report_aliases(Report& r) const {
     for (const auto& [key, a] : aliases) {
         if (!a.alias.failing) continue;
         const bool risky = a.alias.deleted && !a.alias.addresses().empty();
-        r.alarms.push_back({a.alias.object ? "kubernetes" : "alias",
-                            risky ? Severity::critical : Severity::warning, key.service, key.datacenter,
-                            as_sentence(trouble_text(key, a)), a.alias.resolved});
+        r.alarms.push_back(make_alarm(a.alias.object ? AlarmId::kubernetes : AlarmId::alias, trouble_text(key, a),
+                                      a.alias.resolved, key.service, key.datacenter));
+        if (risky) r.alarms.back().severity = Severity::critical;
     }
 }
 

@@ -95,6 +95,7 @@ class Engine {
     Effects truth(const Observation& seen, Now now);
 
     Report report(Now now) const;
+    std::vector<Alarm> alarms(Now now) const; ///< those of report(), without the cost of the rest
     Explanation explain(ServiceIndex s, std::optional<IpAddress> client, Now now) const;
 
   private:

@@ -18,6 +18,7 @@ sim_schedules_dep = declare_dependency(dependencies: sim_cluster_dep, link_with:
 
 # One scenario a file, named by the rule or the situation that it shows.
 scenarios = files(
+  'drills/alarms.cpp',
   'drills/clock_step.cpp', 'drills/clock_steps.cpp', 'drills/degraded.cpp', 'drills/drill.cpp', 'drills/eventual.cpp',
   'drills/geo.cpp', 'drills/groups.cpp', 'drills/guarantees.cpp', 'drills/incidents.cpp', 'drills/kubernetes.cpp', 'drills/l01_healthy_standby.cpp',
   'drills/l01_quorum_lost.cpp', 'drills/l01_requirement_lost.cpp', 'drills/l01_role_gained.cpp', 'drills/l01a_about_us.cpp', 'drills/l01a_inconclusive.cpp',

@@ -488,7 +488,9 @@ bool Story::explained(const std::string& service) const {
     auto recent = now() - daemon::Controller::store_patience - 10ms;
     if (stall_.second >= recent) recent = std::min(recent, stall_.first);
     for (auto e = journal_.rbegin(); e != journal_.rend() && e->at >= recent; ++e)
-        if (e->what.transition.service == service) return true;
+        if (const auto& t = e->what.transition;
+            t.service == service && t.change != Change::alarm_raised && t.change != Change::alarm_cleared)
+            return true;
     return false;
 }
 

@@ -27,6 +27,7 @@ units = {
   },
   'policies': {
     'sources': files(
+      'policies/alarms_test.cpp',
       'policies/alias_test.cpp', 'policies/all_down_test.cpp', 'policies/answer_changes_test.cpp', 'policies/binding_test.cpp',
       'policies/brake_test.cpp', 'policies/by_network_test.cpp', 'policies/clock_evidence_test.cpp', 'policies/command_test.cpp',
       'policies/divergence_test.cpp', 'policies/doubt_test.cpp', 'policies/follow_test.cpp', 'policies/incidents_test.cpp',
@@ -38,6 +39,7 @@ units = {
       'policies/start_test.cpp', 'policies/switch_test.cpp', 'policies/ttl_test.cpp', 'policies/what_if_test.cpp',
       'policies/zone_version_test.cpp'),
     'dependencies': [builders_dep],
+    'cpp_args': ['-DALARMS_PAGE="' + top / 'docs/alarms.md"'],
   },
   'probes': {
     'sources': files(
