@@ -36,19 +36,21 @@ void Adoption::start(const Loaded& first) {
         parts_.alarms.configuration(file_, first.other);
     }
     parts_.controller.start();
-    parts_.kubernetes.configure(first.joining, parts_.neighbours.store(), false);
-    parts_.events.configure(first.web->readers, first.web->operators);
+    parts_.kubernetes.configure(first.joining, false);
     prove_good();
     renew_signatures();
     review_data_files();
 }
 
 Loader::Callbacks Adoption::callbacks() {
-    return {.adopt = [this](const Loaded& l, bool forced) { return in_control([=, this] { reload(l, forced); }); },
-            .ended = [this](const Asker& asker, const CommandResult& r) { reloaded(asker, r); },
-            .update = [this](const Loaded& l, auto what) { return in_control([=, this] { update(l, what); }); },
-            .refused = [this](auto what, const std::string& why) { in_control([=, this] { refused(what, why); }); },
-            .kept = [this](const std::string& error) { parts_.alarms.configuration_copy(error); }};
+    return {
+        .adopt = [this](const Loaded& l,
+                        bool forced) { return in_control([=, this] { reload(l, forced); }); },
+        .ended = [this](const Asker& asker, const CommandResult& r) { reloaded(asker, r); },
+        .update = [this](const Loaded& l, auto what) { return in_control([=, this] { update(l, what); }); },
+        .refused = [this](auto what,
+                          const std::string& why) { in_control([=, this] { refused(what, why); }); },
+        .kept = [this](const std::string& error) { parts_.alarms.configuration_copy(error); }};
 }
 
 bool Adoption::in_control(std::function<void()> f) {
@@ -61,12 +63,11 @@ void Adoption::reload(const Loaded& loaded, bool forced) {
     parts_.front.adopt(loaded);
     parts_.controller.reload(loaded.model);
     parts_.zones.served(loaded.serials);
-    parts_.kubernetes.configure(loaded.joining, parts_.neighbours.store(), forced);
+    parts_.kubernetes.configure(loaded.joining, forced);
     parts_.alarms.data_files("");
     parts_.learner.configure(loaded.model->learned);
     reload_remote(loaded.model->control);
     parts_.listeners.configure(*loaded.web, loaded.model->node.name);
-    parts_.events.configure(loaded.web->readers, loaded.web->operators);
     parts_.alarms.hosts_configured();
     parts_.alerts.configure(loaded.model->alerts, loaded.model->node.name);
     parts_.controller.announce(Change::configuration_loaded, Severity::info, file_ + " is in force.");

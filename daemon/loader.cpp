@@ -5,11 +5,11 @@
 #include "config/load/programs.hpp"
 #include "config/load/source.hpp"
 #include "daemon/base/memory.hpp"
+#include "daemon/base/name_servers.hpp"
 #include "daemon/base/notify.hpp"
 #include "daemon/cluster/node_certificate.hpp"
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
-#include "daemon/http/hosts.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -102,7 +102,8 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     auto written = std::make_shared<Written>();
     auto web = std::make_shared<WebSettings>();
     Loaded loaded{.written = written, .web = web, .copy = copy, .fallback = !copy.empty()};
-    const auto model = load::load(file, problems, written.get(), web.get(), &loaded.source, before.joins.get());
+    const auto model =
+        load::load(file, problems, written.get(), web.get(), &loaded.source, before.joins.get());
     if (!model) return {};
     loaded.joining = std::make_shared<const load::JoinRules>(loaded.source->rules());
     if (!loaded.fallback) {
@@ -305,7 +306,8 @@ bool Loader::compile_again(Model model, Update what, bool anew) {
 }
 
 bool Loader::hand_over(Loaded next, Update what) {
-    const bool taken = callbacks_.update(what == Update::signatures ? next : with_learned(next, learned_), what);
+    const bool taken =
+        callbacks_.update(what == Update::signatures ? next : with_learned(next, learned_), what);
     if (taken) configured_ = std::move(next);
     give_back_memory();
     return taken;

@@ -22,7 +22,8 @@ controller_lib = static_library('controller', 'controller.cpp', 'publisher.cpp',
   dependencies: [async_dep, json_dep])
 controller_dep = declare_dependency(link_with: controller_lib, dependencies: [async_dep, json_dep])
 
-curl_dep = dependency('libcurl', include_type: 'system')
+subdir('client')
+
 systemd_dep = dependency('libsystemd', include_type: 'system', required: false)
 
 # Each foreign library is included by one source.
@@ -36,25 +37,24 @@ daemon_lib = static_library('daemon', page_assets,
   'base/descriptors.cpp', 'base/first_process.cpp', 'base/memory.cpp', 'base/notify.cpp', 'base/refusals.cpp', 'base/sockets.cpp',
   'files/prospect.cpp', 'files/served.cpp',
   'hooks/child.cpp', 'hooks/helper.cpp', 'hooks/helper_messages.cpp', 'hooks/journal.cpp', 'hooks/link.cpp',
-  'http/control_api.cpp', 'http/control_thread.cpp', 'http/events.cpp', 'http/guests.cpp', 'http/history.cpp', 'http/hosts.cpp',
-  'http/idempotency.cpp', 'http/latency_routes.cpp', 'http/listeners.cpp', 'http/metrics.cpp', 'http/pages.cpp', 'http/push_routes.cpp',
-  'http/remote_control.cpp', 'http/response_queue.cpp', 'http/server.cpp', 'http/strangers.cpp', 'http/zone_routes.cpp',
+  'http/control_api.cpp', 'http/routes.cpp', 'http/events.cpp', 'http/guests.cpp', 'http/history.cpp', 'http/hosts.cpp',
+  'http/idempotency.cpp', 'http/latency_routes.cpp', 'http/listeners.cpp', 'http/preview_routes.cpp', 'http/pages.cpp', 'http/push_routes.cpp',
+  'http/remote_control.cpp', 'http/response_queue.cpp', 'http/server.cpp', 'http/status_routes.cpp', 'http/zone_routes.cpp',
   'json/dns_text.cpp', 'json/explained.cpp', 'json/prospect_words.cpp', 'json/requests.cpp', 'json/serialize.cpp',
   'json/state_words.cpp',
-  'log/log.cpp',
+  'log/log.cpp', 'metrics.cpp', 'report/newest_report.cpp', 'report/strangers.cpp',
   'page/html.cpp', 'page/incidents.cpp', 'page/overview.cpp', 'page/service.cpp', 'page/watched.cpp',
-  'post/courier.cpp', 'post/hook_post.cpp',
   'store/carried_counters.cpp', 'store/journal_db.cpp', 'store/journal_reader.cpp', 'store/learner.cpp', 'store/sqlite.cpp', 'store/state_db.cpp',
   'store/storage.cpp',
   'upgrade/inherited.cpp', 'upgrade/link.cpp', 'upgrade/successor.cpp', 'upgrade/takeover.cpp', 'base/process_vitals.cpp', 'page/sites.cpp',
   'page/decisions.cpp', 'page/services.cpp',
   'cluster/neighbours.cpp', 'cluster/tls_streams.cpp', 'log/incidents.cpp', 'cluster/etcd.cpp', 'page/name_servers.cpp',
   'operators.cpp', 'incident_log.cpp', 'base/replace_file.cpp', 'store/serials.cpp', 'secondaries.cpp',
-  'kubernetes/feed_reader.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes/clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
+  'kubernetes/feed_reader.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes_clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
   'kubernetes/dns_records.cpp', 'external_dns.cpp',
   cpp_pch: '../config/pch/model.hpp',
   cpp_args: systemd_dep.found() ? ['-DHAVE_LIBSYSTEMD'] : [],
-  dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, curl_dep, systemd_dep, threads_dep,
+  dependencies: [version_dep, remote_files_dep, controller_dep, probes_dep, dns_dep, client_dep, systemd_dep, threads_dep,
     dependency('nlohmann_json', include_type: 'system'),
     dependency('ldns', include_type: 'system'),
     dependency('libmicrohttpd', include_type: 'system'),

@@ -15,6 +15,7 @@ import sys
 TREE = {
     "config/": [],
     "config/system/": ["config/*"],
+    "config/json/": [],
     "config/load/": ["config/*", "config/system/"],
     "policies/": ["config/*"],
     "policies/health/": ["config/*", "policies/*"],
@@ -23,26 +24,30 @@ TREE = {
     "policies/engine/": ["config/*", "policies/*", "policies/health/", "policies/choose/", "policies/service/"],
     "policies/preview/": ["config/*", "policies/"],
     "probes/async/": ["config/time.hpp"],
-    "probes/": ["config/*", "config/system/", "policies/observation.hpp", "probes/async/"],
+    "probes/": ["config/*", "config/json/value.hpp", "config/system/", "policies/observation.hpp", "probes/async/"],
     "dns/": ["config/*", "config/system/", "policies/answer_plan.hpp"],
-    "daemon/base/": ["config/", "policies/*", "dns/sockets.hpp"],
+    "daemon/base/": ["config/", "policies/*", "dns/sockets.hpp", "probes/async/"],
     "daemon/files/": ["config/", "dns/", "probes/", "daemon/base/"],
     "daemon/json/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/files/"],
     "daemon/log/": ["config/", "policies/", "daemon/base/", "daemon/json/"],
     "daemon/store/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/json/"],
-    "daemon/hooks/": ["config/", "policies/", "probes/", "daemon/base/", "daemon/json/"],
-    "daemon/post/": ["config/", "policies/", "daemon/hooks/", "daemon/log/"],
-    "daemon/cluster/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/hooks/runner.hpp", "daemon/json/"],
-    "daemon/kubernetes/": ["config/", "policies/", "probes/async/", "daemon/base/", "daemon/cluster/shared_store.hpp", "daemon/cluster/shared_text.hpp", "daemon/json/"],
+    "daemon/client/": ["config/*", "config/system/", "probes/"],
+    "daemon/hooks/": ["config/", "policies/", "probes/", "daemon/base/", "daemon/client/", "daemon/json/"],
+    "daemon/cluster/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/client/", "daemon/controller.hpp", "daemon/hooks/runner.hpp", "daemon/json/"],
+    "daemon/kubernetes/": ["config/", "policies/", "probes/async/", "daemon/base/", "daemon/client/", "daemon/cluster/follower.hpp",
+                           "daemon/cluster/shared_text.hpp", "daemon/json/", "daemon/store/storage.hpp"],
     "daemon/upgrade/": ["config/", "policies/", "dns/sockets.hpp", "probes/", "daemon/base/", "daemon/json/"],
     "daemon/page/": ["config/", "policies/", "daemon/json/", "daemon/store/"],
-    "daemon/http/": ["config/", "policies/", "dns/", "probes/", "daemon/base/", "daemon/files/", "daemon/json/", "daemon/kubernetes/clusters.hpp", "daemon/page/", "daemon/post/",
-                     "daemon/store/", "daemon/upgrade/"],
-    "daemon/alerts/": ["config/", "policies/", "daemon/base/", "daemon/http/", "daemon/json/", "daemon/post/"],
-    "daemon/ctl/": ["config/", "policies/", "daemon/base/", "daemon/cluster/node_certificate.hpp", "daemon/files/", "daemon/json/"],
+    "daemon/report/": ["config/", "policies/", "daemon/base/", "daemon/json/", "daemon/store/journal_reader.hpp"],
+    "daemon/http/": ["config/", "policies/", "dns/", "probes/", "daemon/"],
+    "daemon/alerts/": ["config/", "policies/", "daemon/base/", "daemon/client/", "daemon/json/", "daemon/log/", "daemon/report/", "probes/async/"],
+    "daemon/ctl/": ["config/", "policies/", "daemon/base/", "daemon/client/", "daemon/cluster/node_certificate.hpp", "daemon/files/", "daemon/json/"],
     "daemon/": ["config/", "policies/", "probes/", "dns/", "daemon/"],
     "tests/": ["config/", "policies/", "probes/", "dns/", "daemon/"],
 }
+
+# daemon/http/ is the edge: it calls the parts of the daemon, and only these may include it.
+HTTP_USERS = ("daemon/http/", "daemon/daemon.cpp", "daemon/external_dns.", "tests/")
 
 # These see nothing but the standard library: no system calls, no clock, no library.
 PURE = ["config/", "policies/"]
@@ -60,17 +65,18 @@ LIBRARIES = {
     "fmt": (["fmt/"], ["daemon/ *", "daemon/ctl/ *"]),
     "http-parser": (["http_parser.h", "llhttp.h"], ["probes/"]),
     "ldns": (["ldns/"], ["config/load/", "probes/", "daemon/json/", "daemon/ctl/", "tests/ *"]),
+    "libbson": (["bson/"], ["probes/"]),
     "libidn2": (["idn2.h"], ["config/load/"]),
-    "libcurl": (["curl/"], ["probes/", "daemon/cluster/", "daemon/kubernetes/ *", "daemon/post/ *", "daemon/ctl/", "tests/ *"]),
+    "libcurl": (["curl/"], ["probes/", "daemon/client/ *", "tests/ *"]),
     "libmaxminddb": (["maxminddb.h"], ["config/load/"]),
     "libmicrohttpd": (["microhttpd.h"], ["daemon/http/"]),
     "libpq": (["libpq-fe.h"], ["probes/"]),
     "libsystemd": (["systemd/"], ["daemon/base/"]),
     "libuv": (["uv.h"], ["probes/", "dns/", "tests/ *"]),
-    "nlohmann-json": (["nlohmann/"], ["probes/", "daemon/json/ *", "daemon/http/", "daemon/ctl/ *", "tests/ *"]),
+    "nlohmann-json": (["nlohmann/"], ["config/json/ *", "daemon/json/ *", "daemon/http/", "daemon/ctl/ *", "tests/ *"]),
     "OpenSSL": (["openssl/"], ["config/load/", "dns/ *", "probes/ *", "daemon/cluster/ *", "tests/ *"]),
     "PCRE2": (["pcre2.h"], ["config/load/", "probes/"]),
-    "prometheus-cpp": (["prometheus/"], ["daemon/http/"]),
+    "prometheus-cpp": (["prometheus/"], ["daemon/"]),
     "spdlog": (["spdlog/"], ["daemon/log/"]),
     "SQLite": (["sqlite3.h"], ["daemon/store/", "tests/ *"]),
     "yaml-cpp": (["yaml-cpp/"], ["config/load/ *", "tests/ *"]),
@@ -96,6 +102,8 @@ def tree_breach(path, header):
     folder = folder_of(path)
     if folder_of(header) is None:
         return f'"{header}" is no header of the tree by its path from the root'
+    if header.startswith("daemon/http/") and not path.startswith(HTTP_USERS):
+        return f"only {', '.join(HTTP_USERS)} may include {header}"
     if folder_of(header) == folder:
         return None
     for allowed in TREE[folder]:

@@ -14,7 +14,7 @@ struct Gathered {
     Group group;
     std::vector<Place> places; ///< as group.services
     Place place;
-    bool whole = true;    ///< false: something of it was refused
+    bool whole = true;     ///< false: something of it was refused
     bool left_out = false; ///< a member is absent, and may have joined before
 };
 

@@ -44,7 +44,8 @@ std::map<std::string, Party> admitted(const std::vector<Join>& joins, const Join
                                       const std::vector<KubernetesCluster>& clusters, Diagnostics& problems) {
     std::map<std::string, Party> parties;
     for (const Join& j : joins) {
-        std::string why = is_heard(j.object, clusters) ? rules.refusal(j) : "its cluster is no longer watched";
+        std::string why =
+            is_heard(j.object, clusters) ? rules.refusal(j) : "its cluster is no longer watched";
         if (why.empty()) {
             Party& party = parties[j.service];
             const auto at = std::ranges::find_if(

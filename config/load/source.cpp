@@ -14,7 +14,9 @@ std::string_view owner_text(std::span<const std::uint8_t> wire) {
 }
 
 /// A request that stands for any object of the cluster.
-Join any_object(const std::string& cluster) { return {{KubernetesObject::Kind::record, {}, "any", cluster}, {}}; }
+Join any_object(const std::string& cluster) {
+    return {{KubernetesObject::Kind::record, {}, "any", cluster}, {}};
+}
 
 /// Weights are left out: the engine applies them without a new binding.
 bool same_objects(const Party& a, const Party& b) {
@@ -78,9 +80,10 @@ std::shared_ptr<Model> Source::bind(const std::vector<Join>& joins, Diagnostics&
     for (const auto& [name, member] : open_) add_pattern(name, member.value);
     for (const JoinRules::Rule& rule : rules_.all())
         for (const std::string& text : rule.names)
-            if (const auto name = Name::parse(text)) add_pattern(*name, service_from(rule.use, any_object("")));
+            if (const auto name = Name::parse(text))
+                add_pattern(*name, service_from(rule.use, any_object("")));
     read_clients(file, b_); // after the services: only what their policies ask about tells clients apart
-    read_zones(file, b_);   // after the services: they must not collide, and the smallest TTL bounds the SOA's
+    read_zones(file, b_); // after the services: they must not collide, and the smallest TTL bounds the SOA's
     if (b_.patterns.empty()) {
         read_groups(file, b_);
     } else {
@@ -127,9 +130,11 @@ std::string Source::collision(const Service& s) const {
     if (!z) return s.name.to_string() + " lies in none of the zones";
     const Zone& zone = b_.model.zones[*z];
     const auto owner = [&](std::uint32_t i) { return owner_text(zone.records[i].owner); };
-    const bool cname = std::ranges::any_of(s.endpoints, [](const Endpoint& e) { return e.cname.has_value(); });
+    const bool cname =
+        std::ranges::any_of(s.endpoints, [](const Endpoint& e) { return e.cname.has_value(); });
     for (Name n = s.name;; n = n.parent()) {
-        for (const std::uint32_t i : std::ranges::equal_range(by_owner_[*z], owner_text(n.wire()), {}, owner)) {
+        for (const std::uint32_t i :
+             std::ranges::equal_range(by_owner_[*z], owner_text(n.wire()), {}, owner)) {
             const std::uint16_t type = zone.records[i].type;
             if (type == rrtype::ns && n != zone.name)
                 return s.name.to_string() + " lies under the delegation " + n.to_string();
@@ -150,7 +155,8 @@ std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& p
     b_.model.services.clear();
     b_.services.clear();
     bool usable = false;
-    const Diagnostics read = apart(Diagnostics::Faults::refuse, [&] { usable = read_service(name, member, b_); });
+    const Diagnostics read =
+        apart(Diagnostics::Faults::refuse, [&] { usable = read_service(name, member, b_); });
     Bound bound{b_.model.services.back(), b_.services.back()};
     const Diagnostics reviewed = apart(Diagnostics::Faults::refuse, [&] {
         if (const std::string why = collision(bound.service); !why.empty()) found_.error({}, why);
@@ -175,8 +181,8 @@ std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& p
     if (!s.weigh_joined())
         for (const Join& j : party)
             if (j.weight == 0)
-                found_.warning({j.object.to_string()},
-                               "it is not drained, because " + j.service + " would have nothing left to answer");
+                found_.warning({j.object.to_string()}, "it is not drained, because " + j.service +
+                                                           " would have nothing left to answer");
     return bound;
 }
 
@@ -199,8 +205,10 @@ void Source::admit(const std::vector<Join>& joins) {
             if (s.group && s.revision != 0) {
                 unjoined.insert(s.name);
                 for (const Join& j : joined_.at(s.name).party)
-                    warn_of_ignored(j, "the services of the group " + b_.model.groups[*s.group].name +
-                                           " would not fit each other", found_);
+                    warn_of_ignored(j,
+                                    "the services of the group " + b_.model.groups[*s.group].name +
+                                        " would not fit each other",
+                                    found_);
             }
     assemble(unjoined);
 }

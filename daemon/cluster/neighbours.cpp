@@ -2,6 +2,8 @@
 
 #include "daemon/cluster/runbook_right.hpp"
 
+#include "policies/alarms.hpp"
+
 #include <stdexcept>
 
 namespace fairway::daemon {
@@ -10,11 +12,9 @@ namespace {
 constexpr auto node_certificate_warning = std::chrono::days(30);
 }
 
-Neighbours::Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given,
-                       Peers::Callbacks callbacks, std::function<void(bool)> records_answer)
-    : loop_(loop),
-      callbacks_(tracking_alarms(std::move(callbacks))),
-      records_answer_(std::move(records_answer)) {
+Neighbours::Neighbours(Loop& loop, client::Client& client, const Cluster& cluster, dns::GivenSockets* given,
+                       Peers::Callbacks callbacks)
+    : loop_(loop), client_(client), callbacks_(tracking_alarms(std::move(callbacks))) {
     if (!cluster) return;
     parts_ = std::make_unique<Parts>(loop, cluster, callbacks_);
     parts_->streams.listen(given);
@@ -34,14 +34,16 @@ Peers::Callbacks Neighbours::tracking_alarms(Peers::Callbacks callbacks) {
 void Neighbours::share() {
     const Cluster& c = parts_->cluster;
     if (!c.etcd) return;
-    parts_->etcd = std::make_unique<Etcd>(loop_, c.etcd, c.name);
+    parts_->etcd = std::make_unique<Etcd>(client_, c.etcd, c.name);
     parts_->records.emplace(
         loop_, *parts_->etcd,
         SharedRecords::Callbacks{
-            callbacks_.engine,
-            [this, self = c.self](const policies::VoteMessage& m) { callbacks_.told(self, m); },
+            [this]() -> const policies::Engine& { return callbacks_.controller.engine(); },
+            [this, self = c.self](const policies::RecordSet& r) {
+                callbacks_.controller.told(self, {.records = r});
+            },
             [this](const std::string& problem) { records(problem); },
-            [this] { callbacks_.heard_token(callbacks_.token() + RunbookRight::tokens_lost); }});
+            [this] { callbacks_.right.hear_of(callbacks_.right.token() + RunbookRight::tokens_lost); }});
 }
 
 void Neighbours::records(const std::string& problem) {
@@ -49,8 +51,8 @@ void Neighbours::records(const std::string& problem) {
     std::string text = full ? "the etcd is full and refuses writes: " : "this node cannot use etcd: ";
     text += problem + ". Answers go on, and no hook of a runbook begins by itself";
     if (full) text += ". Make room: etcdctl compact REVISION; etcdctl defrag; etcdctl alarm disarm";
-    callbacks_.alarm("shared_records", problem.empty() ? "" : text);
-    records_answer_(problem.empty());
+    callbacks_.alarm(alarm_name(policies::AlarmId::shared_records), problem.empty() ? "" : text);
+    callbacks_.controller.records_answer(problem.empty());
 }
 
 void Neighbours::start_parts() {
@@ -58,9 +60,9 @@ void Neighbours::start_parts() {
     if (parts_->records) parts_->records->start();
 }
 
-void Neighbours::tell(policies::VoteMessage votes) {
+void Neighbours::tell(policies::NodeMessage votes) {
     if (!parts_) return;
-    if (votes.has_records() && parts_->records) parts_->records->changed();
+    if (!votes.records.empty() && parts_->records) parts_->records->changed();
     parts_->peers.tell(std::move(votes));
 }
 
@@ -82,7 +84,7 @@ void Neighbours::configure(const Cluster& cluster) {
     } catch (const std::runtime_error& e) {
         why = std::string("other nodes cannot connect to this node: ") + e.what();
     }
-    callbacks_.alarm("cluster", why);
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster), why);
     review_certificate();
 }
 
@@ -92,8 +94,8 @@ void Neighbours::replace_parts(const Cluster& cluster) {
     leave(); // the new parts want its sockets, and its votes count until they have connected
     // The new parts know nothing of the old parts' alarms. Only those that are decided anew in any case stay.
     for (const std::string& id : std::set(raised_)) {
-        const bool stays =
-            id == "shared_records" ? cluster && cluster.etcd : cluster && id.starts_with("cluster");
+        const bool stays = id == policies::AlarmId::shared_records ? cluster && cluster.etcd
+                                                                   : cluster && id.starts_with("cluster");
         if (!stays) callbacks_.alarm(id, "");
     }
     if (!cluster) return;
@@ -110,7 +112,8 @@ void Neighbours::replace_parts(const Cluster& cluster) {
 
 void Neighbours::review_certificate() {
     const std::string why = parts_ ? parts_->streams.certificate_problem() : "";
-    callbacks_.alarm("cluster_link", why.empty() ? "" : why + ". Correct it, then: fairwayctl reload");
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster_link),
+                     why.empty() ? "" : why + ". Correct it, then: fairwayctl reload");
 }
 
 void Neighbours::review_names() {
@@ -123,7 +126,7 @@ void Neighbours::review_names() {
                         : "two machines, " + at->first.to_string() + " and " + at->second.to_string() + ",") +
                    " use the node name " + name +
                    ". Stop one, or give it its own `node.name` and certificate";
-        callbacks_.alarm("duplicate_name_" + name, text);
+        callbacks_.alarm(alarm_name(policies::AlarmId::duplicate_name, name), text);
     }
 }
 
@@ -136,7 +139,7 @@ void Neighbours::review(WallTime now) {
     review_names();
     const auto ends = parts_ ? parts_->streams.certificate_ends() : std::nullopt;
     const bool soon = ends && *ends - now < node_certificate_warning;
-    callbacks_.alarm("cluster_certificate",
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster_certificate),
                      !soon ? ""
                            : "the certificate of this name server " +
                                  std::string(*ends <= now ? "has ended at " : "ends at ") + to_string(*ends) +

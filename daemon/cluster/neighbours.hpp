@@ -19,14 +19,13 @@ namespace fairway::daemon {
 class Neighbours {
   public:
     /// Binds; throws std::runtime_error with what is in the way.
-    /// `records_answer`: whether the shared store does.
-    Neighbours(Loop& loop, const Cluster& cluster, dns::GivenSockets* given, Peers::Callbacks callbacks,
-               std::function<void(bool)> records_answer);
+    Neighbours(Loop& loop, client::Client& client, const Cluster& cluster, dns::GivenSockets* given,
+               Peers::Callbacks callbacks);
 
     void start();                           ///< nobody is called or heard before that
     void configure(const Cluster& cluster); ///< of a reload: nodes may have come and gone
     void members(std::span<const policies::Member> all);
-    void tell(policies::VoteMessage votes);
+    void tell(policies::NodeMessage votes);
     void tell_zones() {
         if (parts_) parts_->peers.tell_zones();
     }
@@ -61,9 +60,9 @@ class Neighbours {
     void start_parts();
     void records(const std::string& problem);
     Loop& loop_;
+    client::Client& client_;
     std::set<std::string> raised_; ///< ids of the alarms that are active
     const Peers::Callbacks callbacks_;
-    const std::function<void(bool)> records_answer_;
     std::unique_ptr<Parts> parts_;
     std::vector<policies::Member> members_;
     bool started_ = false;

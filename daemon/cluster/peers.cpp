@@ -1,6 +1,9 @@
 #include "daemon/cluster/peers.hpp"
 
 #include "config/counted.hpp"
+#include "config/fingerprint.hpp"
+
+#include "policies/alarms.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -20,16 +23,10 @@ constexpr std::uint64_t lists_differ_for = 60;
 /// A clock that is further off is wrong: certificates and hold windows go by it.
 constexpr Duration clocks_may_differ = 60s;
 
-std::uint64_t fingerprint(std::uint64_t h, std::string_view text) {
-    for (const unsigned char c : text) h = (h ^ c) * 1099511628211ULL;
-    return (h ^ 0xFF) * 1099511628211ULL; // texts do not run into each other
-}
-constexpr std::uint64_t basis = 14695981039346656037ULL;
-
 std::uint64_t digest(const std::vector<std::uint64_t>& names) {
-    std::uint64_t h = basis;
-    for (const std::uint64_t n : names) h = (h ^ n) * 1099511628211ULL;
-    return h;
+    Fnv64 hash;
+    for (const std::uint64_t n : names) hash.mix(n);
+    return hash.value;
 }
 
 /// Which datacenters are answered, in which order, or why nobody is. Addresses, weights and TTLs are left
@@ -37,11 +34,11 @@ std::uint64_t digest(const std::vector<std::uint64_t>& names) {
 std::uint32_t answer_of(const Engine& engine, ServiceIndex s) {
     const Model& model = engine.model();
     const AnswerPlan& plan = engine.plan(s);
-    std::uint64_t h = fingerprint(basis, std::to_string(static_cast<int>(plan.kind)));
+    TextHash hash;
+    hash.add(std::to_string(static_cast<int>(plan.kind)));
     for (const Choice& c : plan.choices)
-        h = fingerprint(
-            h, c.endpoint == no_endpoint ? "-" : model.datacenter_of(model.services[s], c.endpoint).name);
-    return static_cast<std::uint32_t>(h ^ (h >> 32));
+        hash.add(c.endpoint == no_endpoint ? "-" : model.datacenter_of(model.services[s], c.endpoint).name);
+    return static_cast<std::uint32_t>(hash.value() ^ (hash.value() >> 32));
 }
 
 /// Sorts the members by name. Two that differ only in what a name leaves out, such as the interval, get a
@@ -122,7 +119,7 @@ void Peers::understand(Peer& peer) {
 
 /// An older node knows only this, and would wait for a node that cannot reach etcd.
 bool Peers::runs_hooks() const {
-    const Engine& engine = callbacks_.engine();
+    const Engine& engine = callbacks_.controller.engine();
     return engine.model().node.runbook && (!cluster_.etcd || engine.records_answer());
 }
 
@@ -210,22 +207,22 @@ void Peers::take(NodeIndex n, const Goodbye&) {
 
 // ---- votes
 
-std::optional<Votes> Peers::translated(VoteMessage message) const {
+std::optional<Votes> Peers::translated(NodeMessage message) const {
     const auto number = [&](MemberId& id) {
         const auto found = number_.find(id);
         if (found == number_.end()) return false;
         id = found->second;
         return true;
     };
-    std::erase_if(message.ballots, [&](Ballot& b) { return !number(b.member); });
-    std::erase_if(message.objections, [&](Objection& o) { return !number(o.member); });
-    std::erase_if(message.seen, [&](Observation& o) { return !number(o.member); });
+    std::erase_if(message.votes.ballots, [&](Ballot& b) { return !number(b.member); });
+    std::erase_if(message.votes.objections, [&](Objection& o) { return !number(o.member); });
+    std::erase_if(message.votes.seen, [&](Observation& o) { return !number(o.member); });
     if (message.empty()) return std::nullopt;
     return Votes{std::move(message)};
 }
 
 void Peers::tell_all(NodeIndex n) {
-    if (const auto all = translated(callbacks_.engine().votes(loop_.now()))) send(n, *all);
+    if (const auto all = translated(callbacks_.controller.engine().full_message(loop_.now()))) send(n, *all);
     if (callbacks_.zones) send(n, callbacks_.zones());
 }
 
@@ -238,7 +235,7 @@ void Peers::take(NodeIndex, const ZoneNumbers& zones) {
     if (callbacks_.heard_zones) callbacks_.heard_zones(zones);
 }
 
-void Peers::tell(VoteMessage message) {
+void Peers::tell(NodeMessage message) {
     waiting_.append(std::move(message));
     if (!flushing_) flushing_ = loop_.after(gathered_for, [this] { flush(); });
 }
@@ -259,7 +256,7 @@ void Peers::take(NodeIndex n, Votes votes) {
         id = peer.ours[id];
         return true;
     };
-    VoteMessage& said = votes.said;
+    VoteMessage& said = votes.said.votes;
     std::erase_if(said.ballots, [&](Ballot& b) { return !ours(b.member); });
     std::erase_if(said.seen, [&](Observation& o) { return !ours(o.member); });
     std::erase_if(said.objections, [&](Objection& o) {
@@ -267,7 +264,7 @@ void Peers::take(NodeIndex n, Votes votes) {
         o.node = peer.nodes[o.node];
         return !ours(o.member);
     });
-    callbacks_.told(n, said);
+    callbacks_.controller.told(n, votes.said);
 }
 
 // ---- commands for the node that has the switch
@@ -306,7 +303,8 @@ void Peers::set_heard(NodeIndex n, bool heard, const std::string& why) {
     peers_[n].why = why;
     if (!heard) compare_answers(n);
     const Peer& peer = peers_[n];
-    callbacks_.peer(n, {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock});
+    callbacks_.controller.peer(n,
+                               {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock});
 }
 
 std::uint32_t Peers::hears() const {
@@ -318,7 +316,7 @@ std::uint32_t Peers::hears() const {
 }
 
 Heartbeat Peers::own_heartbeat() const {
-    return {hears(), answers_digest_, loop_.now().wall, callbacks_.token ? callbacks_.token() : 0};
+    return {hears(), answers_digest_, loop_.now().wall, callbacks_.right.token()};
 }
 
 void Peers::beat() {
@@ -326,17 +324,17 @@ void Peers::beat() {
         const auto spent = std::move(beating_); // alive until we are done: it is what called us
         beat();
     });
-    callbacks_.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
+    callbacks_.controller.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
     const Now now = loop_.now();
-    const Engine& engine = callbacks_.engine();
+    const Engine& engine = callbacks_.controller.engine();
     answers_.clear();
-    std::uint64_t all = basis;
+    Fnv64 all;
     for (ServiceIndex s = 0; s < engine.model().services.size(); ++s)
-        answers_.push_back({fingerprint(basis, engine.model().services[s].title()), answer_of(engine, s)});
+        answers_.push_back(
+            {TextHash().add(engine.model().services[s].title()).value(), answer_of(engine, s)});
     std::ranges::sort(answers_, {}, &ServiceAnswers::One::service);
-    for (const auto& one : answers_)
-        all = ((all ^ one.service) * 1099511628211ULL ^ one.answer) * 1099511628211ULL;
-    answers_digest_ = all;
+    for (const auto& one : answers_) all.mix(one.service).mix(one.answer);
+    answers_digest_ = all.value;
     const Heartbeat mine = own_heartbeat();
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         Peer& peer = peers_[n];
@@ -362,7 +360,7 @@ void Peers::take(NodeIndex n, const Heartbeat& beat) {
     peer.latest = now.mono;
     peer.answers = beat.answers;
     peer.clock = std::chrono::duration_cast<Duration>(beat.clock - now.wall);
-    if (callbacks_.heard_token) callbacks_.heard_token(beat.token);
+    callbacks_.right.hear_of(beat.token);
     // Who does not hear us may see another world than ours: a way that works in one direction is none.
     std::uint32_t self = 0;
     for (std::size_t i = 0; i < peer.nodes.size() && i < Cluster::most_nodes; ++i)
@@ -376,7 +374,8 @@ void Peers::take(NodeIndex n, const Heartbeat& beat) {
 void Peers::compare_answers(NodeIndex n) {
     Peer& peer = peers_[n];
     if (!peer.heard || peer.answers == 0 || peer.answers == answers_digest_) {
-        if (peer.differs) callbacks_.alarm("answers_differ_" + cluster_.nodes[n].name, "");
+        if (peer.differs)
+            callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, cluster_.nodes[n].name), "");
         peer.differs.reset();
         return;
     }
@@ -385,15 +384,15 @@ void Peers::compare_answers(NodeIndex n) {
     const auto beats = (now - *peer.differs) / heartbeat;
     const auto round = beats % (differ_for / heartbeat);
     // The other node may lack a record of a third one that it does not hear.
-    if (round == 1) send(n, Votes{callbacks_.engine().records()});
+    if (round == 1) send(n, Votes{{.records = callbacks_.controller.engine().records()}});
     if (beats > 0 && round == 0) send(n, ServiceAnswers{answers_});
 }
 
 void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
-    const Model& model = callbacks_.engine().model();
+    const Model& model = callbacks_.controller.engine().model();
     std::vector<std::string> others;
     for (const Service& s : model.services) {
-        const std::uint64_t name = fingerprint(basis, s.title());
+        const std::uint64_t name = TextHash().add(s.title()).value();
         const auto find = [&](const std::vector<ServiceAnswers::One>& all) -> std::optional<std::uint32_t> {
             const auto at = std::ranges::lower_bound(all, name, {}, &ServiceAnswers::One::service);
             return at != all.end() && at->service == name ? std::optional(at->answer) : std::nullopt;
@@ -403,11 +402,12 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
     }
     const std::string& node = cluster_.nodes[n].name;
     // The fingerprints have the names of the datacenters.
-    if (others.empty() || callbacks_.engine().has_other_names(n))
-        return callbacks_.alarm("answers_differ_" + node, "");
+    if (others.empty() || callbacks_.controller.engine().has_other_names(n))
+        return callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, node), "");
     std::string text = node + " gives other answers than this name server for " + others.front();
     if (others.size() > 1) text += " and " + counted(others.size() - 1, "other service");
-    callbacks_.alarm("answers_differ_" + node, text + ". Compare `fairwayctl explain` on both");
+    callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, node),
+                     text + ". Compare `fairwayctl explain` on both");
 }
 
 // ---- what differs between the nodes' files and machines
@@ -415,7 +415,7 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
 void Peers::review_lists() {
     for (NodeIndex n = 0; n < peers_.size(); ++n) {
         const Peer& peer = peers_[n];
-        const std::string id = "checks_differ_" + cluster_.nodes[n].name;
+        const std::string id = alarm_name(policies::AlarmId::checks_differ, cluster_.nodes[n].name);
         if (!peer.greeted || !peer.names || beats_ < lists_differ_for) continue;
         std::vector<std::uint64_t> lacks;
         std::ranges::set_difference(*names_, *peer.names, std::back_inserter(lacks));
@@ -445,7 +445,7 @@ void Peers::review_clocks() {
     std::ranges::sort(ahead);
     const Duration middle = ahead[ahead.size() / 2];
     const bool wrong = ahead.size() >= 3 && std::chrono::abs(middle) > clocks_may_differ;
-    callbacks_.alarm("clock",
+    callbacks_.alarm(alarm_name(policies::AlarmId::clock),
                      wrong ? "the clock of this machine is " + to_string(std::chrono::abs(middle)) +
                                  (middle > Duration{} ? " behind" : " ahead of") +
                                  " most of the other name servers. Certificates and hold windows depend on it"

@@ -45,8 +45,8 @@ class SharedText {
     bool put(std::vector<SharedStore::Write> all);
     const std::string name_;
     const Ask ask_;
-    Entries parts_; ///< all that there are
-    std::uint64_t head_ = 0;                ///< Entry::changed of the entry
+    Entries parts_;          ///< all that there are
+    std::uint64_t head_ = 0; ///< Entry::changed of the entry
     std::string text_, problem_;
 };
 

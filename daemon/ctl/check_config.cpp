@@ -1,5 +1,6 @@
 // check-config: everything that is wrong with a configuration, and what taking it over would change.
 #include "config/counted.hpp"
+#include "config/json/parse.hpp"
 #include "config/load/load.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/schema.hpp"
@@ -10,7 +11,7 @@
 #include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
 
-#include <nlohmann/json.hpp>
+#include "policies/alarms.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -92,7 +93,7 @@ Json compared(Context& c, const std::string& named, const load::Texts& texts) {
     Answer answer = ask({{"file", file}, {"texts", texts}});
     const bool older = answer.status == 400 && answer.body.text("error") == "unknown field texts";
     if (older && std::filesystem::is_regular_file(file)) answer = ask({{"file", file}});
-    if (answer.ok()) return Json::parse(answer.text);
+    if (answer.ok() && answer.body.is_object()) return parse_json(answer.text);
     if (!c.json)
         c.terminal.note(answer.reached
                             ? "This was not compared with what is running: " + answer.body.text("error")
@@ -242,7 +243,7 @@ void show_other_nodes(Context& c) {
     const Answer answer = c.client.get("/v1/status");
     if (!answer.ok()) return;
     for (const daemon::JsonValue& alarm : answer.body.at("alarms").items())
-        if (alarm.text("id").starts_with("checks_differ_")) c.terminal.note(alarm.text("text"));
+        if (alarm.text("id").starts_with(alarm_name(policies::AlarmId::checks_differ))) c.terminal.note(alarm.text("text"));
 }
 
 int run_check_config(Context& c) {

@@ -2,9 +2,9 @@
 
 #include "config/load/node.hpp"
 #include "config/title.hpp"
-#include "daemon/http/strangers.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/report/strangers.hpp"
 
 #include <algorithm>
 #include <array>
@@ -99,7 +99,7 @@ JournalQuery read_query(Parameters& p, WallTime now) {
 }
 
 Json parsed(const std::string& text) {
-    Json j = Json::parse(text, nullptr, false);
+    Json j = parse_json(text);
     return j.is_discarded() ? Json(nullptr) : j;
 }
 

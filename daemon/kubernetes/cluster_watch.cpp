@@ -8,8 +8,8 @@ namespace fairway::daemon {
 
 using policies::ClusterObject;
 
-ClusterWatch::ClusterWatch(client::Client& client, KubernetesCluster cluster, std::vector<ClusterObject> known,
-                           Sink sink)
+ClusterWatch::ClusterWatch(client::Client& client, KubernetesCluster cluster,
+                           std::vector<ClusterObject> known, Sink sink)
     : client_(client), cluster_(std::move(cluster)), sink_(std::move(sink)) {
     if (!cluster_.external_dns_token_file.empty()) lines_[Kind::record];
     if (!cluster_.server.empty())
@@ -31,7 +31,8 @@ void ClusterWatch::order(Wanted wanted, bool joining) {
     report(true, false);
 }
 
-/// ExternalDNS deletes what its cluster no longer has, so one missing name is believed even if it was the last.
+/// ExternalDNS deletes what its cluster no longer has, so one missing name is believed even if it was the
+/// last.
 void ClusterWatch::take(Kind kind, FeedReader::Report r) {
     const auto found = lines_.find(kind);
     if (found == lines_.end()) return;
@@ -98,7 +99,8 @@ std::size_t ClusterWatch::size() const {
 }
 
 bool ClusterWatch::heard() const {
-    return trouble().empty() && std::ranges::any_of(lines_, [](const auto& line) { return line.second.listed; });
+    return trouble().empty() &&
+           std::ranges::any_of(lines_, [](const auto& line) { return line.second.listed; });
 }
 
 std::string ClusterWatch::trouble() const {

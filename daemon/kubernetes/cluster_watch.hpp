@@ -19,9 +19,9 @@ class ClusterWatch {
     using Kind = KubernetesObject::Kind;
     using Wanted = std::set<KubernetesObject>;
     struct Changes {
-        std::vector<NameObservation> objects;        ///< wanted ones; `at` is unset
+        std::vector<NameObservation> objects;         ///< wanted ones; `at` is unset
         std::map<KubernetesObject, unsigned> weights; ///< of the changed objects that request a service
-        bool requests = false;                        ///< asking() or listed() may differ in more than weights
+        bool requests = false; ///< asking() or listed() may differ in more than weights
     };
     using Sink = std::function<void(const ClusterWatch&, Changes)>;
 

@@ -64,25 +64,24 @@ void DnsRecords::report(const std::string& datacenter) {
     sink_(datacenter, std::move(r));
 }
 
-void DnsRecords::configure(const Model& model, SharedStore* etcd) {
+void DnsRecords::configure(const Model& model) {
     std::vector<std::string> datacenters;
     for (const KubernetesCluster& c : model.kubernetes)
         if (!c.external_dns_token_file.empty()) datacenters.push_back(c.name);
-    etcd_ = etcd;
     shared_ = !datacenters.empty() && model.cluster.etcd;
     follower_.reset();
     for (const std::string& datacenter : datacenters) report(datacenter); // this may replace `model`
-    if (!shared_ || !etcd) return;
+    if (!shared_) return;
     if (!parser_) parser_.emplace("external-dns");
     constexpr unsigned full_read_every = 30; // polls; it frees the parts of older lists
-    follower_.emplace(loop_, *etcd, shared_names, full_read_every, [this](const auto& u) { follow(u); });
-    follower_->poll_after(0s);
+    follower_.emplace(loop_, etcd_, shared_names, full_read_every, [this](const auto& u) { follow(u); });
+    follower_->start();
 }
 
 SharedText DnsRecords::text_of(const std::string& datacenter) {
     return {shared_names + datacenter, [this](const SharedText::Question& question) {
                 const auto begin = [&](const SharedStore::Done& done) {
-                    loop_.post([this, question, done] { etcd_ ? question(*etcd_, done) : void(); });
+                    loop_.post([this, question, done] { question(etcd_, done); });
                 };
                 return await_result(begin, SharedStore::Answer{.problem = "the etcd does not answer"});
             }};
@@ -128,7 +127,8 @@ std::string DnsRecords::change(const std::string& datacenter, const external_dns
 }
 
 void DnsRecords::store(const std::string& datacenter, const Records& list, Storage::Done done) {
-    storage_.replace(file(datacenter), [list] { return external_dns::kept_text(*list); }, std::move(done));
+    storage_.replace(
+        file(datacenter), [list] { return external_dns::kept_text(*list); }, std::move(done));
 }
 
 void DnsRecords::take(const std::string& datacenter, const Records& list) {

@@ -27,11 +27,17 @@ class DnsRecords {
     using List = std::vector<external_dns::Record>;
     using Sink = std::function<void(const std::string& datacenter, FeedReader::Report)>;
 
-    DnsRecords(Loop& loop, Storage& storage, std::string state_directory, Sink sink)
-        : loop_(loop), storage_(storage), directory_(std::move(state_directory)), sink_(std::move(sink)) {}
+    /// `etcd` returns the store that exists at that moment, or null.
+    DnsRecords(Loop& loop, Storage& storage, std::string state_directory, std::function<SharedStore*()> etcd,
+               Sink sink)
+        : loop_(loop),
+          storage_(storage),
+          directory_(std::move(state_directory)),
+          sink_(std::move(sink)),
+          etcd_(std::move(etcd)) {}
 
-    /// Reports the records of each datacenter that has an ExternalDNS. `etcd` is valid until the next call.
-    void configure(const Model& model, SharedStore* etcd);
+    /// Reports the records of each datacenter that has an ExternalDNS.
+    void configure(const Model& model);
 
     /// Null: they are not known now, and `why` says why. That is never an empty list: ExternalDNS would set
     /// all of them anew.
@@ -44,6 +50,19 @@ class DnsRecords {
         std::shared_ptr<const List> list; ///< null: nobody has set any, or the file cannot be read
         std::string trouble{};
     };
+    /// A reload may replace the store, and an upgrade ends it. Without one, nothing is answered.
+    struct CurrentStore final : SharedStore {
+        explicit CurrentStore(std::function<SharedStore*()> get) : current(std::move(get)) {}
+        void read(std::string prefix, std::uint64_t after, Done done) override {
+            if (SharedStore* store = current()) store->read(std::move(prefix), after, std::move(done));
+        }
+        void write(std::vector<Write> all, Done done) override {
+            if (SharedStore* store = current()) store->write(std::move(all), std::move(done));
+        }
+        void watch(std::string, std::function<void()>) override {}
+        std::function<SharedStore*()> current;
+    };
+
     std::string file(const std::string& datacenter) const;
     Kept kept(const std::string& datacenter);
     void report(const std::string& datacenter);
@@ -62,7 +81,7 @@ class DnsRecords {
     std::timed_mutex changing_;
 
     std::atomic<bool> shared_ = false;
-    SharedStore* etcd_ = nullptr;
+    CurrentStore etcd_;
     std::optional<Follower> follower_;
     std::map<std::string, std::string> copied_; ///< by datacenter: the generation in etcd that the file has
     std::optional<WorkQueue> parser_;           ///< a list in etcd may have megabytes

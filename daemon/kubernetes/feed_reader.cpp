@@ -13,7 +13,8 @@ constexpr Duration gathering = 200ms;
 
 } // namespace
 
-FeedReader::FeedReader(client::Context context, KubernetesCluster cluster, KubernetesObject::Kind kind, Sink sink)
+FeedReader::FeedReader(client::Context context, KubernetesCluster cluster, KubernetesObject::Kind kind,
+                       Sink sink)
     : context_(std::move(context)),
       cluster_(std::move(cluster)),
       sink_(std::move(sink)),
@@ -24,16 +25,19 @@ FeedReader::FeedReader(client::Context context, KubernetesCluster cluster, Kuber
 
 /// Each request has a new connection, because tokens and certificates are replaced while they are in use.
 client::Request FeedReader::request() {
-    client::Request r{
-        .url = cluster_.server.substr(0, cluster_.server.find_last_not_of('/') + 1) + feed_.path(),
-        .headers = {"Accept: application/json"},
-        .trust = {.ca = cluster_.ca, .cert = cluster_.cert, .key = cluster_.key, .server_name = cluster_.server_name},
-        .token = cluster_.token,
-        .token_file = cluster_.token_file,
-        .accept_gzip = !feed_.watches(),
-        .timeout = feed_.watches() ? Feed::watch_time + 30s : 120s,
-        .idle_timeout = 15s,
-        .size_limit = std::size_t{64} << 20}; // a page of 500 objects has a megabyte or two
+    client::Request r{.url =
+                          cluster_.server.substr(0, cluster_.server.find_last_not_of('/') + 1) + feed_.path(),
+                      .headers = {"Accept: application/json"},
+                      .trust = {.ca = cluster_.ca,
+                                .cert = cluster_.cert,
+                                .key = cluster_.key,
+                                .server_name = cluster_.server_name},
+                      .token = cluster_.token,
+                      .token_file = cluster_.token_file,
+                      .accept_gzip = !feed_.watches(),
+                      .timeout = feed_.watches() ? Feed::watch_time + 30s : 120s,
+                      .idle_timeout = 15s,
+                      .size_limit = std::size_t{64} << 20}; // a page of 500 objects has a megabyte or two
     if (!feed_.watches()) return r;
     r.on_open = [this] { feed_.opened(context_.loop.now().mono); };
     r.on_line = [this](std::string_view line) {

@@ -1,5 +1,5 @@
 // A reload or an update: what an unchanged service knew, decided and answered goes over to the new model.
-#include "policies/engine/state.hpp"
+#include "policies/engine/record_sync.hpp"
 
 #include <algorithm>
 
@@ -84,7 +84,8 @@ void tell_reloaded(Effects& out, const Model& old_model, const std::vector<Servi
                  .service = name,
                  .from = joined(before),
                  .to = joined(after),
-                 .reason = s.frozen ? "the configuration does not have this answer any more. A freeze keeps it"
+                 .reason = s.frozen
+                               ? "the configuration does not have this answer any more. A freeze keeps it"
                            : reload ? "the configuration has changed"
                                     : "an object has joined or left the service",
                  .decided = now.mono});
@@ -180,10 +181,11 @@ void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now)
     const ModelPtr old = model;
     const auto old_services = std::move(services);
     adopt(std::move(next), {}, now, std::move(members), old_services, old.get(), reload);
-    join_cluster(out, now);
+    RecordSync(*this, out, now).join_cluster();
     out.aliases = !aliases.empty();
     for (const MemberState& m : members) // what is looked at in another way from now on has its old role
-        if (m.health.claim.known && m.health.last.begun == Instant{}) out.members.push_back(record_of(m, now));
+        if (m.health.claim.known && m.health.last.begun == Instant{})
+            out.members.push_back(record_of(m, now));
     for (const Service& s : model->services)
         if (drill && !drill->over && !old->find_service(s.name)) drill->spared.insert(s.name);
     review_doubt(out, now);

@@ -30,8 +30,9 @@ void Inventory::put(ClusterObject o) {
     const ClusterObject& was = known.object;
     if (was == o) return;
     changes_.objects.insert(o.id);
-    changes_.requests |= was.service != o.service ||
-                         (!o.service.empty() && (was.space != o.space || was.has_address() != o.has_address()));
+    changes_.requests |=
+        was.service != o.service ||
+        (!o.service.empty() && (was.space != o.space || was.has_address() != o.has_address()));
     known.object = std::move(o);
 }
 

@@ -72,7 +72,7 @@ struct ClusterStory::Node::Process {
               shared(*p.story.etcd_, p.loop, p.n.eye.home->name),
               records(p.loop, shared,
                       {[&p]() -> const Engine& { return p.controller->engine(); },
-                       [&p, self = c.self](const VoteMessage& m) { p.controller->told(self, m); },
+                       [&p, self = c.self](const RecordSet& r) { p.controller->told(self, {.records = r}); },
                        [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); },
                        [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); }}) {
             shared.cut = p.n.no_etcd || !p.n.eye.uplink;
@@ -102,8 +102,8 @@ struct ClusterStory::Node::Process {
                 {n.name, [&s, &node](const std::string& site) { return hook_reaches(s, node, site); }}),
           right(loop, hooks, n.name + std::to_string(++n.starts), n.disk.restored().token,
                 right_callbacks()) {
-        if (n.model->cluster) links.emplace(*this, n.model->cluster);
         controller.emplace(loop, reports, store, right, outlets(), n.model, n.disk.restored());
+        if (n.model->cluster) links.emplace(*this, n.model->cluster);
         hooks.begins = [this](const Service& service, const HookRequest& request) {
             if (story.invariants_) story.invariants_->hook_begins(story.views(), n.machine, service, request);
         };
@@ -135,16 +135,11 @@ struct ClusterStory::Node::Process {
     }
 
     daemon::Peers::Callbacks peer_callbacks() {
-        return {[this](NodeIndex from, const VoteMessage& m) { controller->told(from, m); },
-                [this](NodeIndex node, const PeerState& is) { controller->peer(node, is); },
-                [this]() -> const Engine& { return controller->engine(); },
+        return {*controller, right,
                 [this](const std::string& id, const std::string& text) {
                     controller->alarm(id, Severity::warning, text);
                 },
-                "simulated",
-                [this](const Command& c) { return controller->command(c); },
-                [this] { return right.token(); },
-                [this](std::uint64_t token) { right.hear_of(token); }};
+                "simulated", [this](const Command& c) { return controller->command(c); }};
     }
 
     daemon::RunbookRight::Callbacks right_callbacks() {
@@ -168,9 +163,9 @@ struct ClusterStory::Node::Process {
                         generation);
         };
         out.happened = [this](const auto& what) { n.journal.push_back({story.now(), what}); };
-        out.votes = [this](VoteMessage m) {
+        out.votes = [this](NodeMessage m) {
             if (!links) return;
-            if (m.has_records() && links->cluster.etcd) links->records.changed();
+            if (!m.records.empty() && links->cluster.etcd) links->records.changed();
             links->peers.tell(std::move(m));
         };
         out.members = [this](auto all) {

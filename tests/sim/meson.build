@@ -18,6 +18,7 @@ sim_schedules_dep = declare_dependency(dependencies: sim_cluster_dep, link_with:
 
 # One scenario a file, named by the rule or the situation that it shows.
 scenarios = files(
+  'drills/alarms.cpp',
   'drills/clock_step.cpp', 'drills/clock_steps.cpp', 'drills/degraded.cpp', 'drills/drill.cpp', 'drills/eventual.cpp',
   'drills/geo.cpp', 'drills/groups.cpp', 'drills/guarantees.cpp', 'drills/incidents.cpp', 'drills/joins.cpp', 'drills/kubernetes.cpp', 'drills/l01_healthy_standby.cpp',
   'drills/l01_quorum_lost.cpp', 'drills/l01_requirement_lost.cpp', 'drills/l01_role_gained.cpp', 'drills/l01a_about_us.cpp', 'drills/l01a_inconclusive.cpp',
@@ -36,7 +37,7 @@ scenarios = files(
   'drills/primary_site_dies.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
   'drills/several_troubles.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
   'drills/why.cpp', 'drills/wrong_places.cpp',
-  'cluster/maintenance.cpp',
+  'cluster/follower.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/votes.cpp',
   'swarm/shrink_test.cpp')

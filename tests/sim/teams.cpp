@@ -35,10 +35,10 @@ void Teams::withdraw(const std::string& label, const std::string& site) {
 
 void Teams::review() {
     report();
-    const auto before = std::exchange(joins_, policies::choose_joins(joins_, objects_.asking(),
-                                                                     story_.engine().aliases(),
-                                                                     [](auto&) { return true; })
-                                                  .ranked);
+    const auto before = std::exchange(
+        joins_, policies::choose_joins(joins_, objects_.asking(), story_.engine().aliases(), [](auto&) {
+                    return true;
+                }).ranked);
     if (std::ranges::equal(before, joins_, {}, &Join::object, &Join::object)) return;
     story_.joins(joins_);
     report();

@@ -27,6 +27,7 @@ units = {
   },
   'policies': {
     'sources': files(
+      'policies/alarms_test.cpp',
       'policies/alias_test.cpp', 'policies/all_down_test.cpp', 'policies/answer_changes_test.cpp', 'policies/binding_test.cpp',
       'policies/brake_test.cpp', 'policies/by_network_test.cpp', 'policies/clock_evidence_test.cpp', 'policies/command_test.cpp',
       'policies/divergence_test.cpp', 'policies/doubt_test.cpp', 'policies/follow_test.cpp', 'policies/incidents_test.cpp',
@@ -38,6 +39,7 @@ units = {
       'policies/start_test.cpp', 'policies/switch_test.cpp', 'policies/ttl_test.cpp', 'policies/what_if_test.cpp',
       'policies/zone_version_test.cpp'),
     'dependencies': [builders_dep],
+    'cpp_args': ['-DALARMS_PAGE="' + top / 'docs/alarms.md"'],
   },
   'probes': {
     'sources': files(
@@ -64,21 +66,21 @@ units = {
   },
   'daemon': {
     'sources': files(
-      'daemon/alerts_test.cpp', 'daemon/command_line_test.cpp', 'daemon/controller_test.cpp', 'daemon/ctl_test.cpp',
+      'daemon/alerts_test.cpp', 'daemon/client_test.cpp', 'daemon/command_line_test.cpp', 'daemon/controller_test.cpp', 'daemon/ctl_test.cpp',
       'daemon/delegation_test.cpp', 'daemon/events_test.cpp', 'daemon/guests_test.cpp', 'daemon/history_test.cpp',
       'daemon/hooks_test.cpp', 'daemon/http_test.cpp', 'daemon/idempotency_test.cpp', 'daemon/incident_book_test.cpp',
       'daemon/key_steps_test.cpp', 'daemon/loader_test.cpp', 'daemon/lost_share_test.cpp', 'daemon/metrics_test.cpp',
       'daemon/page_test.cpp', 'daemon/publisher_test.cpp', 'daemon/response_queue_test.cpp', 'daemon/served_test.cpp',
       'daemon/storage_test.cpp', 'daemon/strangers_test.cpp', 'daemon/tokens_test.cpp', 'daemon/upgrade_test.cpp',
-      'daemon/words_test.cpp'),
-    'dependencies': [builders_dep, daemon_dep, ctl_dep],
+      'daemon/words_test.cpp', 'daemon/work_queue_test.cpp'),
+    'dependencies': [builders_dep, daemon_dep, ctl_dep, probe_rig_dep],
     'cpp_args': ['-DFAIRWAYD="' + fairwayd.full_path() + '"', '-DFAIRWAYCTL="' + fairwayctl.full_path() + '"'],
     'depends': [fairwayd, fairwayctl],
   },
   'cluster': {
     'sources': files(
       'cluster/configuration_test.cpp', 'cluster/messages_test.cpp', 'cluster/right_test.cpp', 'cluster/shared_text_test.cpp',
-      'cluster/votes_test.cpp',
+      'cluster/votes_test.cpp', 'cluster/formats_test.cpp',
       'kubernetes/external_dns_test.cpp', 'kubernetes/feed_test.cpp', 'kubernetes/inventory_test.cpp', 'kubernetes/joins_test.cpp'),
     'dependencies': [controller_dep],
   },

@@ -31,7 +31,8 @@ void Joiners::act() {
         return teams_.withdraw(label, where);
     }
     faults_.note("publish " + label + " in " + where + " with weight " + std::to_string(weight));
-    teams_.publish(label, where, "10." + std::to_string(site + 1) + ".200." + std::to_string(name + 1), weight);
+    teams_.publish(label, where, "10." + std::to_string(site + 1) + ".200." + std::to_string(name + 1),
+                   weight);
     if (fresh && drills && !story_.engine().in_drill()) faults_.wrong(label + " has ended a drill");
 }
 
@@ -43,7 +44,8 @@ std::string Joiners::expected(const std::string& label) const {
         if (o->id.name == label && o->weight > 0) undrained.insert(o->id.cluster);
     }
     std::string text;
-    for (const std::string& site : undrained.empty() ? all : undrained) text += (text.empty() ? "" : "+") + site;
+    for (const std::string& site : undrained.empty() ? all : undrained)
+        text += (text.empty() ? "" : "+") + site;
     return text;
 }
 
@@ -51,7 +53,8 @@ void Joiners::converged() {
     for (unsigned n = 0; n < joined_names; ++n) {
         const std::string label = "j" + std::to_string(n), wanted = expected(label);
         if (!wanted.empty() && story_.answers(label) != wanted)
-            faults_.wrong(label + ": all is well, and it answers " + story_.answers(label) + ", not " + wanted);
+            faults_.wrong(label + ": all is well, and it answers " + story_.answers(label) + ", not " +
+                          wanted);
     }
 }
 

@@ -270,13 +270,13 @@ TEST_CASE("a service outlives a cluster that leaves or is drained, whatever its 
     const std::string geo = "{type: geo, branches: [{when: {networks: [10.0.0.0/8]}, policy: {type: "
                             "active_passive, order: [west]}}, {policy: " +
                             order + "}]}";
-    for (const Row& row :
-         {Row{order, {{"east", 1}}, "east=1 "}, Row{geo, {{"east", 1}}, "east=1 "},
-          Row{weights, {{"east", 1}, {"west", 1}}, "east=70 west=30 "},
-          Row{weights, {{"east", 0}, {"west", 1}}, "east=0 west=30 "}, Row{weights, {{"east", 0}}, "east=70 "},
-          Row{"weighted", {{"east", 0}, {"west", 1}}, "east=0 west=1 "},
-          Row{"weighted", {{"east", 0}, {"west", 0}}, "east=1 west=1 "},
-          Row{"{type: active_passive, order: [wets, east]}", {{"east", 1}}, ""}}) {
+    for (const Row& row : {Row{order, {{"east", 1}}, "east=1 "}, Row{geo, {{"east", 1}}, "east=1 "},
+                           Row{weights, {{"east", 1}, {"west", 1}}, "east=70 west=30 "},
+                           Row{weights, {{"east", 0}, {"west", 1}}, "east=0 west=30 "},
+                           Row{weights, {{"east", 0}}, "east=70 "},
+                           Row{"weighted", {{"east", 0}, {"west", 1}}, "east=0 west=1 "},
+                           Row{"weighted", {{"east", 0}, {"west", 0}}, "east=1 west=1 "},
+                           Row{"{type: active_passive, order: [wets, east]}", {{"east", 1}}, ""}}) {
         std::vector<Join> joins;
         for (const auto& [cluster, weight] : row.joined)
             joins.emplace_back(asks("new.gtm.example.com", cluster)).weight = weight;
@@ -361,7 +361,8 @@ TEST_CASE("checks, client networks and the negative TTL are ready for a template
     CHECK(j.model->clients.lists == before.clients.lists);
     CHECK(before.clients.networks.size() == 1);
     for (std::size_t i = 0; i < before.zones[0].records.size(); ++i)
-        if (const RecordView r = before.zones[0].records[i]; r.type == rrtype::soa) CHECK(r.rdata.back() == 2);
+        if (const RecordView r = before.zones[0].records[i]; r.type == rrtype::soa)
+            CHECK(r.rdata.back() == 2);
 }
 
 TEST_CASE("a service of the file without endpoints exists while an object has joined it") {

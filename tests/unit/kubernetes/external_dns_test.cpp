@@ -142,11 +142,11 @@ TEST_CASE("what is no list of records is refused, and says why") {
 
 TEST_CASE("a name with addresses or hosts is an object, whatever its records are") {
     const auto objects = objects_from({{"a.example.com", "AAAA", "shop", {"2001:db8::1"}, 2},
-                                               {"a.example.com", "A", "shop", {"192.0.2.2", "192.0.2.1"}, 1},
-                                               {"b.example.com", "CNAME", "mail", {"lb.example.net"}, 0},
-                                               {"b.example.com", "CNAME", "shop", {"lb2.example.net"}, 0},
-                                               {"a-a.example.com", "TXT", "", {"heritage=external-dns"}, 1}},
-                                              "east");
+                                       {"a.example.com", "A", "shop", {"192.0.2.2", "192.0.2.1"}, 1},
+                                       {"b.example.com", "CNAME", "mail", {"lb.example.net"}, 0},
+                                       {"b.example.com", "CNAME", "shop", {"lb2.example.net"}, 0},
+                                       {"a-a.example.com", "TXT", "", {"heritage=external-dns"}, 1}},
+                                      "east");
     REQUIRE(objects.size() == 2);
     CHECK(objects[0].id.to_string() == "a.example.com of ExternalDNS in east");
     CHECK(objects[0].addresses.size() == 3);

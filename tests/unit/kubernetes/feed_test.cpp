@@ -256,7 +256,6 @@ TEST_CASE("a name beside an address is not resolved, and neither is what a contr
         Asked a;
         a.lists(R"({"metadata":{"namespace":"shop","name":"web"},"status":)" + status + "}");
         REQUIRE(a.address("web") == "192.0.2.1");
-        CHECK(
-            a.known.find({KubernetesObject::Kind::ingress, "shop", "web", "east"})->hosts.empty());
+        CHECK(a.known.find({KubernetesObject::Kind::ingress, "shop", "web", "east"})->hosts.empty());
     }
 }

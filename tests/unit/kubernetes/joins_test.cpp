@@ -8,7 +8,8 @@ using namespace fairway::policies;
 namespace {
 
 ClusterObject ingress(const std::string& name, bool has_address = true) {
-    ClusterObject o{.id = {KubernetesObject::Kind::ingress, "shop", name, "east"}, .service = "shop.example.com"};
+    ClusterObject o{.id = {KubernetesObject::Kind::ingress, "shop", name, "east"},
+                    .service = "shop.example.com"};
     if (has_address) o.addresses = {*IpAddress::parse("192.0.2.1")};
     return o;
 }
@@ -27,12 +28,13 @@ TEST_CASE("the endpoint is the first object with an address, and a deleted one w
         std::string ranked;
     };
     const std::vector<Join> before{ingress("old").request()};
-    for (const Row& row : {Row{{ingress("new"), ingress("old")}, {}, true, "old new "},
-                           Row{{ingress("new"), ingress("old", false)}, {}, true, "new old "},
-                           Row{{ingress("new"), ingress("old", false)}, {answered("old", false)}, true, "old new "},
-                           Row{{ingress("new")}, {answered("old", true)}, true, "new old "},
-                           Row{{ingress("new", false)}, {answered("old", true)}, true, "old new "},
-                           Row{{}, {answered("old", false)}, true, ""}, Row{{}, {}, false, "old "}}) {
+    for (const Row& row :
+         {Row{{ingress("new"), ingress("old")}, {}, true, "old new "},
+          Row{{ingress("new"), ingress("old", false)}, {}, true, "new old "},
+          Row{{ingress("new"), ingress("old", false)}, {answered("old", false)}, true, "old new "},
+          Row{{ingress("new")}, {answered("old", true)}, true, "new old "},
+          Row{{ingress("new", false)}, {answered("old", true)}, true, "old new "},
+          Row{{}, {answered("old", false)}, true, ""}, Row{{}, {}, false, "old "}}) {
         const Inventory objects(row.asking);
         std::string ranked;
         for (const Join& j :
