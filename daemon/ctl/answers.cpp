@@ -12,11 +12,6 @@ namespace fairway::ctl {
 
 namespace {
 
-int fail(Context& c, const std::string& why, int exit) {
-    c.terminal.error(why);
-    return exit;
-}
-
 /// Whose members may use a socket; where it cannot be seen it is the package's.
 std::string group_of(const std::string& socket) {
     struct stat s {};
@@ -41,18 +36,22 @@ std::string what_to_do(const Context& c) {
 
 } // namespace
 
+int complain(Context& c, const std::string& why, int exit) {
+    c.terminal.error(why);
+    return exit;
+}
+
 int complain(Context& c, const Answer& answer) {
-    if (answer.misdirected) return fail(c, answer.text, bad_input);
+    if (answer.misdirected) return complain(c, answer.text);
     if (!answer.reached) {
-        fail(c, "cannot reach fairwayd on " + c.client.place() + ": " + answer.text, unreachable);
-        c.terminal.error(what_to_do(c));
-        return unreachable;
+        c.terminal.error("cannot reach fairwayd on " + c.client.place() + ": " + answer.text);
+        return complain(c, what_to_do(c), unreachable);
     }
     const std::string why = answer.body.text("error");
-    return fail(c, why.empty() ? "unexpected answer, HTTP " + std::to_string(answer.status) : why,
-                answer.status == 400 || answer.status == 404 ? bad_input
-                : answer.status == 503                       ? unreachable
-                                                             : refused);
+    return complain(c, why.empty() ? "unexpected answer, HTTP " + std::to_string(answer.status) : why,
+                    answer.status == 400 || answer.status == 404 ? bad_input
+                    : answer.status == 503                       ? unreachable
+                                                                 : refused);
 }
 
 int show_result(Context& c, const Answer& answer) {
@@ -72,11 +71,10 @@ int show_result(Context& c, const Answer& answer) {
     return accepted ? ok : refused;
 }
 
-bool read_report(Context& c, daemon::JsonValue& report, int& exit) {
+int read_report(Context& c, daemon::JsonValue& report) {
     const Answer answer = c.client.get("/v1/status");
-    if (!answer.ok()) exit = complain(c, answer);
     report = answer.body;
-    return answer.ok();
+    return answer.ok() ? ok : complain(c, answer);
 }
 
 } // namespace fairway::ctl

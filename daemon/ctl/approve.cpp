@@ -32,24 +32,23 @@ int approve_shown(Context& c, const std::string& id) {
     const int shown = approve(c, id, true);
     if (shown != ok) return shown;
     if (c.terminal.ask("Do you approve this? (yes or no) ") == "yes") return approve(c, id, false);
-    return c.terminal.error("Nothing was approved."), refused;
+    return complain(c, "Nothing was approved.", refused);
 }
 
 /// A service stands for its switch where a person can be shown what is at stake.
 int approve_of_service(Context& c) {
     daemon::JsonValue report;
-    int exit = ok;
-    if (!read_report(c, report, exit)) return exit;
+    if (const int failed = read_report(c, report)) return failed;
     Names names(report);
     names.datacenters.clear();
     if (!is_known(c.text("id"), names)) return approve(c, c.text("id"), c.flag("dry-run"));
-    const auto found = meant(c.text("id"), names);
-    if (const auto* why = std::get_if<std::string>(&found)) return c.terminal.error(*why), bad_input;
-    const std::string service = std::get<Meant>(found).service, id = waiting_switch(report, service);
-    if (id.empty()) return c.terminal.error("No switch of " + service + " waits for approval."), bad_input;
+    const auto one = meant(c, c.text("id"), names);
+    if (!one) return bad_input;
+    const std::string id = waiting_switch(report, one->service);
+    if (id.empty()) return complain(c, "No switch of " + one->service + " waits for approval.");
     if (c.flag("dry-run")) return approve(c, id, true);
     if (c.terminal.converses()) return approve_shown(c, id);
-    return c.terminal.error("Without a terminal the id is needed: fairwayctl approve " + id), bad_input;
+    return complain(c, "Without a terminal the id is needed: fairwayctl approve " + id);
 }
 
 int run_approve(Context& c) {

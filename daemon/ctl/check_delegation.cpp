@@ -83,29 +83,21 @@ void show_json(Context& c, const Delegation& parent, const std::vector<Fault>& f
 
 int run_check_delegation(Context& c) {
     Question q{.zone = canonical(c.text("zone"))};
-    if (q.zone.empty() || q.zone == ".") {
-        c.terminal.error(c.text("zone") + " is no zone's name");
-        return bad_input;
-    }
+    if (q.zone.empty() || q.zone == ".") return complain(c, c.text("zone") + " is no zone's name");
     if (const std::string port = c.text("port"); !port.empty()) {
         const auto read = std::from_chars(port.data(), port.data() + port.size(), q.port);
-        if (read.ec != std::errc{} || read.ptr != port.data() + port.size()) {
-            c.terminal.error(port + " is no port, 1 to 65535");
-            return bad_input;
-        }
+        if (read.ec != std::errc{} || read.ptr != port.data() + port.size())
+            return complain(c, port + " is no port, 1 to 65535");
     }
-    if (const std::string parent = c.text("parent"); !parent.empty() && !IpAddress::parse(parent)) {
-        c.terminal.error(parent + " is no address of a name server");
-        return bad_input;
-    }
+    if (const std::string parent = c.text("parent"); !parent.empty() && !IpAddress::parse(parent))
+        return complain(c, parent + " is no address of a name server");
     const std::string said = c.text("parent");
     q.parents = said.empty() ? find_parents(q.zone) : Servers{{said, {said}}};
     const auto parent = ask_parent(q);
-    if (!parent) {
-        c.terminal.error("no name server of the zone above " + q.zone +
-                         " answers. Name one with --parent ADDRESS");
-        return unreachable;
-    }
+    if (!parent)
+        return complain(
+            c, "no name server of the zone above " + q.zone + " answers. Name one with --parent ADDRESS",
+            unreachable);
     const auto views = ask_servers(c, q, *parent);
     const auto found = faults(*parent, views, std::time(nullptr));
     c.json ? show_json(c, *parent, found) : show(c, *parent, views.size(), found);

@@ -72,8 +72,7 @@ void show_runners(Context& c, const JsonValue& cluster) {
 
 int run_cluster(Context& c) {
     JsonValue report;
-    int exit = ok;
-    if (!read_report(c, report, exit)) return exit;
+    if (const int failed = read_report(c, report)) return failed;
     const JsonValue cluster = report.at("cluster");
     if (c.json) {
         c.terminal.document(cluster.is_null() ? R"({"name": null, "nodes": [], "hooks": []})"

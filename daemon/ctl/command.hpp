@@ -43,14 +43,17 @@ struct Command {
 /// All of them, in the order of --help.
 const std::vector<Command>& commands();
 
+/// Prints an error and returns `exit`.
+int complain(Context& c, const std::string& why, int exit = bad_input);
+
 /// Prints what went wrong with an answer that is none, with what to do next; the exit code to end with.
 int complain(Context& c, const Answer& answer);
 
 /// Prints the result of a command that was posted: accepted or refused, with its details.
 int show_result(Context& c, const Answer& answer);
 
-/// Reads the daemon's report. False: it has complained, and `exit` is what to end with.
-bool read_report(Context& c, daemon::JsonValue& report, int& exit);
+/// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.
+int read_report(Context& c, daemon::JsonValue& report);
 
 /// The service's part of the report; null: it has none.
 daemon::JsonValue find_service(const daemon::JsonValue& report, const std::string& said);

@@ -33,8 +33,7 @@ void show_drill(Context& c, const JsonValue& d, const std::string& at) {
 
 int status(Context& c) {
     JsonValue report;
-    int exit = ok;
-    if (!read_report(c, report, exit)) return exit;
+    if (const int failed = read_report(c, report)) return failed;
     const JsonValue d = report.at("drill");
     if (c.json) return c.terminal.document(d.pretty()), ok;
     if (d.is_null()) c.terminal.line("There was no drill since the daemon was started.");
@@ -44,7 +43,7 @@ int status(Context& c) {
 
 int lose(Context& c) {
     if (c.text("datacenter").empty())
-        return c.terminal.error("Name the datacenter whose loss you want to practise."), bad_input;
+        return complain(c, "Name the datacenter whose loss you want to practise.");
     return show_result(
         c, c.client.post("/v1/drill", daemon::json_object({{"datacenter", c.text("datacenter")},
                                                            {"for", c.text("for")},
@@ -57,8 +56,7 @@ int run_drill(Context& c) {
     if (what == "lose") return lose(c);
     if (what == "status") return status(c);
     if (what == "abort") return show_result(c, c.client.post("/v1/abort-drill", "{}"));
-    c.terminal.error("There is no drill " + what + ". Use drill lose, drill status or drill abort.");
-    return bad_input;
+    return complain(c, "There is no drill " + what + ". Use drill lose, drill status or drill abort.");
 }
 
 }

@@ -60,18 +60,17 @@ std::optional<ServiceIndex> service_of(const Context& c, const Model& model) {
 int offline(Context& c) {
     Diagnostics problems;
     const ModelPtr model = load::load(c.text("config"), problems);
-    const auto complains = [&](const std::string& what) { return c.terminal.error(what), bad_input; };
     if (!model || problems.errors() > 0) {
         for (const auto& p : problems.all()) c.terminal.note(p.to_string());
         return bad_input;
     }
     const auto client = IpAddress::parse(c.text("client"));
     if (!client && !c.text("client").empty())
-        return complains("client must be an address, such as 192.0.2.1");
+        return complain(c, "client must be an address, such as 192.0.2.1");
     const auto index = service_of(c, *model);
-    if (!index) return complains(c.text("config") + " has no service " + c.text("name"));
+    if (!index) return complain(c, c.text("config") + " has no service " + c.text("name"));
     const auto down = daemon::read_down(c.text("down"), *model);
-    if (const auto* wrong = std::get_if<std::string>(&down)) return complains(*wrong);
+    if (const auto* wrong = std::get_if<std::string>(&down)) return complain(c, *wrong);
     using namespace std::chrono;
     const Now now{Instant(1h), floor<milliseconds>(system_clock::now())};
     const auto engine = policies::assumed_well(model, std::get<0>(down), now);
@@ -83,8 +82,8 @@ int offline(Context& c) {
 
 int run_explain(Context& c) {
     if (!c.text("config").empty()) return offline(c);
-    if (!c.text("down").empty()) return c.terminal.error("--down needs --config FILE."), bad_input;
-    if (int exit = ok; !complete_service(c, "name", exit)) return exit;
+    if (!c.text("down").empty()) return complain(c, "--down needs --config FILE.");
+    if (const int failed = complete_service(c, "name")) return failed;
     const Answer answer = c.client.get("/v1/explain?name=" + Client::escape(c.text("name")) +
                                        "&type=" + Client::escape(c.text("type")) +
                                        "&client=" + Client::escape(c.text("client")));

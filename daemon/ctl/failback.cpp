@@ -7,7 +7,7 @@ namespace fairway::ctl {
 namespace {
 
 int run_failback(Context& c) {
-    if (int exit = ok; !complete_service(c, "service", exit)) return exit;
+    if (const int failed = complete_service(c, "service")) return failed;
     const int result = show_result(
         c, c.client.post("/v1/failback", daemon::json_object({{"service", c.text("service")},
                                                               {"while_frozen", c.flag("while-frozen")}})));

@@ -6,7 +6,7 @@ namespace fairway::ctl {
 namespace {
 
 int run_failover(Context& c) {
-    if (int exit = ok; !complete_service(c, "service", exit)) return exit;
+    if (const int failed = complete_service(c, "service")) return failed;
     const std::string body = daemon::json_object({{"service", c.text("service")},
                                                   {"to", c.text("to")},
                                                   {"accept_claim", c.flag("accept-claim")},

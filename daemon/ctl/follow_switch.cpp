@@ -42,8 +42,8 @@ int needs_person(Context& c, const daemon::JsonValue& running) {
     std::string text = "The switch waits for your approval.";
     for (const char* why : {"fence_warning", "failure"}) add_sentence(text, running.text(why));
     c.terminal.error(text);
-    c.terminal.error("To see what it would do: fairwayctl approve " + running.text("id") + " --dry-run");
-    return waiting;
+    return complain(c, "To see what it would do: fairwayctl approve " + running.text("id") + " --dry-run",
+                    waiting);
 }
 
 }
@@ -61,8 +61,7 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
     const auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
         daemon::JsonValue report;
-        int exit = ok;
-        if (!read_report(c, report, exit)) return exit;
+        if (const int failed = read_report(c, report)) return failed;
         const auto now = find_service(report, service);
         const auto running = now.at("switch");
         if (own.empty() && !running.is_null()) own = identity(running);
@@ -74,9 +73,8 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         shown = step;
         std::this_thread::sleep_for(pause);
     }
-    c.terminal.error(
-        "The switch has not ended within 15 minutes. It goes on. To watch it: fairwayctl status");
-    return waiting;
+    return complain(
+        c, "The switch has not ended within 15 minutes. It goes on. To watch it: fairwayctl status", waiting);
 }
 
 } // namespace fairway::ctl

@@ -30,18 +30,18 @@ std::string query(const Context& c) {
     return q;
 }
 
-/// Reads page after page; false: it has complained.
-bool read(Context& c, std::size_t limit, Found& found, int& exit) {
+/// Reads page after page; unless it returns `ok`, it has complained.
+int read(Context& c, std::size_t limit, Found& found) {
     std::string before;
     do {
         const auto now = std::min<std::size_t>(limit - found.entries.size(), page);
         const Answer answer = c.client.get("/v1/history?limit=" + std::to_string(now) + query(c) + before);
-        if (!answer.ok()) return exit = complain(c, answer), false;
+        if (!answer.ok()) return complain(c, answer);
         for (auto& e : answer.body.at("entries").items()) found.entries.push_back(std::move(e));
         found.more = !answer.body.at("next").is_null();
         before = "&before=" + answer.body.text("next");
     } while (found.more && found.entries.size() < limit);
-    return true;
+    return ok;
 }
 
 std::string or_hyphen(const std::string& text) { return text.empty() ? "-" : text; }
@@ -158,17 +158,14 @@ int run_history(Context& c) {
     int limit = usual;
     if (const std::string said = c.text("limit"); !said.empty()) {
         const auto [end, error] = std::from_chars(said.data(), said.data() + said.size(), limit);
-        if (error != std::errc{} || end != said.data() + said.size() || limit < 1 || limit > most) {
-            c.terminal.error("--limit must be a number from 1 to " + std::to_string(most));
-            return bad_input;
-        }
+        if (error != std::errc{} || end != said.data() + said.size() || limit < 1 || limit > most)
+            return complain(c, "--limit must be a number from 1 to " + std::to_string(most));
     }
     Found found;
-    int exit = ok;
-    if (!complete_scope(c, exit)) return exit;
+    if (const int failed = complete_scope(c)) return failed;
     if (c.text("limit").empty() && !tells_each(c))
         limit = page; // a datacenter that dies is a line of hundreds
-    if (!read(c, static_cast<std::size_t>(limit), found, exit)) return exit;
+    if (const int failed = read(c, static_cast<std::size_t>(limit), found)) return failed;
     if (c.json) return document(c, found), ok;
     show(c, found);
     if (found.entries.empty()) c.terminal.note("Nothing like that is in the journal." + unknown_service(c));

@@ -70,14 +70,9 @@ std::string write_secret(const std::string& path, const std::string& text, const
     return why;
 }
 
-int complain(Context& c, const std::string& why, int exit) {
-    c.terminal.error(why);
-    return exit;
-}
-
 int save(Context& c, const std::string& path, const load::KeyFile& file, const Name& zone) {
     const std::string why = write_secret(path, to_text(file, zone), c.client.place());
-    return why.empty() ? ok : complain(c, path + " cannot be written: " + why, bad_input);
+    return why.empty() ? ok : complain(c, path + " cannot be written: " + why);
 }
 
 int make(Context& c, const std::string& path, const Name& zone, std::uint8_t algorithm) {
@@ -111,8 +106,7 @@ int step(Context& c, const std::string& what, const std::string& path, load::Key
                std::from_chars(text.data(), text.data() + text.size(), n).ptr == text.data() + text.size();
     };
     if (!number(port, q.port) || !number(ttl, longest_ttl) || (!parent.empty() && !IpAddress::parse(parent)))
-        return complain(c, "--port and --longest-ttl take a number, and --parent takes an address",
-                        bad_input);
+        return complain(c, "--port and --longest-ttl take a number, and --parent takes an address");
     q.parents = parent.empty() ? find_parents(q.zone) : Servers{{parent, {parent}}};
     const auto around = look_around(zone, q, longest_ttl);
     if (!around)
@@ -129,22 +123,20 @@ int step(Context& c, const std::string& what, const std::string& path, load::Key
 int run_key(Context& c) {
     const std::string what = c.text("what"), kind = c.text("algorithm");
     const auto zone = Name::parse(c.text("zone"));
-    if (!zone || zone->is_root()) return complain(c, c.text("zone") + " is no zone's name", bad_input);
+    if (!zone || zone->is_root()) return complain(c, c.text("zone") + " is no zone's name");
     if (what != "new" && what != "roll" && what != "status" && what != "remove")
-        return complain(c, "there is no `fairwayctl key " + what + "`. Use new, roll, status or remove",
-                        bad_input);
+        return complain(c, "there is no `fairwayctl key " + what + "`. Use new, roll, status or remove");
     if (!kind.empty() && kind != "p256" && kind != "ed25519")
-        return complain(c, "--algorithm must be p256 or ed25519", bad_input);
+        return complain(c, "--algorithm must be p256 or ed25519");
     const std::uint8_t algorithm = kind == "ed25519" ? ed25519 : ecdsa_p256;
     const std::string said = c.text("file"),
                       path = said.empty() ? "/etc/fairway/" + zone->to_string() + ".key" : said;
     if (what == "new") return make(c, path, *zone, algorithm);
     const TextFile text = read_text_file(path);
-    if (!text.ok()) return complain(c, path + " cannot be read: " + text.error, bad_input);
+    if (!text.ok()) return complain(c, path + " cannot be read: " + text.error);
     load::KeyFile file = load::parse_key_file(text.text);
     if (!file.error.empty())
-        return complain(c, path + (file.line ? ":" + std::to_string(file.line) : "") + ": " + file.error,
-                        bad_input);
+        return complain(c, path + (file.line ? ":" + std::to_string(file.line) : "") + ": " + file.error);
     if (what == "status") return show(c, file, *zone), ok;
     return step(c, what, path, file, *zone, algorithm);
 }

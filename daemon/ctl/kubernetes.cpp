@@ -9,8 +9,7 @@ int run_kubernetes(Context& c) {
     if (c.text("what") == "accept")
         return show_result(c, c.client.post("/v1/kubernetes-accept",
                                             daemon::json_object({{"datacenter", c.text("datacenter")}})));
-    c.terminal.error("There is no kubernetes " + c.text("what") + ". Use kubernetes accept.");
-    return bad_input;
+    return complain(c, "There is no kubernetes " + c.text("what") + ". Use kubernetes accept.");
 }
 
 } // namespace

@@ -50,10 +50,13 @@ Names::Names(const daemon::JsonValue& report) {
     }
 }
 
-std::variant<Meant, std::string> meant(const std::string& word, const Names& names) {
+std::optional<Meant> meant(Context& c, const std::string& word, const Names& names) {
     const std::vector<std::string> found = services_of(word, names);
     const bool site = is_in(names.datacenters, word);
-    if (found.empty() && !site) return nobody(word, names);
+    if (found.empty() && !site) {
+        c.terminal.error(nobody(word, names));
+        return std::nullopt;
+    }
     if (found.empty()) return Meant{"", word};
     if (found.size() == 1 && !site) return Meant{found.front(), ""};
     // Both halves of one service are meant by its name.
@@ -65,54 +68,48 @@ std::variant<Meant, std::string> meant(const std::string& word, const Names& nam
     constexpr std::size_t enough = 3;
     for (std::size_t i = 0; i < std::min(found.size(), enough); ++i)
         all += (all.empty() ? "" : ", ") + found[i];
-    return "`" + word + "` can mean " + all + (found.size() > enough ? " and others" : "") +
-           ". Name one of them in full";
+    c.terminal.error("`" + word + "` can mean " + all + (found.size() > enough ? " and others" : "") +
+                     ". Name one of them in full");
+    return std::nullopt;
 }
 
 bool is_known(const std::string& word, const Names& names) {
     return is_in(names.datacenters, word) || !services_of(word, names).empty();
 }
 
-bool complete_service(Context& c, const std::string& key, int& exit) {
+int complete_service(Context& c, const std::string& key) {
     const std::string word = c.text(key);
-    if (word.empty() || word.find('.') != word.npos) return true; // the daemon knows whole names
+    if (word.empty() || word.find('.') != word.npos) return ok; // the daemon knows whole names
     daemon::JsonValue report;
-    if (!read_report(c, report, exit)) return false;
+    if (const int failed = read_report(c, report)) return failed;
     Names names(report);
     names.datacenters.clear();
-    const auto found = meant(word, names);
-    if (const auto* one = std::get_if<Meant>(&found)) return c.said[key] = one->service, true;
-    c.terminal.error(std::get<std::string>(found));
-    exit = bad_input;
-    return false;
+    const auto one = meant(c, word, names);
+    if (!one) return bad_input;
+    c.said[key] = one->service;
+    return ok;
 }
 
-bool complete_scope(Context& c, int& exit) {
+int complete_scope(Context& c) {
     const std::string what = c.text("what"), where = c.text("where");
-    if (what.empty()) return complete_service(c, "service", exit);
-    const auto wrong = [&](const std::string& why) {
-        c.terminal.error(why);
-        exit = bad_input;
-        return false;
-    };
+    if (what.empty()) return complete_service(c, "service");
     daemon::JsonValue report;
-    if (!read_report(c, report, exit)) return false;
+    if (const int failed = read_report(c, report)) return failed;
     Names names(report);
     if (!where.empty()) {
-        if (!is_in(names.datacenters, where)) return wrong("there is no datacenter " + where);
+        if (!is_in(names.datacenters, where)) return complain(c, "there is no datacenter " + where);
         names.datacenters.clear(); // what stands in front of a datacenter is a service
     }
-    const auto found = meant(what, names);
-    if (const auto* why = std::get_if<std::string>(&found)) return wrong(*why);
-    const Meant& one = std::get<Meant>(found);
-    const std::string site = where.empty() ? one.datacenter : where;
-    for (const auto& [key, value] : {std::pair("service", one.service), std::pair("datacenter", site)}) {
+    const auto one = meant(c, what, names);
+    if (!one) return bad_input;
+    const std::string site = where.empty() ? one->datacenter : where;
+    for (const auto& [key, value] : {std::pair("service", one->service), std::pair("datacenter", site)}) {
         if (value.empty()) continue;
         if (!c.text(key).empty())
-            return wrong("name the " + std::string(key) + " once: " + what + ", or --" + key);
+            return complain(c, "name the " + std::string(key) + " once: " + what + ", or --" + key);
         c.said[key] = value;
     }
-    return true;
+    return ok;
 }
 
 bool complete_reason(Context& c) {

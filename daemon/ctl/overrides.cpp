@@ -12,8 +12,7 @@ using Arguments = std::vector<Argument>;
 
 int set(Context& c, const std::string& what) {
     if (what != "maintenance" && !complete_reason(c)) return bad_input;
-    int exit = ok;
-    if (!complete_scope(c, exit)) return exit;
+    if (const int failed = complete_scope(c)) return failed;
     return show_result(
         c, c.client.post("/v1/" + what, daemon::json_object({{"service", c.text("service")},
                                                              {"datacenter", c.text("datacenter")},
@@ -26,8 +25,7 @@ int set(Context& c, const std::string& what) {
 }
 
 int unforce(Context& c) {
-    int exit = ok;
-    if (!complete_scope(c, exit)) return exit;
+    if (const int failed = complete_scope(c)) return failed;
     return show_result(
         c, c.client.post("/v1/unforce", daemon::json_object({{"service", c.text("service")},
                                                              {"datacenter", c.text("datacenter")},
@@ -37,8 +35,7 @@ int unforce(Context& c) {
 }
 
 int end(Context& c, const std::string& what) {
-    int exit = ok;
-    if (!complete_scope(c, exit)) return exit;
+    if (const int failed = complete_scope(c)) return failed;
     return show_result(
         c, c.client.post("/v1/" + what, daemon::json_object({{"service", c.text("service")},
                                                              {"datacenter", c.text("datacenter")},
@@ -80,8 +77,7 @@ int force_or_not(Context& c) {
     const std::string how = c.text("how");
     if (how == "up" || how == "down") return set(c, "force-" + how);
     if (how == "off") return unforce(c);
-    c.terminal.error("There is no force " + how + ". Use force up, force down or force off.");
-    return bad_input;
+    return complain(c, "There is no force " + how + ". Use force up, force down or force off.");
 }
 
 }

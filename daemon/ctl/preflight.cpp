@@ -24,15 +24,14 @@ int show_preflights(Context& c, const daemon::JsonValue& results) {
 
 int run_preflight(Context& c) {
     using namespace std::chrono_literals;
-    int exit = ok;
-    if (!complete_service(c, "service", exit)) return exit;
-    exit =
-        show_result(c, c.client.post("/v1/preflight", daemon::json_object({{"service", c.text("service")}})));
-    if (exit != ok) return exit;
+    if (const int failed = complete_service(c, "service")) return failed;
+    if (const int failed = show_result(
+            c, c.client.post("/v1/preflight", daemon::json_object({{"service", c.text("service")}}))))
+        return failed;
     const auto until = std::chrono::steady_clock::now() + 15min;
     for (; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(300ms)) {
         daemon::JsonValue report;
-        if (!read_report(c, report, exit)) return exit;
+        if (const int failed = read_report(c, report)) return failed;
         const auto own = find_service(report, c.text("service"));
         for (const auto& service : report.at("services").items()) { // a group has one runbook
             const bool meant = service.text("name") == own.text("name") ||
@@ -43,8 +42,8 @@ int run_preflight(Context& c) {
                 return show_preflights(c, service.at("preflights"));
         }
     }
-    c.terminal.error("The preflight has not ended within 15 minutes. To see its result: fairwayctl status");
-    return waiting;
+    return complain(c, "The preflight has not ended within 15 minutes. To see its result: fairwayctl status",
+                    waiting);
 }
 
 } // namespace

@@ -24,20 +24,18 @@ void print(Context& c, const JsonValue& report, const std::string& text) {
     c.terminal.document(c.flag("watch") ? text : report.pretty()); // watched, a line each
 }
 
-/// Puts a whole name in place of a first label. What is wrong with the name; empty: it is known, or none was
-/// said.
-std::string settle_name(Context& c, const JsonValue& report) {
+/// Puts a whole name in place of a first label. It complains about a name that is not known, and returns
+/// false.
+bool settle_name(Context& c, const JsonValue& report) {
     const std::string word = c.text("name");
     const Names names(report);
     const auto asked = [&](const std::string& name) { return asked_for(c, name, name); };
     if (word.empty() || std::ranges::any_of(names.services, asked) ||
         std::ranges::any_of(names.datacenters, asked))
-        return {};
-    const auto found = meant(word, names);
-    if (const auto* why = std::get_if<std::string>(&found)) return *why;
-    const Meant& one = std::get<Meant>(found);
-    c.said["name"] = one.service.empty() ? one.datacenter : one.service;
-    return {};
+        return true;
+    const auto one = meant(c, word, names);
+    if (one) c.said["name"] = one->service.empty() ? one->datacenter : one->service;
+    return one.has_value();
 }
 
 /// The service, or the datacenter, that was asked for, as the report has it.
@@ -83,8 +81,7 @@ class Watch {
         if (now - looked_ < (news_ ? least : regular)) return true;
         answer_ = c_.client.get("/v1/status");
         if (!answer_.ok()) return false;
-        if (const std::string why = settle_name(c_, answer_.body); !why.empty()) {
-            c_.terminal.error(why);
+        if (!settle_name(c_, answer_.body)) {
             wrong_ = true;
             return false;
         }
@@ -105,13 +102,9 @@ class Watch {
 int run_status(Context& c) {
     if (c.flag("watch")) return Watch(c).run();
     JsonValue report;
-    int exit = ok;
-    if (!read_report(c, report, exit)) return exit;
-    if (!c.text("name").empty()) {
-        if (const std::string why = settle_name(c, report); !why.empty())
-            return c.terminal.error(why), bad_input;
-        if (c.json) return c.terminal.document(part_of(c, report).pretty()), ok;
-    }
+    if (const int failed = read_report(c, report)) return failed;
+    if (!settle_name(c, report)) return bad_input;
+    if (c.json && !c.text("name").empty()) return c.terminal.document(part_of(c, report).pretty()), ok;
     print(c, report, "");
     return ok;
 }

@@ -7,17 +7,14 @@ namespace fairway::ctl {
 namespace {
 
 int run_switch(Context& c) {
-    if (int exit = ok; !complete_service(c, "service", exit)) return exit;
+    if (const int failed = complete_service(c, "service")) return failed;
     const std::string service = c.text("service"), to = c.text("to");
     if (c.flag("abort"))
         return show_result(
             c, c.client.post("/v1/abort", daemon::json_object({{"service", service},
                                                                {"force", c.flag("force")},
                                                                {"while_frozen", c.flag("while-frozen")}})));
-    if (to.empty()) {
-        c.terminal.error("Say where to move: --to DATACENTER");
-        return bad_input;
-    }
+    if (to.empty()) return complain(c, "Say where to move: --to DATACENTER");
     const int result = show_result(
         c, c.client.post("/v1/switch", daemon::json_object({{"service", service},
                                                             {"to", to},

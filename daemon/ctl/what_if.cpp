@@ -71,7 +71,7 @@ int offline(Context& c, const daemon::WhatIfWords& words) {
         return bad_input;
     }
     const auto question = daemon::read_question(words, *model);
-    if (const auto* wrong = std::get_if<std::string>(&question)) return c.terminal.error(*wrong), bad_input;
+    if (const auto* wrong = std::get_if<std::string>(&question)) return complain(c, *wrong);
     using namespace std::chrono;
     Now now{Instant(1h), floor<milliseconds>(system_clock::now())};
     const auto& q = std::get<policies::WhatIfQuestion>(question);
