@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 namespace fairway::ctl {
@@ -69,6 +70,18 @@ int show_result(Context& c, const Answer& answer) {
     if (const std::string why = answer.body.text("not_stored"); !why.empty())
         c.terminal.error("This is in force, but not saved yet. A restart may forget it: " + why);
     return accepted ? ok : refused;
+}
+
+int post_command(Context& c, const std::string& path, std::initializer_list<const char*> texts,
+                 std::initializer_list<const char*> flags) {
+    std::vector<daemon::JsonField> fields;
+    for (const char* field : texts) fields.emplace_back(field, c.text(field));
+    for (const char* field : flags) {
+        std::string argument = field;
+        std::ranges::replace(argument, '_', '-');
+        fields.emplace_back(field, c.flag(argument));
+    }
+    return show_result(c, c.client.post(path, daemon::json_object(fields)));
 }
 
 int read_report(Context& c, daemon::JsonValue& report) {

@@ -5,6 +5,7 @@
 #include "daemon/ctl/client.hpp"
 #include "daemon/ctl/terminal.hpp"
 
+#include <initializer_list>
 #include <map>
 #include <string>
 #include <vector>
@@ -51,6 +52,11 @@ int complain(Context& c, const Answer& answer);
 
 /// Prints the result of a command that was posted: accepted or refused, with its details.
 int show_result(Context& c, const Answer& answer);
+
+/// Posts a command and shows its result. The body has these fields, each with the value of the argument of
+/// the same name: `while_frozen` is --while-frozen.
+int post_command(Context& c, const std::string& path, std::initializer_list<const char*> texts,
+                 std::initializer_list<const char*> flags = {});
 
 /// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.
 int read_report(Context& c, daemon::JsonValue& report);

@@ -44,11 +44,7 @@ int status(Context& c) {
 int lose(Context& c) {
     if (c.text("datacenter").empty())
         return complain(c, "Name the datacenter whose loss you want to practise.");
-    return show_result(
-        c, c.client.post("/v1/drill", daemon::json_object({{"datacenter", c.text("datacenter")},
-                                                           {"for", c.text("for")},
-                                                           {"reason", c.text("reason")},
-                                                           {"with_hooks", c.flag("with-hooks")}})));
+    return post_command(c, "/v1/drill", {"datacenter", "for", "reason"}, {"with_hooks"});
 }
 
 int run_drill(Context& c) {

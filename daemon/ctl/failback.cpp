@@ -8,9 +8,7 @@ namespace {
 
 int run_failback(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
-    const int result = show_result(
-        c, c.client.post("/v1/failback", daemon::json_object({{"service", c.text("service")},
-                                                              {"while_frozen", c.flag("while-frozen")}})));
+    const int result = post_command(c, "/v1/failback", {"service"}, {"while_frozen"});
     return result == ok && !c.flag("no-wait") ? follow_switch(c, c.text("service"), "") : result;
 }
 

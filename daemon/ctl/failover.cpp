@@ -7,13 +7,8 @@ namespace {
 
 int run_failover(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
-    const std::string body = daemon::json_object({{"service", c.text("service")},
-                                                  {"to", c.text("to")},
-                                                  {"accept_claim", c.flag("accept-claim")},
-                                                  {"accept_two_primaries", c.flag("accept-two-primaries")},
-                                                  {"accept_unknown", c.flag("accept-unknown")},
-                                                  {"while_frozen", c.flag("while-frozen")}});
-    const int result = show_result(c, c.client.post("/v1/failover", body));
+    const int result = post_command(c, "/v1/failover", {"service", "to"},
+                                    {"accept_claim", "accept_two_primaries", "accept_unknown", "while_frozen"});
     return result == ok && !c.flag("no-wait") ? follow_switch(c, c.text("service"), c.text("to")) : result;
 }
 

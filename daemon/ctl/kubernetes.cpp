@@ -6,9 +6,7 @@ namespace fairway::ctl {
 namespace {
 
 int run_kubernetes(Context& c) {
-    if (c.text("what") == "accept")
-        return show_result(c, c.client.post("/v1/kubernetes-accept",
-                                            daemon::json_object({{"datacenter", c.text("datacenter")}})));
+    if (c.text("what") == "accept") return post_command(c, "/v1/kubernetes-accept", {"datacenter"});
     return complain(c, "There is no kubernetes " + c.text("what") + ". Use kubernetes accept.");
 }
 

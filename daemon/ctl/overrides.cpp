@@ -13,34 +13,18 @@ using Arguments = std::vector<Argument>;
 int set(Context& c, const std::string& what) {
     if (what != "maintenance" && !complete_reason(c)) return bad_input;
     if (const int failed = complete_scope(c)) return failed;
-    return show_result(
-        c, c.client.post("/v1/" + what, daemon::json_object({{"service", c.text("service")},
-                                                             {"datacenter", c.text("datacenter")},
-                                                             {"tag", c.text("tag")},
-                                                             {"reason", c.text("reason")},
-                                                             {"for", c.text("for")},
-                                                             {"force", c.flag("force")},
-                                                             {"this_node", c.flag("this-node")},
-                                                             {"while_frozen", c.flag("while-frozen")}})));
+    return post_command(c, "/v1/" + what, {"service", "datacenter", "tag", "reason", "for"},
+                        {"force", "this_node", "while_frozen"});
 }
 
 int unforce(Context& c) {
     if (const int failed = complete_scope(c)) return failed;
-    return show_result(
-        c, c.client.post("/v1/unforce", daemon::json_object({{"service", c.text("service")},
-                                                             {"datacenter", c.text("datacenter")},
-                                                             {"tag", c.text("tag")},
-                                                             {"force", c.flag("force")},
-                                                             {"while_frozen", c.flag("while-frozen")}})));
+    return post_command(c, "/v1/unforce", {"service", "datacenter", "tag"}, {"force", "while_frozen"});
 }
 
 int end(Context& c, const std::string& what) {
     if (const int failed = complete_scope(c)) return failed;
-    return show_result(
-        c, c.client.post("/v1/" + what, daemon::json_object({{"service", c.text("service")},
-                                                             {"datacenter", c.text("datacenter")},
-                                                             {"tag", c.text("tag")},
-                                                             {"while_frozen", c.flag("while-frozen")}})));
+    return post_command(c, "/v1/" + what, {"service", "datacenter", "tag"}, {"while_frozen"});
 }
 
 /// Only services are frozen: the word is none of a datacenter.
@@ -51,16 +35,12 @@ void take_service(Context& c) {
 const Argument this_node{flag, "this-node", "In a cluster: do this on this name server only."};
 const Argument while_frozen{flag, "while-frozen", "Do this although changes are frozen. The freeze stays."};
 
-Arguments scope() {
-    return {{positional, "what", "A datacenter, or a service. The first part of its name is enough."},
-            {positional, "where", "Behind a service: only in this datacenter."},
-            {option, "datacenter", "The datacenter."},
-            {option, "service", "Only this service."},
-            {option, "tag", "Only services with this tag."}};
-}
-
 Arguments scope_and(const Arguments& more) {
-    Arguments all = scope();
+    Arguments all{{positional, "what", "A datacenter, or a service. The first part of its name is enough."},
+                  {positional, "where", "Behind a service: only in this datacenter."},
+                  {option, "datacenter", "The datacenter."},
+                  {option, "service", "Only this service."},
+                  {option, "tag", "Only services with this tag."}};
     all.insert(all.end(), more.begin(), more.end());
     all.push_back(while_frozen);
     return all;
@@ -93,23 +73,17 @@ Command undrain() {
 }
 
 Command maintenance() {
-    Arguments arguments =
-        scope_and({{option, "reason", "Why you do this. Others read it in status and history."},
-                   {option, "for", "End by itself after this time, such as 30m (default 24h)."},
-                   {flag, "force", "Do this even if a service loses its last usable site."},
-                   this_node,
-                   {flag, "end", "End the maintenance that was begun with the same names."}});
+    Arguments arguments = said_of_one();
+    // The help shows --end before --while-frozen.
+    arguments.insert(arguments.end() - 1,
+                     {flag, "end", "End the maintenance that was begun with the same names."});
     return {"maintenance", "Send users elsewhere while you work on a site, and expect its alarms.",
             std::move(arguments),
             [](Context& c) { return c.flag("end") ? end(c, "end-maintenance") : set(c, "maintenance"); }};
 }
 
 Command force() {
-    Arguments arguments =
-        scope_and({{option, "reason", "Why you do this. Others read it in status and history."},
-                   {option, "for", "End by itself after this time, such as 30m (default 24h)."},
-                   {flag, "force", "Do this even if a service loses its last usable site."},
-                   this_node});
+    Arguments arguments = said_of_one();
     arguments.insert(arguments.begin(), {positional, "how", "up, down, or off.", true});
     return {"force", "Treat a site as healthy or as down, whatever its checks say.", std::move(arguments),
             force_or_not};

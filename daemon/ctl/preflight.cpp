@@ -25,9 +25,7 @@ int show_preflights(Context& c, const daemon::JsonValue& results) {
 int run_preflight(Context& c) {
     using namespace std::chrono_literals;
     if (const int failed = complete_service(c, "service")) return failed;
-    if (const int failed = show_result(
-            c, c.client.post("/v1/preflight", daemon::json_object({{"service", c.text("service")}}))))
-        return failed;
+    if (const int failed = post_command(c, "/v1/preflight", {"service"})) return failed;
     const auto until = std::chrono::steady_clock::now() + 15min;
     for (; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(300ms)) {
         daemon::JsonValue report;

@@ -9,17 +9,9 @@ namespace {
 int run_switch(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
     const std::string service = c.text("service"), to = c.text("to");
-    if (c.flag("abort"))
-        return show_result(
-            c, c.client.post("/v1/abort", daemon::json_object({{"service", service},
-                                                               {"force", c.flag("force")},
-                                                               {"while_frozen", c.flag("while-frozen")}})));
+    if (c.flag("abort")) return post_command(c, "/v1/abort", {"service"}, {"force", "while_frozen"});
     if (to.empty()) return complain(c, "Say where to move: --to DATACENTER");
-    const int result = show_result(
-        c, c.client.post("/v1/switch", daemon::json_object({{"service", service},
-                                                            {"to", to},
-                                                            {"dry_run", c.flag("dry-run")},
-                                                            {"while_frozen", c.flag("while-frozen")}})));
+    const int result = post_command(c, "/v1/switch", {"service", "to"}, {"dry_run", "while_frozen"});
     const bool begun = result == ok && !c.flag("dry-run");
     return begun && !c.flag("no-wait") ? follow_switch(c, service, to) : result;
 }
