@@ -20,10 +20,7 @@ Cell state_cell(const JsonValue& node, const std::string& self) {
 Cell configuration_cell(const JsonValue& node) {
     if (node.text("configuration") != "differs")
         return node.text("configuration") == "same" ? "same" : "unknown";
-    std::string sections;
-    for (const JsonValue& section : node.at("differing_sections").items())
-        sections += (sections.empty() ? "" : ", ") + section.text();
-    return {"differs: " + sections, Colour::warn};
+    return {"differs: " + items_of(node.at("differing_sections"), ", "), Colour::warn};
 }
 
 Cell etcd_cell(const JsonValue& node) {
@@ -65,9 +62,7 @@ void show_runners(Context& c, const JsonValue& cluster) {
                  ? Cell("no node automatically. " + as_sentence(entry.text("why")), Colour::warn)
                  : Cell(entry.text("node"))});
     }
-    if (rows.size() == 1) return;
-    c.terminal.line("");
-    c.terminal.table(rows);
+    c.terminal.further_table(rows);
 }
 
 int run_cluster(Context& c) {

@@ -61,6 +61,11 @@ int post_command(Context& c, const std::string& path, std::initializer_list<cons
 /// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.
 int read_report(Context& c, daemon::JsonValue& report);
 
+/// The items of a JSON list, with a separator between them.
+inline std::string items_of(const daemon::JsonValue& list, const char* separator) {
+    return separated(list.items(), separator, [](const daemon::JsonValue& item) { return item.text(); });
+}
+
 /// The service's part of the report; null: it has none.
 daemon::JsonValue find_service(const daemon::JsonValue& report, const std::string& said);
 

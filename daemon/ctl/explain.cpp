@@ -6,7 +6,6 @@
 #include "daemon/json/what_if_words.hpp"
 
 #include <chrono>
-#include <cmath>
 
 namespace fairway::ctl {
 
@@ -15,12 +14,6 @@ namespace {
 Colour colour(const std::string& verdict) {
     if (verdict == "chosen") return Colour::good;
     return verdict == "dropped" ? Colour::warn : Colour::none;
-}
-
-std::string spaced(const std::vector<daemon::JsonValue>& parts) {
-    std::string all;
-    for (const auto& p : parts) all += (all.empty() ? "" : " ") + p.text();
-    return all;
 }
 
 void show_explanation(Context& c, const daemon::JsonValue& e) {
@@ -34,9 +27,8 @@ void show_explanation(Context& c, const daemon::JsonValue& e) {
     c.terminal.line("");
     for (const auto& o : e.at("answer").items())
         c.terminal.line(
-            std::to_string(std::lround(100 * o.number("probability").value_or(0))) + " %  " +
-            o.text("datacenter") + "  " +
-            (o.text("cname").empty() ? spaced(o.at("addresses").items()) : "CNAME " + o.text("cname")) +
+            percentage(o.number("probability").value_or(0)) + "  " + o.text("datacenter") + "  " +
+            (o.text("cname").empty() ? items_of(o.at("addresses"), " ") : "CNAME " + o.text("cname")) +
             "  (TTL " + e.text("ttl") + " s)");
     const auto wire = e.at("wire");
     if (wire.text("rcode").empty()) return; // a configuration answers nobody

@@ -44,8 +44,6 @@ int read(Context& c, std::size_t limit, Found& found) {
     return ok;
 }
 
-std::string or_hyphen(const std::string& text) { return text.empty() ? "-" : text; }
-
 std::string arrow(const JsonValue& record) {
     const std::string from = record.text("from"), to = record.text("to");
     return from.empty() && to.empty() ? "" : or_hyphen(from) + " -> " + or_hyphen(to) + ": ";
@@ -128,17 +126,14 @@ void show(Context& c, const Found& found) {
     }
     if (c.text("limit").empty() && rows.size() > usual + 1) rows.erase(rows.begin() + 1, rows.end() - usual);
     if (!c.flag("evidence")) return c.terminal.table(rows);
-    for (auto e = found.entries.rbegin(); e != found.entries.rend(); ++e) {
-        c.terminal.line(e->text("at") + "  " + e->text("what") + "  " + or_hyphen(e->text("service")) + "  " +
-                            or_hyphen(e->text("datacenter")) + "  " + who(*e) + "  " + story(*e),
-                        colour(*e));
-        evidence(c, *e);
+    for (const JsonValue& e : entries) {
+        c.terminal.line(separated(row(e), "  ", &Cell::text), colour(e));
+        evidence(c, e);
     }
 }
 
 void document(const Context& c, const Found& found) {
-    std::string all;
-    for (const auto& e : found.entries) all += (all.empty() ? "" : ",\n") + e.pretty();
+    const std::string all = separated(found.entries, ",\n", &JsonValue::pretty);
     c.terminal.document("{\"entries\": [" + all + "],\n\"more\": " + (found.more ? "true" : "false") + "}");
 }
 

@@ -1,6 +1,7 @@
 // fairwayctl: the operator's hand on fairwayd. The command line, and nothing else.
 #include "config/load/idna.hpp"
 #include "config/load/node.hpp"
+#include "config/text.hpp"
 #include "daemon/base/version.hpp"
 #include "daemon/ctl/command.hpp"
 #include "daemon/json/value.hpp"
@@ -78,7 +79,7 @@ std::string problem(const CLI::App& app, const CLI::Error& e) {
 }
 
 std::string complaint(const CLI::App* app, const CLI::Error& e) {
-    return "fairwayctl: " + printable(problem(*app, e)) + "\nRun with --help for more information.\n";
+    return "fairwayctl: " + fairway::presentable(problem(*app, e)) + "\nRun with --help for more information.\n";
 }
 
 int run(const Command& command, const Said& said, const Way& way, bool json) {

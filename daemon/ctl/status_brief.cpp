@@ -77,13 +77,6 @@ void brief_services(Context& c, const JsonValue& report) {
         c.terminal.line("and " + std::to_string(all.size() - most_services) + " more services");
 }
 
-/// Is the incident about what was named, if anything was?
-bool touches(const Context& c, const JsonValue& incident) {
-    const auto services = incident.at("services").items();
-    return asked_for(c, "", incident.text("datacenter")) ||
-           std::ranges::any_of(services, [&](const JsonValue& s) { return asked_for(c, s.text(), ""); });
-}
-
 } // namespace
 
 void show_incidents(Context& c, const JsonValue& report) {

@@ -9,6 +9,8 @@ namespace fairway::ctl {
 bool asked_for(const Context& c, const std::string& service, const std::string& datacenter);
 /// Does the service, or one of its datacenters, have the name that was asked for?
 bool service_asked_for(const Context& c, const daemon::JsonValue& service);
+/// Is the incident or the member about what was named, if anything was?
+bool touches(const Context& c, const daemon::JsonValue& entry);
 
 std::string state_of(const daemon::JsonValue& service); ///< in a word or two
 Colour colour_of(const daemon::JsonValue& service);     ///< by its state and by its alarms

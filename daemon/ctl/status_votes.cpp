@@ -51,7 +51,7 @@ void show_votes(Context& c, const JsonValue& report, const JsonValue& cluster) {
                                                           : "undecided");
         rows.push_back(std::move(row));
     }
-    if (rows.size() > 1) c.terminal.line(""), c.terminal.table(rows);
+    c.terminal.further_table(rows);
     c.terminal.line("");
     c.terminal.line((rows.size() > 1 ? "All nodes reach the other " : "All nodes reach all ") +
                     std::to_string(others) + " targets.");

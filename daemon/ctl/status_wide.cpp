@@ -18,8 +18,6 @@ Colour of_verdict(const std::string& verdict) {
     return verdict == "unready" ? Colour::bad : Colour::warn;
 }
 
-std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
-
 std::string percent(const JsonValue& e) {
     return std::to_string(static_cast<int>(100 * e.number("share").value_or(0) + 0.5)) + " %";
 }
@@ -27,12 +25,6 @@ std::string percent(const JsonValue& e) {
 std::string lag(const JsonValue& e) {
     const auto ms = e.number("lag_ms");
     return ms ? std::to_string(static_cast<long>(*ms)) + " ms" : "-";
-}
-
-std::string joined(const std::vector<JsonValue>& parts) {
-    std::string all;
-    for (const auto& p : parts) all += (all.empty() ? "" : " ") + p.text();
-    return or_dash(all);
 }
 
 /// "shop.example.com, east: "; a datacenter that the alarm's own text begins with is not named again.
@@ -71,37 +63,26 @@ void services(Context& c, const JsonValue& report) {
         if (service_asked_for(c, s))
             rows.push_back({s.text("name"),
                             {state_of(s), colour_of(s)},
-                            or_dash(s.text("active")),
-                            or_dash(s.text("preferred")),
+                            or_hyphen(s.text("active")),
+                            or_hyphen(s.text("preferred")),
                             s.text("ttl"),
-                            or_dash(lasting(s, report.text("at"))),
+                            or_hyphen(lasting(s, report.text("at"))),
                             s.text("reason")});
     c.terminal.table(rows);
 }
 
-std::string use(const JsonValue& d) {
-    const auto value = d.number("use");
-    return value ? std::to_string(std::lround(100 * *value)) + " %" : "-";
-}
-
-Colour of_use(const JsonValue& d) {
-    const double value = d.number("use").value_or(0);
-    return value > 1 ? Colour::bad : value > 0.8 ? Colour::warn : Colour::none;
+Cell use_cell(const JsonValue& d) {
+    const auto use = d.number("use");
+    return {percentage(use), use > 1.0 ? Colour::bad : use > 0.8 ? Colour::warn : Colour::none};
 }
 
 void datacenters(Context& c, const JsonValue& report) {
     Rows rows{{"DATACENTER", "SERVICES", "SHARES", "LOAD", "CAPACITY", "USE"}};
     for (const auto& d : report.at("datacenters").items())
         if (asked_for(c, "", d.text("name")))
-            rows.push_back({d.text("name"),
-                            d.text("answers"),
-                            short_number(d.number("services")),
-                            short_number(d.number("load")),
-                            short_number(d.number("capacity")),
-                            {use(d), of_use(d)}});
-    if (rows.size() == 1) return;
-    c.terminal.line("");
-    c.terminal.table(rows);
+            rows.push_back({d.text("name"), d.text("answers"), short_number(d.number("services")),
+                            short_number(d.number("load")), short_number(d.number("capacity")), use_cell(d)});
+    c.terminal.further_table(rows);
 }
 
 void endpoints(Context& c, const JsonValue& report) {
@@ -114,16 +95,14 @@ void endpoints(Context& c, const JsonValue& report) {
                                 e.text("datacenter"),
                                 {e.text("application"), of_verdict(e.text("application"))},
                                 {e.text("stateful"), of_verdict(e.text("stateful"))},
-                                or_dash(e.text("role")),
+                                or_hyphen(e.text("role")),
                                 lag(e),
                                 percent(e) + (e.number("limit").value_or(1) < 1 ? " limited" : ""),
-                                {use(e), of_use(e)},
-                                joined(e.at("addresses").items()) +
+                                use_cell(e),
+                                or_hyphen(items_of(e.at("addresses"), " ")) +
                                     (e.text("source").empty() ? "" : " (" + e.text("source") + ")"),
                                 e.text("reason")});
-    if (rows.size() == 1) return;
-    c.terminal.line("");
-    c.terminal.table(rows);
+    c.terminal.further_table(rows);
 }
 
 std::string since_last(const JsonValue& m, const JsonValue& report) {
@@ -148,22 +127,17 @@ void members(Context& c, const JsonValue& report, bool all) {
     for (const auto& m : report.at("members").items()) {
         const bool well =
             m.text("verdict") == "ready" && m.text("requirements") != "unready" && !m.flag("held");
-        const auto whose = m.at("services").items();
-        const bool asked = asked_for(c, "", m.text("datacenter")) ||
-                           std::ranges::any_of(whose, [&](auto& s) { return asked_for(c, s.text(), ""); });
-        if ((well && !all) || !asked) continue;
+        if ((well && !all) || !touches(c, m)) continue;
         const std::string verdict = m.flag("held") ? "held" : m.text("verdict");
         rows.push_back({m.text("target"),
                         m.text("check"),
-                        some_of(whose),
+                        some_of(m.at("services").items()),
                         m.text("datacenter"),
                         {verdict, of_verdict(verdict)},
                         between(m.text("since"), report.text("at")),
                         since_last(m, report)});
     }
-    if (rows.size() == 1) return;
-    c.terminal.line("");
-    c.terminal.table(rows);
+    c.terminal.further_table(rows);
 }
 
 void switches(Context& c, const JsonValue& report) {
@@ -171,7 +145,7 @@ void switches(Context& c, const JsonValue& report) {
         const auto w = s.at("switch");
         if (w.is_null() || !service_asked_for(c, s)) continue;
         c.terminal.line("");
-        c.terminal.line("switch " + w.text("id") + ": " + or_dash(w.text("from")) + " -> " + w.text("to") +
+        c.terminal.line("switch " + w.text("id") + ": " + or_hyphen(w.text("from")) + " -> " + w.text("to") +
                             ", " + w.text("step") + " for " +
                             between(w.text("step_since"), report.text("at")) + ". " +
                             as_sentence(w.text("reason")),
@@ -216,14 +190,12 @@ void overrides(Context& c, const JsonValue& report) {
     for (const auto& o : report.at("overrides").items())
         if (concerns(c, o, report))
             rows.push_back({{o.text("kind") + (o.flag("this_node") ? " (this node)" : ""), Colour::warn},
-                            or_dash(o.text("tag").empty() ? o.text("service") : "tag " + o.text("tag")),
-                            or_dash(o.text("datacenter")),
+                            or_hyphen(o.text("tag").empty() ? o.text("service") : "tag " + o.text("tag")),
+                            or_hyphen(o.text("datacenter")),
                             o.text("operator"),
                             between(report.text("at"), o.text("expires")),
                             o.text("reason")});
-    if (rows.size() == 1) return;
-    c.terminal.line("");
-    c.terminal.table(rows);
+    c.terminal.further_table(rows);
 }
 
 }
@@ -240,6 +212,12 @@ bool service_asked_for(const Context& c, const JsonValue& service) {
     return asked_for(c, service.text("name"), "") || std::ranges::any_of(endpoints, [&](const JsonValue& e) {
                return asked_for(c, "", e.text("datacenter"));
            });
+}
+
+bool touches(const Context& c, const JsonValue& entry) {
+    const auto whose = entry.at("services").items();
+    return asked_for(c, "", entry.text("datacenter")) ||
+           std::ranges::any_of(whose, [&](const JsonValue& s) { return asked_for(c, s.text(), ""); });
 }
 
 void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen) {

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -34,19 +35,17 @@ std::vector<std::size_t> widths(const std::vector<std::vector<Cell>>& rows) {
     std::vector<std::size_t> w;
     for (const auto& row : rows) {
         w.resize(std::max(w.size(), row.size()));
-        for (std::size_t i = 0; i < row.size(); ++i) w[i] = std::max(w[i], printable(row[i].text).size());
+        for (std::size_t i = 0; i < row.size(); ++i) w[i] = std::max(w[i], presentable(row[i].text).size());
     }
     return w;
 }
 
 }
 
-std::string printable(const std::string& text) { return presentable(text); }
-
 Terminal::Terminal() : terminal_(isatty(STDOUT_FILENO)), colours_(terminal_ && !std::getenv("NO_COLOR")) {}
 
 std::string Terminal::painted(const std::string& text, Colour colour) const {
-    const std::string plain = printable(text);
+    const std::string plain = presentable(text);
     return colours_ && colour != Colour::none ? code(colour) + plain + "\033[0m" : plain;
 }
 
@@ -66,7 +65,7 @@ void Terminal::line(const std::string& text, Colour colour) const {
 void Terminal::paragraph(const std::string& text, const std::string& indent, Colour colour) const {
     constexpr std::size_t width = 80;
     std::string row = indent;
-    const std::string words = printable(text);
+    const std::string words = presentable(text);
     for (std::size_t at = 0; at < words.size();) {
         const std::size_t end = std::min(words.find(' ', at), words.size());
         const std::string word = words.substr(at, end - at);
@@ -98,11 +97,17 @@ void Terminal::table(const std::vector<std::vector<Cell>>& rows) const {
         std::string line;
         for (std::size_t i = 0; i < row.size(); ++i) {
             line += painted(row[i].text, &row == &rows.front() ? Colour::dim : row[i].colour);
-            if (i + 1 < row.size()) line += std::string(width[i] - printable(row[i].text).size() + 2, ' ');
+            if (i + 1 < row.size()) line += std::string(width[i] - presentable(row[i].text).size() + 2, ' ');
         }
         line.erase(line.find_last_not_of(' ') + 1); // behind the last cell that says something
         std::cout << line << '\n';
     }
+}
+
+void Terminal::further_table(const std::vector<std::vector<Cell>>& rows) const {
+    if (rows.size() == 1) return;
+    line("");
+    table(rows);
 }
 
 void Terminal::error(const std::string& text) {
@@ -113,7 +118,11 @@ void Terminal::error(const std::string& text) {
 void Terminal::progress(const std::string& text) const {
     if (isatty(STDERR_FILENO)) note(text);
 }
-void Terminal::note(const std::string& text) const { std::cerr << printable(text) << '\n'; }
+void Terminal::note(const std::string& text) const { std::cerr << presentable(text) << '\n'; }
+
+std::string percentage(std::optional<double> part) {
+    return part ? std::to_string(std::lround(100 * *part)) + " %" : "-";
+}
 
 std::string short_number(std::optional<double> value) {
     if (!value) return "-";

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <ctime>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,8 @@ struct Cell {
     Cell(const char* t, Colour c = Colour::none) : text(t), colour(c) {}
 };
 
+/// Prints text without control characters, each a '?': what targets, hooks and other operators said must not
+/// command the terminal, nor look like a line of ours.
 class Terminal {
   public:
     Terminal();                             ///< looks at stdout and the environment
@@ -25,6 +28,8 @@ class Terminal {
     void line(const std::string& text, Colour colour = Colour::none) const;
     void begin_page() const; ///< a fresh screen on a terminal, an empty line in a pipe
     void table(const std::vector<std::vector<Cell>>& rows) const; ///< the first row is its head
+    /// Prints an empty line and the table, or nothing if the table has only its head.
+    void further_table(const std::vector<std::vector<Cell>>& rows) const;
     void paragraph(const std::string& text, const std::string& indent = "",
                    Colour colour = Colour::none) const; ///< in lines of 80
     bool converses() const;                             ///< a person is there who can be asked
@@ -41,9 +46,18 @@ class Terminal {
     std::string first_error_;
 };
 
-/// Without control characters, each a '?': what targets, hooks and other operators said must not command the
-/// terminal, nor look like a line of ours.
-std::string printable(const std::string& text);
+/// The texts that `text_of` gives for the parts, with a separator between them.
+template<class Parts, class TextOf = std::identity>
+std::string separated(const Parts& parts, const char* separator, TextOf text_of = {}) {
+    std::string all;
+    for (const auto& part : parts) all += (all.empty() ? "" : separator) + std::invoke(text_of, part);
+    return all;
+}
+
+inline std::string or_hyphen(const std::string& text) { return text.empty() ? "-" : text; }
+
+/// "40 %" of 0.4; "-" without a value.
+std::string percentage(std::optional<double> part);
 
 /// 950, 0.5 or 1.2e+07: at most six digits; "-" without a value.
 std::string short_number(std::optional<double> value);

@@ -5,7 +5,6 @@
 #include "daemon/ctl/command.hpp"
 
 #include <chrono>
-#include <cmath>
 
 namespace fairway::ctl {
 
@@ -13,15 +12,13 @@ namespace {
 
 using daemon::JsonValue;
 
-std::string percent(double part) { return std::to_string(std::lround(100 * part)) + " %"; }
-
 std::string shares(const JsonValue& list) {
     std::string text;
     const auto all = list.items();
     for (const auto& s : all)
         text += (text.empty() ? "" : ", ") + s.text("datacenter") +
-                (all.size() > 1 ? " " + percent(s.number("share").value_or(0)) : "");
-    return text.empty() ? "-" : text;
+                (all.size() > 1 ? " " + percentage(s.number("share").value_or(0)) : "");
+    return or_hyphen(text);
 }
 
 Colour of_fate(const std::string& fate) {
@@ -51,7 +48,7 @@ void show_outcome(Context& c, const JsonValue& answer) {
                          short_number(s.number("load_before")),
                          short_number(s.number("load_after")),
                          short_number(s.number("capacity")),
-                         {use ? percent(*use) : "-", colour}});
+                         {percentage(use), colour}});
     }
     c.terminal.table(sites);
     for (const auto& w : answer.at("warnings").items()) c.terminal.line("WARNING " + w.text(), Colour::bad);

@@ -1,4 +1,5 @@
 // What fairwayctl makes of the daemon's answers: the end of a switch, and what may reach a terminal.
+#include "config/text.hpp"
 #include "daemon/base/sockets.hpp"
 #include "daemon/ctl/command.hpp"
 #include "daemon/http/server.hpp"
@@ -100,10 +101,10 @@ TEST_CASE("a switch that waits for a person is waiting, with what failed and wha
 }
 
 TEST_CASE("nothing that others said commands the terminal or forges a line") {
-    CHECK(printable("plain, and UTF-8: Z\xc3\xbcrich") == "plain, and UTF-8: Z\xc3\xbcrich");
-    CHECK(printable("x\033[31mred\nALARM\t\x7f\r") == "x?[31mred?ALARM???");
-    CHECK(printable("\xc2\x9b"
-                    "31m\xc2\xa7") == "?31m\xc2\xa7");
+    CHECK(presentable("plain, and UTF-8: Z\xc3\xbcrich") == "plain, and UTF-8: Z\xc3\xbcrich");
+    CHECK(presentable("x\033[31mred\nALARM\t\x7f\r") == "x?[31mred?ALARM???");
+    CHECK(presentable("\xc2\x9b"
+                      "31m\xc2\xa7") == "?31m\xc2\xa7");
     Captured out(std::cout), err(std::cerr);
     Terminal t;
     t.line("a\033b");
