@@ -20,10 +20,8 @@ int approve(Context& c, const std::string& id, bool dry_run) {
 
 /// The id of the switch of this service that waits; empty: there is none.
 std::string waiting_switch(const daemon::JsonValue& report, const std::string& service) {
-    for (const auto& s : report.at("services").items())
-        if (s.text("name") == service && s.at("switch").text("step") == "awaiting approval")
-            return s.at("switch").text("id");
-    return {};
+    const auto running = find_service(report, service).at("switch");
+    return running.text("step") == "awaiting approval" ? running.text("id") : "";
 }
 
 /// Nobody approves a loss that was not named first. The id that was shown is approved: the daemon refuses it

@@ -9,8 +9,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 Cell state_cell(const JsonValue& node, const std::string& self) {
     if (node.text("name") == self) return "this node";
     if (node.flag("stopped")) return {"stopped", Colour::warn};

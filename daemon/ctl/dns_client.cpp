@@ -19,19 +19,13 @@ constexpr std::uint16_t payload = 1232; // what fits in every path, as our own s
 template<auto end> struct End {
     template<class T> void operator()(T* p) const { end(p); }
 };
-void end_packet(ldns_pkt* p) { ldns_pkt_free(p); }
-void end_name(ldns_rdf* p) { ldns_rdf_deep_free(p); }
-void end_resolver(ldns_resolver* p) { ldns_resolver_deep_free(p); }
 void end_text(char* p) { std::free(p); }
-void end_rr(ldns_rr* p) { ldns_rr_free(p); }
-void end_rrs(ldns_rr_list* p) { ldns_rr_list_deep_free(p); }
-void end_found(ldns_rr_list* p) { ldns_rr_list_free(p); }
-using Rr = std::unique_ptr<ldns_rr, End<end_rr>>;
-using Rrs = std::unique_ptr<ldns_rr_list, End<end_rrs>>;          // with the records in it
-using RecordList = std::unique_ptr<ldns_rr_list, End<end_found>>; // without them
-using Packet = std::unique_ptr<ldns_pkt, End<end_packet>>;
-using Rdf = std::unique_ptr<ldns_rdf, End<end_name>>;
-using Resolver = std::unique_ptr<ldns_resolver, End<end_resolver>>;
+using Rr = std::unique_ptr<ldns_rr, End<ldns_rr_free>>;
+using Rrs = std::unique_ptr<ldns_rr_list, End<ldns_rr_list_deep_free>>;   // with the records in it
+using RecordList = std::unique_ptr<ldns_rr_list, End<ldns_rr_list_free>>; // without them
+using Packet = std::unique_ptr<ldns_pkt, End<ldns_pkt_free>>;
+using Rdf = std::unique_ptr<ldns_rdf, End<ldns_rdf_deep_free>>;
+using Resolver = std::unique_ptr<ldns_resolver, End<ldns_resolver_deep_free>>;
 using Text = std::unique_ptr<char, End<end_text>>;
 
 std::string text(char* made) {

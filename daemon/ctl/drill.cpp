@@ -7,8 +7,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 std::string after(const JsonValue& d, const char* key) {
     const auto ms = d.number(key);
     return ms ? "after " + std::to_string(std::lround(*ms)) + " ms" : "not yet";

@@ -11,8 +11,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 constexpr int usual = 50;       // fits a scrolled terminal
 constexpr int page = 1000;      // what the daemon gives at once at most
 constexpr int most = 1'000'000; // more than the journal holds

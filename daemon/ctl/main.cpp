@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <list>
 #include <span>
 #include <string_view>
 
@@ -129,13 +128,11 @@ int main(int argc, char** argv) {
     app.failure_message(complaint);
     app.require_subcommand(1);
     app.fallthrough();
-    std::list<Said> said; // stable addresses
-    std::map<CLI::App*, std::pair<const Command*, const Said*>> known;
+    std::map<CLI::App*, std::pair<const Command*, Said>> known; // stable addresses
     for (const auto& command : commands()) {
         CLI::App* sub = app.add_subcommand(command.name, command.help);
-        Said& words = said.emplace_back();
-        for (const auto& a : command.arguments) add_argument(*sub, a, words);
-        known[sub] = {&command, &words};
+        known[sub].first = &command;
+        for (const auto& a : command.arguments) add_argument(*sub, a, known[sub].second);
     }
     try {
         app.parse(argc, argv);
@@ -146,5 +143,5 @@ int main(int argc, char** argv) {
         return code == 0 ? ok : bad_input;
     }
     const auto& [command, words] = known.at(app.get_subcommands().front());
-    return run(*command, *words, way, json);
+    return run(*command, words, way, json);
 }

@@ -11,7 +11,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
 using namespace std::chrono_literals;
 
 void print(Context& c, const JsonValue& report, const std::string& text) {

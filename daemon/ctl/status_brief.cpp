@@ -9,8 +9,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 constexpr std::size_t widest_name = 34;    // with state, answer and time it makes 80 columns
 constexpr std::size_t most_services = 100; // the incidents above them have to stay on the screen
 constexpr std::size_t most_incidents = 15;

@@ -5,8 +5,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 std::string node_state(const JsonValue& n, const std::string& self) {
     if (n.text("name") == self) return "this node";
     return n.flag("heard") ? "heard" : "not heard: " + n.text("why");

@@ -10,7 +10,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
 using Rows = std::vector<std::vector<Cell>>;
 
 Colour of_verdict(const std::string& verdict) {

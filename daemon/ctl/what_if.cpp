@@ -10,8 +10,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 std::string shares(const JsonValue& list) {
     std::string text;
     const auto all = list.items();

@@ -5,8 +5,6 @@ namespace fairway::ctl {
 
 namespace {
 
-using daemon::JsonValue;
-
 int zones(Context& c) {
     const Answer answer = c.client.get("/v1/zone");
     if (!answer.ok()) return complain(c, answer);
