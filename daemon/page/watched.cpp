@@ -12,9 +12,9 @@ void collect(const std::optional<Expression>& e, std::set<CheckIndex>& checks) {
     for (const auto& operand : e->operands) collect(operand, checks);
 }
 
-std::string host_of(const Target& t) {
-    if (const auto* address = std::get_if<IpAddress>(&t.host)) return address->to_string();
-    return std::get<std::string>(t.host);
+std::string host_of(const std::variant<IpAddress, std::string>& host) {
+    if (const auto* address = std::get_if<IpAddress>(&host)) return address->to_string();
+    return std::get<std::string>(host);
 }
 
 /// What a check looks at for an endpoint: its own targets, else the answered addresses (L6).
@@ -22,7 +22,7 @@ std::vector<std::string> hosts(const Model& model, const Endpoint& e, CheckIndex
     std::vector<std::string> all;
     if (std::holds_alternative<PushCheck>(model.checks[check]->kind)) return {}; // a site speaks for itself
     if (const auto named = e.targets.find(check); named != e.targets.end())
-        for (const auto& t : named->second) all.push_back(host_of(t));
+        for (const auto& t : named->second) all.push_back(host_of(t.host));
     else
         for (const auto& a : e.addresses) all.push_back(a.to_string());
     return all;
@@ -38,10 +38,8 @@ struct Looked {
     bool is(const ProbeSpec& p) const {
         if (p.check != check || p.datacenter != datacenter) return false;
         const auto asked = asked_of(check->kind, name);
-        const auto* address = std::get_if<IpAddress>(&p.target);
-        const std::string host = address ? address->to_string() : std::get<std::string>(p.target);
         return p.host == asked.host && p.sni == asked.sni &&
-               (hosts.empty() || std::ranges::count(hosts, host) > 0);
+               (hosts.empty() || std::ranges::count(hosts, host_of(p.target)) > 0);
     }
 };
 
