@@ -4,7 +4,6 @@
 #include "daemon/ctl/status_views.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace fairway::ctl {
 
