@@ -47,8 +47,8 @@ class Terminal {
 };
 
 /// The texts that `text_of` gives for the parts, with a separator between them.
-template<class Parts, class TextOf = std::identity>
-std::string separated(const Parts& parts, const char* separator, TextOf text_of = {}) {
+template<class Parts, class TextOf>
+std::string separated(const Parts& parts, const char* separator, TextOf text_of) {
     std::string all;
     for (const auto& part : parts) all += (all.empty() ? "" : separator) + std::invoke(text_of, part);
     return all;
