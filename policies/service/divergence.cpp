@@ -20,20 +20,17 @@ struct Store {
 
 Store store_of(const ServiceContext& c, EndpointIndex e) {
     Store s;
-    for (const BoundCheck& b : c.bound[e].stateful)
-        for (MemberSlot slot : b.members) {
-            const MemberState& m = c.members[slot];
-            const Facts& facts = m.health.last.facts;
-            const bool writable = m.health.verdict() == Readiness::ready && facts.role != Role::standby &&
-                                  facts.read_only != true;
-            const bool late = m.advanced && c.now.mono - *m.advanced > writes_count_for(m.spec.check->timing);
-            if (writable && m.advanced && !late)
-                s.written = std::max(s.written.value_or(Instant{}), *m.advanced);
-            if (writable && m.unlinked) s.cut = std::min(s.cut.value_or(Instant::max()), *m.unlinked);
-            const Run& keeps_up = m.health.keeps_up;
-            if (m.health.verdict() == Readiness::ready && m.health.kept_up() == Readiness::unready)
-                s.cut = std::min(s.cut.value_or(Instant::max()), keeps_up.since);
-        }
+    c.each_stateful(e, [&](const MemberState& m) {
+        const Facts& facts = m.health.last.facts;
+        const bool writable =
+            m.health.verdict() == Readiness::ready && facts.role != Role::standby && facts.read_only != true;
+        const bool late = m.advanced && c.now.mono - *m.advanced > writes_count_for(m.spec.check->timing);
+        if (writable && m.advanced && !late) s.written = std::max(s.written.value_or(Instant{}), *m.advanced);
+        if (writable && m.unlinked) s.cut = std::min(s.cut.value_or(Instant::max()), *m.unlinked);
+        const Run& keeps_up = m.health.keeps_up;
+        if (m.health.verdict() == Readiness::ready && m.health.kept_up() == Readiness::unready)
+            s.cut = std::min(s.cut.value_or(Instant::max()), keeps_up.since);
+    });
     return s;
 }
 

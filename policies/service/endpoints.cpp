@@ -195,13 +195,10 @@ void force_up(Turn& t, EndpointState& state) {
 /// Begin of the unbroken run of passes of all that holds the endpoint up now.
 Instant calm_begin(const ServiceContext& c, EndpointIndex e) {
     Instant begin{};
-    for (auto* tier : {&c.bound[e].application, &c.bound[e].stateful})
-        for (const BoundCheck& b : *tier)
-            for (MemberSlot slot : b.members) {
-                const MemberHealth& h = c.members[slot].health;
-                if (h.ready() == Readiness::ready)
-                    begin = std::max({begin, h.works.begin, h.meets.since, h.keeps_up.since});
-            }
+    c.each_member(e, [&](const MemberState& m) {
+        const MemberHealth& h = m.health;
+        if (h.ready() == Readiness::ready) begin = std::max({begin, h.works.begin, h.meets.since, h.keeps_up.since});
+    });
     return begin;
 }
 
@@ -347,9 +344,7 @@ std::string tier_reason(const ServiceState& s, const ServiceContext& c, Endpoint
 
 Instant passing_since(const ServiceContext& c, EndpointIndex e) {
     Instant begin{};
-    for (auto* tier : {&c.bound[e].application, &c.bound[e].stateful})
-        for (const BoundCheck& b : *tier)
-            for (MemberSlot slot : b.members) begin = std::max(begin, c.members[slot].health.works.begin);
+    c.each_member(e, [&](const MemberState& m) { begin = std::max(begin, m.health.works.begin); });
     return begin;
 }
 

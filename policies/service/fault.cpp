@@ -13,12 +13,10 @@ std::optional<Duration> lag_behind(const ServiceContext& c, EndpointIndex lost, 
     const bool eventual = c.service.consistency == Service::Consistency::eventual;
     std::optional<Duration> result;
     for (EndpointIndex e = 0; e < c.bound.size(); ++e)
-        for (const BoundCheck& b : c.bound[e].stateful)
-            for (MemberSlot slot : b.members) {
-                const auto lag = e == lost ? std::nullopt : c.members[slot].lags.at(fault);
-                if (lag)
-                    result = !result ? *lag : eventual ? std::max(*result, *lag) : std::min(*result, *lag);
-            }
+        c.each_stateful(e, [&](const MemberState& m) {
+            const auto lag = e == lost ? std::nullopt : m.lags.at(fault);
+            if (lag) result = !result ? *lag : eventual ? std::max(*result, *lag) : std::min(*result, *lag);
+        });
     return result;
 }
 

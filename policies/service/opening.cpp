@@ -213,11 +213,9 @@ AnswerPlan followers_plan(const Turn& t) {
     if (told && !t.s.endpoints[*told].excluded) return only(list[*told]);
     const auto rank = [&](EndpointIndex e) {
         std::optional<Role> said;
-        for (const BoundCheck& b : t.c.bound[e].stateful)
-            for (const MemberSlot slot : b.members)
-                if (const auto& role = t.c.members[slot].health.last.facts.role;
-                    role && said != Role::primary)
-                    said = role;
+        t.c.each_stateful(e, [&](const MemberState& m) {
+            if (const auto& role = m.health.last.facts.role; role && said != Role::primary) said = role;
+        });
         if (said == Role::primary) return 0;
         if (was_answered(t, e)) return 1;
         return said ? 3 : 2;

@@ -33,9 +33,8 @@ bool refuses(const ServiceContext& c, EndpointIndex e) {
 /// Since when all of the site has been silent.
 Instant silent_since(const ServiceContext& c, EndpointIndex e) {
     Instant since{};
-    c.any_member(e, [&](const MemberState& m) {
+    c.each_member(e, [&](const MemberState& m) {
         if (looked_at(m)) since = std::max(since, m.health.unanswered_since);
-        return false;
     });
     return since;
 }

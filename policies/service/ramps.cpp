@@ -10,13 +10,9 @@ namespace {
 
 /// Something it rests on is not as well as it could be: a look failed or was degraded.
 bool unwell(const ServiceContext& c, EndpointIndex e) {
-    for (auto* tier : {&c.bound[e].application, &c.bound[e].stateful})
-        for (const BoundCheck& b : *tier)
-            for (MemberSlot slot : b.members) {
-                const MemberHealth& h = c.members[slot].health;
-                if (h.failing() || h.last.outcome == Outcome::degraded) return true;
-            }
-    return false;
+    return c.any_member(e, [](const MemberState& m) {
+        return m.health.failing() || m.health.last.outcome == Outcome::degraded;
+    });
 }
 
 void climb(Turn& t, EndpointIndex e) {

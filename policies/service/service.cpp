@@ -29,15 +29,12 @@ namespace {
 
 bool pending(const Turn& t) {
     if (t.c.doubt || t.s.running || t.s.no_primary || !t.s.primaries.empty()) return true;
-    for (const auto& e : t.c.bound)
-        for (auto* tier : {&e.application, &e.stateful})
-            for (const BoundCheck& b : *tier)
-                for (MemberSlot slot : b.members) {
-                    const Run& run = t.c.members[slot].health.works;
-                    bool leaving = run.fails > 0 && run.verdict != Readiness::unready;
-                    bool returning = run.passes > 0 && run.verdict == Readiness::unready;
-                    if (leaving || returning) return true;
-                }
+    const auto changes = [](const MemberState& m) {
+        const Run& run = m.health.works;
+        return run.verdict == Readiness::unready ? run.passes > 0 : run.fails > 0;
+    };
+    for (EndpointIndex e = 0; e < t.c.bound.size(); ++e)
+        if (t.c.any_member(e, changes)) return true;
     return std::ranges::any_of(t.s.endpoints, [](auto& e) { return e.braked || e.ramp_step; });
 }
 

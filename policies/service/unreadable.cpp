@@ -11,13 +11,11 @@ namespace fairway::policies {
 
 const MemberState* unreadable_member(const ServiceContext& c, EndpointIndex e) {
     const MemberState* first = nullptr;
-    for (const BoundCheck& b : c.bound[e].stateful)
-        for (MemberSlot slot : b.members) {
-            const MemberState& m = c.members[slot];
-            const auto& since = m.health.claim.unreadable;
-            const bool mute = m.health.last.about_us() || hides_role(m.health.last, m.spec.check->kind);
-            if (since && mute && (!first || *since < *first->health.claim.unreadable)) first = &m;
-        }
+    c.each_stateful(e, [&](const MemberState& m) {
+        const auto& since = m.health.claim.unreadable;
+        const bool mute = m.health.last.about_us() || hides_role(m.health.last, m.spec.check->kind);
+        if (since && mute && (!first || *since < *first->health.claim.unreadable)) first = &m;
+    });
     return first;
 }
 
