@@ -109,22 +109,18 @@ const MemberState* excused_member(const ServiceContext& c, EndpointIndex e) {
 /// Null: none does, or there is a conclusive failure as well.
 const MemberState* only_inconclusive(const ServiceContext& c, EndpointIndex e) {
     const MemberState* found = nullptr;
-    const auto is_conclusive = [&](const ServiceContext& its, EndpointIndex there) {
-        if (application_fails(its, there)) return true;
-        if (its.service.follows_primary()) return false; // its database does not decide where the group is
+    bool conclusive = false;
+    each_in_group(c, e, [&](const ServiceContext& its, EndpointIndex there) {
+        conclusive = conclusive || application_fails(its, there);
+        if (conclusive) return;
+        if (its.service.follows_primary()) return; // its database does not decide where the group is
         const MemberState* excused = excused_member(its, there);
         if (excused) found = excused;
         const Assessment a = assess(its.service, its.service.endpoints[there], its.bound[there], its.members,
                                     Measure::verdict);
-        return !excused && a.stateful == Readiness::unready;
-    };
-    if (!c.service.group || !c.binding) return is_conclusive(c, e) ? nullptr : found;
-    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
-        const ServiceContext its = context_of(c, other);
-        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
-        if (there && is_conclusive(its, *there)) return nullptr;
-    }
-    return found;
+        conclusive = !excused && a.stateful == Readiness::unready;
+    });
+    return conclusive ? nullptr : found;
 }
 
 /// Every service that uses this database is down in the site: nobody is served there any more. One that has
@@ -256,19 +252,14 @@ std::string never_passed(const ServiceContext& c, std::span<const BoundCheck> ch
 /// The same of the applications that fail in a site: the service's own, and those that it moves with.
 std::string applications_never_passed(const ServiceContext& c, EndpointIndex e) {
     std::string why;
-    const auto ask = [&](const ServiceContext& its, EndpointIndex there) {
-        if (!application_fails(its, there)) return true;
+    bool has_worked = false;
+    each_in_group(c, e, [&](const ServiceContext& its, EndpointIndex there) {
+        if (!application_fails(its, there)) return;
         const std::string its_why = never_passed(its, its.bound[there].application);
         if (why.empty()) why = its_why;
-        return !its_why.empty();
-    };
-    if (!c.service.group || !c.binding) return ask(c, e) ? why : "";
-    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
-        const ServiceContext its = context_of(c, other);
-        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
-        if (there && !ask(its, *there)) return {};
-    }
-    return why;
+        has_worked |= its_why.empty();
+    });
+    return has_worked ? "" : why;
 }
 
 /// Why a failure in a site may be one of the configuration; empty: what fails there has worked.

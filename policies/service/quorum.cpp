@@ -43,14 +43,11 @@ std::string lacks_votes(const ServiceContext& c, const MemberState& m, std::stri
 }
 
 template<class F> void each_voted_target(const ServiceContext& c, EndpointIndex e, F f) {
-    const auto if_voted = [&](const MemberState& m) {
-        if (!is_told(*m.spec.check)) f(m);
-    };
-    if (!c.service.group || !c.binding) return c.each_member(e, if_voted);
-    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
-        const ServiceContext its = context_of(c, other);
-        if (const auto there = its.endpoint_in(c.datacenter(e))) its.each_member(*there, if_voted);
-    }
+    each_in_group(c, e, [&](const ServiceContext& its, EndpointIndex there) {
+        its.each_member(there, [&](const MemberState& m) {
+            if (!is_told(*m.spec.check)) f(m);
+        });
+    });
 }
 
 } // namespace

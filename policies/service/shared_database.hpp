@@ -8,6 +8,15 @@ namespace fairway::policies {
 /// The same moment, as another service sees it.
 ServiceContext context_of(const ServiceContext& c, ServiceIndex other);
 
+/// Calls `f` for the service, or for each service of its group, with its endpoint in the datacenter of `e`.
+template<class F> void each_in_group(const ServiceContext& c, EndpointIndex e, F f) {
+    if (!c.service.group || !c.binding) return f(c, e);
+    for (const ServiceIndex other : c.model.groups[*c.service.group].services) {
+        const ServiceContext its = context_of(c, other);
+        if (const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter)) f(its, *there);
+    }
+}
+
 /// Whether `other` is one of sharing_database().
 bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
 
