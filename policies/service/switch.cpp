@@ -103,13 +103,20 @@ class Stage {
         if (!better) return;
         const std::string from = std::exchange(running.to, c_.datacenter(*better));
         if (c_.service.hooks.contains(Hook::Step::prepare)) running.step = SwitchStep::prepare;
-        running.step_since = c_.now.wall;
+        begin_step("the database in " + running.to + " has more than the one in " + from +
+                   ", and is promoted instead");
+    }
+
+    void begin_step(const std::string& why) {
+        d_.running->step_since = c_.now.wall;
         d_.durable = true;
-        d_.notes
-            .say(c_, Change::switch_step, Severity::warning,
-                 "the database in " + running.to + " has more than the one in " + from +
-                     ", and is promoted instead")
-            .subject = running.id;
+        d_.notes.say(c_, Change::switch_step, Severity::warning, why).subject = d_.running->id;
+    }
+
+    void stop_waiting(const std::string& why) {
+        d_.running->failure.clear();
+        d_.running->step = d_.running->resume;
+        begin_step(why);
     }
 
     void end_waiting(const std::string& why) {
@@ -156,15 +163,8 @@ class Stage {
     /// A hook did not begin because nobody could say that it was the only one.
     void go_on_with_records() {
         if (!waits() || !d_.running->by_records || !c_.votes || !c_.votes->records_answer) return;
-        Switch& running = *d_.running;
-        running.by_records = false;
-        running.failure.clear();
-        running.step = running.resume;
-        running.step_since = c_.now.wall;
-        d_.durable = true;
-        d_.notes
-            .say(c_, Change::switch_step, Severity::warning, "the shared records answer again: it goes on")
-            .subject = running.id;
+        d_.running->by_records = false;
+        stop_waiting("the shared records answer again: it goes on");
     }
 
     /// One that only waits for an approval ends when another service's switch moves the database.
@@ -194,14 +194,7 @@ class Stage {
         await(all);
         if (std::ranges::count(all, Blocker::Id::old_primary, &Blocker::id) > 0) return;
         running.by_primary = false;
-        running.failure.clear();
-        running.step = running.resume;
-        running.step_since = c_.now.wall;
-        d_.durable = true;
-        d_.notes
-            .say(c_, Change::switch_step, Severity::warning,
-                 "the database in " + running.from + " takes no writes any more, so the switch goes on")
-            .subject = running.id;
+        stop_waiting("the database in " + running.from + " takes no writes any more, so the switch goes on");
     }
 
     /// A switch that nobody has touched waits only as long as it would still have to ask: at the end of a
