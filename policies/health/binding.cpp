@@ -20,13 +20,6 @@ CheckPtr reference_check(bool echo) {
     return echo ? pinging : connecting;
 }
 
-/// What tells one database from another: where it listens. Of what has no port of its own, a program or a report,
-/// the whole question.
-std::string database_at(const ProbeSpec& p) {
-    const bool listens = p.port != 0 && !std::holds_alternative<ExecCheck>(p.check->kind);
-    return listens ? p.target_text() : p.key();
-}
-
 class Binder {
   public:
     explicit Binder(const Model& model) : model_(model) {}
@@ -90,7 +83,7 @@ class Binder {
                 for (const BoundCheck& b : e.stateful)
                     for (const MemberSlot m : b.members) {
                         const auto next = static_cast<std::uint32_t>(numbers.size());
-                        own.insert(numbers.try_emplace(database_at(result_.probes[m]), next).first->second);
+                        own.insert(numbers.try_emplace(track_name(result_.probes[m]), next).first->second);
                     }
             result_.databases.emplace_back(own.begin(), own.end());
         }
@@ -116,6 +109,13 @@ void collect(const Expression& e, std::vector<CheckIndex>& into) {
 }
 
 } // namespace
+
+/// What tells one database from another: where it listens. Of what has no port of its own, a program or a report,
+/// the whole question.
+std::string track_name(const ProbeSpec& spec) {
+    const bool listens = spec.port != 0 && !std::holds_alternative<ExecCheck>(spec.check->kind);
+    return listens ? spec.target_text() : spec.key();
+}
 
 Binding bind(const Model& model) { return Binder(model).run(); }
 

@@ -37,6 +37,9 @@ struct Binding {
 
 Binding bind(const Model& model);
 
+/// Names a server in PrimaryTracks, however its check is configured.
+std::string track_name(const ProbeSpec& spec);
+
 /// The checks an expression names, each once, in order.
 std::vector<CheckIndex> checks_of(const Expression& e);
 

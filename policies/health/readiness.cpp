@@ -226,11 +226,6 @@ bool reports_position(const ProbeSpec& spec, const Facts& facts) {
     return facts.position && (anonymous || !facts.system.empty());
 }
 
-std::string track_name(const ProbeSpec& spec) {
-    const bool listens = spec.port != 0 && !std::holds_alternative<ExecCheck>(spec.check->kind);
-    return listens ? spec.target_text() : spec.key();
-}
-
 std::string commit_failure(const MemberState& m, const Facts& facts) {
     // MySQL has no role: a primary that was set read-only is a standby of nobody.
     const bool demoted = std::holds_alternative<MysqlCheck>(m.spec.check->kind) &&

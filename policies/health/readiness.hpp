@@ -46,8 +46,6 @@ struct MemberState {
 
 /// Whether its latest answer has a position that can be compared with that of another server (L16).
 bool reports_position(const ProbeSpec& spec, const Facts& facts);
-/// Names a server in PrimaryTracks, however its check is configured.
-std::string track_name(const ProbeSpec& spec);
 /// Why a primary with these facts completes no write; empty: it does, or it is no primary (L14).
 std::string commit_failure(const MemberState& m, const Facts& facts);
 

@@ -1,5 +1,7 @@
 #include "policies/health/votes.hpp"
 
+#include "config/sentence.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -216,10 +218,7 @@ bool Assembly::are_majority(NodeSet nodes, std::string_view without) const {
 std::string Assembly::names(NodeSet nodes) const {
     std::vector<std::string> list;
     each_node(nodes, [&](NodeIndex n) { list.push_back(cluster.nodes[n].name); });
-    std::string text;
-    for (std::size_t i = 0; i < list.size(); ++i)
-        text += (i == 0 ? "" : i + 1 == list.size() ? " and " : ", ") + list[i];
-    return text;
+    return listed(list);
 }
 
 } // namespace fairway::policies

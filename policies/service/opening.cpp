@@ -24,8 +24,6 @@ constexpr Duration provisional_for = 30s;
 /// People are told of an opening that takes longer.
 constexpr Duration long_opening = 10s;
 
-bool passes(const EndpointState& e) { return usable_here(e); }
-
 bool has_answer(const Endpoint& e) { return !e.addresses.empty() || e.cname; }
 
 /// The endpoint passes, and its databases do not report that they are all standbys.
@@ -36,7 +34,7 @@ bool can_take_writes(const ServiceState& s, const ServiceContext& c, EndpointInd
         standby |= m.health.claim.known == Role::standby;
     });
     const bool needs_primary = std::holds_alternative<ActivePassive>(c.service.policy);
-    return passes(s.endpoints[e]) && (primary || !standby || !needs_primary);
+    return usable_here(s.endpoints[e]) && (primary || !standby || !needs_primary);
 }
 
 /// Its database cannot be read, it has no place to keep, and another endpoint can serve. `unknown` only holds
@@ -99,7 +97,7 @@ std::vector<EndpointIndex> ranking(const Turn& t) {
 bool is_decided(const Turn& t) {
     for (const EndpointIndex e : ranking(t)) {
         if (!is_judged(t, e)) return false;
-        if (passes(t.s.endpoints[e]) && (!t.s.endpoints[e].degraded || t.s.active == e)) return true;
+        if (usable_here(t.s.endpoints[e]) && (!t.s.endpoints[e].degraded || t.s.active == e)) return true;
     }
     return all_judged(t);
 }
@@ -161,14 +159,15 @@ template<class F> Chosen those(const Turn& t, F&& wanted) {
 
 Chosen passed_or_open(const Turn& t) {
     return those(t, [&](EndpointIndex e) {
-        return passes(t.s.endpoints[e]) || (!is_judged(t, e) && !is_outranked(t.s, t.c, e));
+        return usable_here(t.s.endpoints[e]) || (!is_judged(t, e) && !is_outranked(t.s, t.c, e));
     });
 }
 
 /// What has passed, and what keeps its place. Where there is no order, all the traffic of a service is not
 /// given to the few that happen to be near: as with the brake (L9), at least half have to be there.
 Chosen provisional(const Turn& t) {
-    Chosen in = those(t, [&](EndpointIndex e) { return passes(t.s.endpoints[e]) || keeps_its_place(t, e); });
+    Chosen in =
+        those(t, [&](EndpointIndex e) { return usable_here(t.s.endpoints[e]) || keeps_its_place(t, e); });
     if (std::holds_alternative<ActivePassive>(t.c.service.policy)) return in;
     const Chosen hopeful = passed_or_open(t);
     return 2 * std::ranges::count(in, true) < std::ranges::count(hopeful, true) ? hopeful : in;
@@ -179,7 +178,7 @@ Chosen provisional(const Turn& t) {
 Chosen remembered(const Turn& t) {
     const auto last = [&](EndpointIndex e) { return was_answered(t, e); };
     const auto last_and_well = [&](EndpointIndex e) {
-        return last(e) && (passes(t.s.endpoints[e]) || !is_judged(t, e));
+        return last(e) && (usable_here(t.s.endpoints[e]) || !is_judged(t, e));
     };
     if (Chosen in = those(t, last_and_well); !in.empty()) return in;
     if (!may_choose_for_a_while(t.c.service))
@@ -328,7 +327,7 @@ void open_service(Turn& t, bool claim_confirmed) {
     if (t.s.keeps_plan && t.c.doubt) t.s.born = t.c.now.mono; // what doubts itself decides nothing anew
     if (t.c.service.follows_primary()) return open_follower(t, claim_confirmed);
     Opening& o = t.s.opening;
-    const bool any = std::ranges::any_of(t.s.endpoints, passes);
+    const bool any = std::ranges::any_of(t.s.endpoints, usable_here);
     const bool nobody = std::ranges::all_of(t.s.endpoints, &EndpointState::excluded);
     if (any && !o.passed) o.passed = t.c.now.mono;
     const auto chooses = chooses_from(t);

@@ -226,8 +226,7 @@ Outage application_down(const ServiceState& s, const ServiceContext& c, const Si
     o.starts = *s.site.application_down + c.service.no_primary_hold;
     o.what =
         "the application in " + c.datacenter(site.endpoint) + " is down, and the primary database there runs";
-    const auto fence = c.service.hooks.find(Hook::Step::fence);
-    if (fence == c.service.hooks.end() || !fence->second.required) o.person = database_runs_on();
+    if (!requires_fence(c.service)) o.person = database_runs_on();
     else if (!all_users_down(s, c, site.endpoint))
         o.person = "the database still runs, and other services use it in " + c.datacenter(site.endpoint);
     return o;
@@ -270,6 +269,12 @@ std::string mistyped(const ServiceContext& c, EndpointIndex e, Outage::Kind kind
     if (why.empty() && kind == site_gone) why = never_passed(c, c.bound[e].application, true);
     if (kind == application_down) why = applications_never_passed(c, e);
     return why;
+}
+
+Outage judged_outage(Outage seen, const ServiceContext& c, EndpointIndex e) {
+    Outage o = with_votes(std::move(seen), c, e);
+    if (std::string why = mistyped(c, e, o.kind); !why.empty()) o.person = std::move(why);
+    return o;
 }
 
 Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
@@ -328,9 +333,7 @@ Outage outage_of(const ServiceState& s, const ServiceContext& c, std::span<const
     const bool elsewhere = std::ranges::any_of(
         claims, [&](const SiteClaim& k) { return k.endpoint != e && k.fresh && continues(k, s.followed); });
     if (elsewhere || s.another_history) return {};
-    Outage o = with_votes(seen_outage(s, c, claims), c, e);
-    if (std::string why = mistyped(c, e, o.kind); !why.empty()) o.person = std::move(why);
-    return o;
+    return judged_outage(seen_outage(s, c, claims), c, e);
 }
 
 Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since) {
@@ -343,11 +346,7 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
                 .asks = c.now.mono};
     if (!hooks.contains(Hook::Step::fence) && !hooks.contains(Hook::Step::promote)) return {};
     if (!c.service.stateful) return unconfirmed_by_others(c, e, since);
-    const auto judged = [&](Outage o) {
-        if (std::string why = mistyped(c, e, o.kind); !why.empty()) o.person = std::move(why);
-        return o;
-    };
-    if (site_gone(c, e)) return judged(with_votes(gone(c, e), c, e));
+    if (site_gone(c, e)) return judged_outage(gone(c, e), c, e);
     const bool application = application_fails(c, e);
     Outage o{.kind = application ? Outage::Kind::application_down : Outage::Kind::database_down,
              .starts = since + c.service.no_primary_hold,
@@ -361,7 +360,7 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
         o.person = c.datacenter(e) +
                    " is silent, and nothing there has said that it fails. So this name server may be "
                    "shut out itself";
-    return judged(with_votes(std::move(o), c, e));
+    return judged_outage(std::move(o), c, e);
 }
 
 Outage outage_of_group(const ServiceContext& c, EndpointIndex e) {

@@ -1,8 +1,6 @@
 // The stage that gives an endpoint that returned its share back step by step.
+#include "config/sentence.hpp"
 #include "policies/service/service.hpp"
-
-#include <algorithm>
-#include <cmath>
 
 namespace fairway::policies {
 
@@ -28,9 +26,8 @@ void climb(Turn& t, EndpointIndex e) {
         state.ramp_step.reset();
         return t.because(e, t.datacenter(e) + " gets its whole share of the answers again");
     }
-    t.because(e, t.datacenter(e) + " gets " +
-                     std::to_string(std::lround(ramp.steps[*state.ramp_step] * 100)) +
-                     "% of its share of the answers after its return");
+    t.because(e, t.datacenter(e) + " gets " + percent(ramp.steps[*state.ramp_step]) +
+                     " of its share of the answers after its return");
     t.due(state.ramp_since + ramp.hold);
 }
 

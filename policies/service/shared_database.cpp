@@ -118,29 +118,24 @@ bool is_at_work(const Switch& s) {
     return s.step != SwitchStep::awaiting_approval || s.fence_begun || s.stepped.has_value();
 }
 
-static const ServiceState* with_switch(const ServiceState& s, const ServiceContext& c, bool at_work) {
+/// The first other service of the database that had a switch or a rejoin hook, and of which `is` is true.
+template<class F> static const ServiceState* busy_user(const ServiceState& s, const ServiceContext& c, F is) {
     if (!c.users) return nullptr;
-    for (const ServiceIndex index : c.users->switching) {
-        const ServiceState& o = c.all[index];
-        if (o.running && (!at_work || is_at_work(*o.running)) && share_database(s, c, o)) return &o;
-    }
+    for (const ServiceIndex index : c.users->switching)
+        if (const ServiceState& o = c.all[index]; is(o) && share_database(s, c, o)) return &o;
     return nullptr;
 }
 
 const ServiceState* rejoining_database(const ServiceState& s, const ServiceContext& c) {
-    if (s.rejoin_running) return &s;
-    if (!c.users) return nullptr;
-    for (const ServiceIndex index : c.users->switching)
-        if (c.all[index].rejoin_running && share_database(s, c, c.all[index])) return &c.all[index];
-    return nullptr;
+    return s.rejoin_running ? &s : busy_user(s, c, [](const ServiceState& o) { return o.rejoin_running; });
 }
 
 const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c) {
-    return with_switch(s, c, true);
+    return busy_user(s, c, [](const ServiceState& o) { return o.running && is_at_work(*o.running); });
 }
 
 bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
-    if (with_switch(s, c, false)) return true;
+    if (busy_user(s, c, [](const ServiceState& o) { return o.running.has_value(); })) return true;
     return std::ranges::any_of(c.all, [&](const ServiceState& other) {
         const Service& service = c.model.services[other.index];
         if (service.failover == Service::Failover::approval || !service.follows_primary() ||
