@@ -283,12 +283,8 @@ class Explainer {
     }
 
     void draw() {
-        double total = 0;
-        for (const Choice& k : s_.plan.choices) total += k.weight;
-        for (const Choice& k : s_.plan.choices) {
-            double p = total > 0 ? k.weight / total : 0;
-            answer(k, p, drawn(p));
-        }
+        const std::vector<double> share = shares(s_.plan);
+        for (std::size_t i = 0; i < share.size(); ++i) answer(s_.plan.choices[i], share[i], drawn(share[i]));
         if (s_.plan.choices.empty())
             line("answer", "", "none",
                  s_.plan.kind == AnswerPlan::Kind::nodata ? "the answer is empty (NODATA)"

@@ -18,10 +18,15 @@ bool is_down(std::span<const WhatIfQuestion::Down> down, const std::string& data
 
 } // namespace
 
-std::vector<MemberSlot> members_of(const BoundEndpoint& bound) {
-    std::vector<MemberSlot> all;
-    for (auto* tier : {&bound.application, &bound.stateful})
-        for (const BoundCheck& b : *tier) all.insert(all.end(), b.members.begin(), b.members.end());
+std::set<MemberSlot> members_down(const Model& model, const Binding& binding,
+                                  std::span<const WhatIfQuestion::Down> down) {
+    std::set<MemberSlot> all;
+    for (ServiceIndex s = 0; s < model.services.size(); ++s)
+        for (EndpointIndex e = 0; e < binding.services[s].size(); ++e) {
+            if (!is_down(down, model.datacenter_of(model.services[s], e).name, model.services[s])) continue;
+            for (auto* tier : {&binding.services[s][e].application, &binding.services[s][e].stateful})
+                for (const BoundCheck& b : *tier) all.insert(b.members.begin(), b.members.end());
+        }
     return all;
 }
 
@@ -81,14 +86,9 @@ void Replica::lose(const std::set<std::string>& datacenters) {
 void Replica::take_down(std::span<const WhatIfQuestion::Down> down) {
     if (down.empty()) return;
     const Model& model = engine_.model();
-    const Binding binding = bind(model);
     const auto members = engine_.members();
     std::set<MemberId> ids;
-    for (ServiceIndex s = 0; s < model.services.size(); ++s)
-        for (EndpointIndex e = 0; e < binding.services[s].size(); ++e)
-            if (const Service& service = model.services[s];
-                is_down(down, model.datacenter_of(service, e).name, service))
-                for (MemberSlot slot : members_of(binding.services[s][e])) ids.insert(members[slot].id);
+    for (MemberSlot slot : members_down(model, bind(model), down)) ids.insert(members[slot].id);
     for (Seen& s : seen_) s.lost |= ids.contains(s.last.member);
 }
 

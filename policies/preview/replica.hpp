@@ -46,8 +46,9 @@ Observation well(const Member& m, bool primary, Now now);
 std::set<MemberSlot> first_primaries(const Model& model, const Binding& binding,
                                      std::span<const WhatIfQuestion::Down> down);
 
-/// The members of a service's endpoint in a datacenter.
-std::vector<MemberSlot> members_of(const BoundEndpoint& bound);
+/// The members of the endpoints that are `down`.
+std::set<MemberSlot> members_down(const Model& model, const Binding& binding,
+                                  std::span<const WhatIfQuestion::Down> down);
 
 /// An alias whose name has not been resolved is taken to have this address (RFC 5737).
 void resolve_assumed(Engine& engine, std::span<const std::string> names, Now now);

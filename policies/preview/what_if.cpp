@@ -174,13 +174,7 @@ Engine assumed_well(ModelPtr model, std::span<const WhatIfQuestion::Down> down, 
     const Model& m = engine.model();
     const Binding binding = bind(m);
     const std::set<MemberSlot> primaries = first_primaries(m, binding, down);
-    std::set<MemberSlot> failing;
-    for (ServiceIndex s = 0; s < m.services.size(); ++s)
-        for (EndpointIndex e = 0; e < binding.services[s].size(); ++e)
-            for (const auto& d : down)
-                if (d.datacenter == m.datacenter_of(m.services[s], e).name &&
-                    means(d.service, m.services[s].title()))
-                    for (MemberSlot slot : members_of(binding.services[s][e])) failing.insert(slot);
+    const std::set<MemberSlot> failing = members_down(m, binding, down);
     const std::vector<Member> members(engine.members().begin(), engine.members().end());
     for (const Instant end = now.mono + 1min; now.mono < end;) {
         now.mono += step;
