@@ -41,6 +41,15 @@ std::pair<std::string_view, std::string_view> type_of(std::string_view family) {
 
 bool only_grows(std::string_view type) { return type == "counter" || type == "histogram"; }
 
+/// The families that only grow, or all the others.
+std::string families_of(std::string_view page, bool growing) {
+    std::string found;
+    each_family(page, [&](std::string_view family) {
+        if (only_grows(type_of(family).second) == growing) found += family;
+    });
+    return found;
+}
+
 std::string number(double value) {
     std::array<char, 32> text{};
     const auto end = std::to_chars(text.data(), text.data() + text.size(), value);
@@ -49,13 +58,7 @@ std::string number(double value) {
 
 }
 
-std::string CarriedCounters::of(std::string_view page) {
-    std::string found;
-    each_family(page, [&](std::string_view family) {
-        if (only_grows(type_of(family).second)) found += family;
-    });
-    return found;
-}
+std::string CarriedCounters::of(std::string_view page) { return families_of(page, true); }
 
 void CarriedCounters::Family::add(const std::string& labels, double value) {
     const auto [sum, fresh] = series.try_emplace(labels);
@@ -117,16 +120,8 @@ void CarriedCounters::no_more() {
     came_.notify_all();
 }
 
-std::string CarriedCounters::without(std::string_view page) {
-    std::string text;
-    each_family(page, [&](std::string_view family) {
-        if (!only_grows(type_of(family).second)) text += family;
-    });
-    return text;
-}
-
 std::string CarriedCounters::sum(const std::string& page, const Families& carried) {
-    std::string text = without(page);
+    std::string text = families_of(page, false);
     Families ours = read(page);
     add(ours, carried);
     for (const auto& [name, family] : ours) {
@@ -146,7 +141,7 @@ std::string CarriedCounters::over(std::string page) const {
         carried = carried_;
         last = last_;
     }
-    if (last) return without(page) + *last;
+    if (last) return families_of(page, false) + *last;
     if (!carried) return page;
     return sum(page, *carried);
 }

@@ -51,7 +51,6 @@ class CarriedCounters {
     static Families read(std::string_view page);
     static void add(Families& to, const Families& carried);
     static std::string sum(const std::string& page, const Families& carried);
-    static std::string without(std::string_view page); ///< what of() leaves
 
     mutable std::mutex mutex_;
     mutable std::condition_variable came_;

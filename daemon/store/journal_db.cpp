@@ -45,9 +45,8 @@ JournalDb::JournalDb(const std::filesystem::path& file, JournalBounds bounds)
 }
 
 std::uint64_t JournalDb::last_id(Database& db) {
-    Statement s(db, "SELECT coalesce(max(transition), 0) FROM entries WHERE transition IS NOT NULL");
-    s.step();
-    return static_cast<std::uint64_t>(s.number(0));
+    return static_cast<std::uint64_t>(
+        db.number("SELECT coalesce(max(transition), 0) FROM entries WHERE transition IS NOT NULL"));
 }
 
 void JournalDb::append(std::span<const JournalEntry> entries, std::span<const JournalAnswer> answers,
@@ -89,14 +88,8 @@ void JournalDb::trim(std::size_t added, std::optional<WallTime> now) {
             .run();
     };
     if (now) remove("at < ?1", ms(*now - std::chrono::duration_cast<WallTime::duration>(bounds_.age)));
-    const auto used = (pragma("page_count") - pragma("freelist_count")) * pragma("page_size");
-    if (used > bounds_.bytes) remove("seq > ?1", 0);
-}
-
-std::int64_t JournalDb::pragma(const char* name) {
-    Statement s(db_, std::string("PRAGMA ") + name);
-    s.step();
-    return s.number(0);
+    const auto pages = db_.number("PRAGMA page_count") - db_.number("PRAGMA freelist_count");
+    if (pages * db_.number("PRAGMA page_size") > bounds_.bytes) remove("seq > ?1", 0);
 }
 
 } // namespace fairway::daemon

@@ -32,7 +32,6 @@ class JournalDb {
 
   private:
     void trim(std::size_t added, std::optional<WallTime> now);
-    std::int64_t pragma(const char* name);
     Database db_;
     JournalBounds bounds_;
 };

@@ -51,13 +51,11 @@ JournalLine line(const Statement& s) {
     return l;
 }
 
-}
-
-namespace {
 struct Returned {
     std::binary_semaphore& turn;
     ~Returned() { turn.release(); }
 };
+
 } // namespace
 
 JournalReader::JournalReader(std::filesystem::path file) : file_(std::move(file)) {}

@@ -68,14 +68,14 @@ Database Database::as_it_lies(const std::filesystem::path& file) {
     return db;
 }
 
-std::int64_t Database::format() {
-    Statement s(*this, "PRAGMA user_version");
+std::int64_t Database::number(std::string_view query) {
+    Statement s(*this, query);
     s.step();
     return s.number(0);
 }
 
-void Database::has_format(std::int64_t number) {
-    if (format() < number) run("PRAGMA user_version=" + std::to_string(number));
+void Database::has_format(std::int64_t format) {
+    if (number("PRAGMA user_version") < format) run("PRAGMA user_version=" + std::to_string(format));
 }
 
 void Database::settle() { run("PRAGMA wal_checkpoint(PASSIVE)"); }

@@ -30,11 +30,11 @@ class Database {
     /// Where nothing can be written, not even beside it: on a full disk, or one that is read-only.
     static Database as_it_lies(const std::filesystem::path& file);
     void run(const std::string& sql);
+    std::int64_t number(std::string_view query); ///< the first column of the first row
 
-    /// The number of the format that its tables have; 0: it was written before there were numbers.
-    std::int64_t format();
-    /// Says that it has (at least) this one. A newer one keeps its number: what it has more is left alone.
-    void has_format(std::int64_t number);
+    /// Says that its tables have (at least) the format of this number; 0: it was written before there were
+    /// numbers. A newer one keeps its number: what it has more is left alone.
+    void has_format(std::int64_t format);
 
     /// Brings what was committed into the file itself, so that a copy of it alone is whole. Waits for nobody.
     void settle();
