@@ -4,6 +4,7 @@
 #include "config/load/programs.hpp"
 #include "config/load/text_file.hpp"
 #include "config/sentence.hpp"
+#include "daemon/base/clock.hpp"
 #include "daemon/files/served.hpp"
 #include "daemon/log/log.hpp"
 
@@ -16,15 +17,12 @@
 namespace fairway::daemon {
 
 namespace fs = std::filesystem;
-using std::chrono::milliseconds;
 
 namespace {
 
-WallTime now() { return std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now()); }
-
 /// When a copy was made, "2026-12-18T16:55:00Z".
 std::string day_of(const fs::path& copy, const fs::path& file) {
-    const auto copied = load::FileStamp::of(copy.string() + fs::absolute(file).lexically_normal().string());
+    const auto copied = load::FileStamp::of(copy.string() + load::absolute(file));
     return to_string(
         WallTime(std::chrono::floor<std::chrono::seconds>(std::chrono::nanoseconds(copied.changed))));
 }
@@ -154,7 +152,7 @@ void say(const Diagnostics& problems, const Model* model) {
     }
     for (const Diagnostic& p : problems.all()) {
         const char* level = p.severity == Diagnostic::Severity::warning ? "warning" : "critical";
-        std::cerr << log_json(to_string(now()), level, "configuration-problem",
+        std::cerr << log_json(to_string(wall_now()), level, "configuration-problem",
                               {{"where", p.place.to_string()}, {"why", p.message}})
                   << '\n';
     }
@@ -192,7 +190,7 @@ Loaded first_configuration(const fs::path& file) {
     tell_faults(loaded, problems);
     const fs::path directory = directory_of(file, loaded.model.get());
     if (directory.empty()) return loaded;
-    const unsigned back = Starts(directory).begin(now());
+    const unsigned back = Starts(directory).begin(wall_now());
     const ServedCopies served(directory);
     std::vector<fs::path> copies = served.of(file);
     const std::string refused =

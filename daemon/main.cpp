@@ -139,9 +139,9 @@ int take_over(Loaded loaded, Helper helper, const Program& program, std::shared_
     return stopped;
 }
 
-Loaded load_and_tell(const Options& o, Diagnostics::Faults faults = Diagnostics::Faults::refuse) {
+Loaded load_and_tell(const Options& o) {
     const load::Reading pipes_too({.any_kind = true}); // a configuration made by another program
-    Diagnostics problems(faults);
+    Diagnostics problems;
     Loaded loaded = load_all(o.config, problems);
     say(problems, loaded.model.get());
     return loaded;

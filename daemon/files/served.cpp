@@ -117,7 +117,7 @@ void ServedCopies::keep(const SourceFiles& files) const {
 std::vector<fs::path> ServedCopies::of(const fs::path& file) const {
     std::vector<fs::path> all;
     std::error_code none;
-    const std::string whole = fs::absolute(file).lexically_normal().string();
+    const std::string whole = load::absolute(file);
     for (unsigned n = 1; n <= most; ++n)
         if (const fs::path copy = folder_ / std::to_string(n);
             fs::is_regular_file(in_copy(copy, whole), none))

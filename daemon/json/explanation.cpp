@@ -1,11 +1,11 @@
 #include "daemon/json/explanation.hpp"
 
-#include <nlohmann/json.hpp>
+#include "daemon/json/parts.hpp"
 
 namespace fairway::daemon {
 
 std::string to_json(const policies::Explanation& e) {
-    using Json = nlohmann::ordered_json;
+    using parts::Json;
     Json lines = Json::array(), answer = Json::array();
     for (const auto& l : e.lines)
         lines.push_back(
@@ -23,7 +23,7 @@ std::string to_json(const policies::Explanation& e) {
                       {"ttl", e.ttl},
                       {"lines", std::move(lines)},
                       {"answer", std::move(answer)}};
-    return all.dump(-1, ' ', false, Json::error_handler_t::replace); // what probes said may be any bytes
+    return parts::dump(all); // what probes said may be any bytes
 }
 
 } // namespace fairway::daemon

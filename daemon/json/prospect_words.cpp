@@ -35,8 +35,6 @@ Json lines(const policies::AnswerChanges& c) {
     return all;
 }
 
-std::string text(const Json& j) { return j.dump(-1, ' ', false, Json::error_handler_t::replace); }
-
 } // namespace
 
 std::string to_json(const Prospect& p, const policies::AnswerChanges& c) {
@@ -47,15 +45,15 @@ std::string to_json(const Prospect& p, const policies::AnswerChanges& c) {
                         {"before", maybe(k.before)},
                         {"after", maybe(k.after)}});
     for (const NameChange& n : p.names) names.push_back({{"change", word(n.kind)}, {"name", n.name}});
-    return text({{"loads", true},
-                 {"problems", p.problems},
-                 {"restart", or_null(p.restart)},
-                 {"loses", or_null(p.loses)},
-                 {"keys", keys},
-                 {"services", lines(c)},
-                 {"services_same", c.same},
-                 {"names", names},
-                 {"assumed", c.assumed}});
+    return parts::dump({{"loads", true},
+                        {"problems", p.problems},
+                        {"restart", or_null(p.restart)},
+                        {"loses", or_null(p.loses)},
+                        {"keys", keys},
+                        {"services", lines(c)},
+                        {"services_same", c.same},
+                        {"names", names},
+                        {"assumed", c.assumed}});
 }
 
 std::string refused_json(const Prospect& p, const std::string& file) {
@@ -65,7 +63,7 @@ std::string refused_json(const Prospect& p, const std::string& file) {
         if (problem.starts_with(file + ":")) problems.push_back(problem);
         else ++elsewhere;
     if (elsewhere > 0) problems.push_back("problems in other files: " + std::to_string(elsewhere));
-    return text({{"loads", false}, {"problems", problems}});
+    return parts::dump({{"loads", false}, {"problems", problems}});
 }
 
 } // namespace fairway::daemon

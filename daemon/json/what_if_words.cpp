@@ -80,8 +80,6 @@ Json shares(const WhatIf::Shares& all) {
     return list;
 }
 
-std::string written(const Json& j) { return j.dump(-1, ' ', false, Json::error_handler_t::replace); }
-
 }
 
 std::variant<WhatIfQuestion, std::string> read_question(const WhatIfWords& words, const Model& model) {
@@ -110,11 +108,11 @@ std::string to_json(const WhatIf& answer) {
     std::string text = "{\"services\":["; // one by one: all of them as Json would take ten times the text
     for (const auto& s : answer.services)
         text.append(text.ends_with('[') ? "" : ",")
-            .append(written({{"name", s.name},
-                             {"fate", to_string(s.fate)},
-                             {"before", shares(s.before)},
-                             {"after", shares(s.after)},
-                             {"why", s.why}}));
+            .append(parts::dump({{"name", s.name},
+                                 {"fate", to_string(s.fate)},
+                                 {"before", shares(s.before)},
+                                 {"after", shares(s.after)},
+                                 {"why", s.why}}));
     Json sites = Json::array();
     for (const auto& s : answer.sites) {
         const bool known = s.capacity && *s.capacity > 0 && s.load_after;
@@ -128,9 +126,9 @@ std::string to_json(const WhatIf& answer) {
                          {"use_after", known ? Json(*s.load_after / *s.capacity) : Json(nullptr)}});
     }
     return text.append("],\"datacenters\":")
-        .append(written(sites))
+        .append(parts::dump(sites))
         .append(",\"warnings\":")
-        .append(written(answer.warnings))
+        .append(parts::dump(answer.warnings))
         .append("}");
 }
 
