@@ -108,10 +108,6 @@ bool track_role(RoleTrack& t, const Observation& seen, const Check& check) {
     return changed;
 }
 
-} // namespace
-
-namespace {
-
 /// A requirement on facts regained: a role is believed after one re-test, anything else as health is (L1).
 CheckTiming regaining(const Check& check) {
     CheckTiming timing = check.timing;

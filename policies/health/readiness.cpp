@@ -219,6 +219,11 @@ const MemberState* culprit(const BoundEndpoint& bound, std::span<const MemberSta
     return worse ? stateful : application;
 }
 
+bool looked_at(const MemberState& m) {
+    const CheckKind& kind = m.spec.check->kind;
+    return !std::holds_alternative<PushCheck>(kind) && !std::holds_alternative<PrometheusCheck>(kind);
+}
+
 bool reports_position(const ProbeSpec& spec, const Facts& facts) {
     const CheckKind& kind = spec.check->kind;
     const bool anonymous =

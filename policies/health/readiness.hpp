@@ -44,6 +44,9 @@ struct MemberState {
     Replication replication;
 };
 
+/// False if somebody else reports on it. Such reports, present or missing, say nothing about whether a site
+/// answers (L1a).
+bool looked_at(const MemberState& m);
 /// Whether its latest answer has a position that can be compared with that of another server (L16).
 bool reports_position(const ProbeSpec& spec, const Facts& facts);
 /// Why a primary with these facts completes no write; empty: it does, or it is no primary (L14).

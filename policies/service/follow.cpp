@@ -8,12 +8,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// The database is told about by somebody else: a report that is missing says nothing about it (L1a).
-bool told_by_others(const MemberState& m) {
-    const CheckKind& kind = m.spec.check->kind;
-    return std::holds_alternative<PushCheck>(kind) || std::holds_alternative<PrometheusCheck>(kind);
-}
-
 /// Fairway looks at something in this site itself, and none of it answers any more.
 bool site_is_dead(const BoundEndpoint& bound, std::span<const MemberState> members) {
     bool any = false;
@@ -21,7 +15,7 @@ bool site_is_dead(const BoundEndpoint& bound, std::span<const MemberState> membe
         for (const BoundCheck& b : *tier)
             for (MemberSlot slot : b.members) {
                 const MemberState& m = members[slot];
-                if (told_by_others(m)) continue;
+                if (!looked_at(m)) continue;
                 any = true;
                 if (!m.health.dead(m.spec.check->timing)) return false;
             }
@@ -30,7 +24,7 @@ bool site_is_dead(const BoundEndpoint& bound, std::span<const MemberState> membe
 
 /// A report that is missing counts as silence once nothing else answers there (L1a).
 bool silent_with_site(const MemberState& m, bool site_dead) {
-    return told_by_others(m) && m.health.last.outcome == Outcome::unknown && site_dead;
+    return !looked_at(m) && m.health.last.outcome == Outcome::unknown && site_dead;
 }
 
 /// What its primary said last of itself, however long ago: whose history its data are (L13).

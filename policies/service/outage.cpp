@@ -20,12 +20,6 @@ template<class F> void each_database(const ServiceContext& c, EndpointIndex e, F
     });
 }
 
-/// Reports of others say nothing about whether a site answers (L1a).
-bool looked_at(const MemberState& m) {
-    const CheckKind& kind = m.spec.check->kind;
-    return !std::holds_alternative<PushCheck>(kind) && !std::holds_alternative<PrometheusCheck>(kind);
-}
-
 bool refuses(const ServiceContext& c, EndpointIndex e) {
     return c.any_member(e, [](const MemberState& m) { return looked_at(m) && m.health.refused; });
 }

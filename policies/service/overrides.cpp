@@ -41,20 +41,13 @@ Place place_of(const Model& model, const Service& service, std::string_view name
     return {name, datacenter, service.tags, service.group ? &model.groups[*service.group] : nullptr};
 }
 
-namespace {
-
-bool has(std::span<const std::string> list, std::string_view word) {
-    return std::ranges::find(list, word) != list.end();
-}
-
-} // namespace
-
 bool covers(const Scope& scope, const Place& place, bool alone) {
     const Group* group = alone ? nullptr : place.group;
+    const auto tagged = [&](const auto& tags) { return std::ranges::count(tags, scope.tag) > 0; };
     return (scope.service.empty() || means(scope.service, place.service) ||
             (group && std::ranges::binary_search(group->names, scope.service))) &&
            (scope.datacenter.empty() || scope.datacenter == place.datacenter) &&
-           (scope.tag.empty() || has(place.tags, scope.tag) || (group && has(group->tags, scope.tag)));
+           (scope.tag.empty() || tagged(place.tags) || (group && tagged(group->tags)));
 }
 
 namespace {

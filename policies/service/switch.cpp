@@ -113,7 +113,7 @@ class Stage {
         d_.notes.say(c_, Change::switch_step, Severity::warning, why).subject = d_.running->id;
     }
 
-    void stop_waiting(const std::string& why) {
+    void resume(const std::string& why) {
         d_.running->failure.clear();
         d_.running->step = d_.running->resume;
         begin_step(why);
@@ -164,7 +164,7 @@ class Stage {
     void go_on_with_records() {
         if (!waits() || !d_.running->by_records || !c_.votes || !c_.votes->records_answer) return;
         d_.running->by_records = false;
-        stop_waiting("the shared records answer again: it goes on");
+        resume("the shared records answer again: it goes on");
     }
 
     /// One that only waits for an approval ends when another service's switch moves the database.
@@ -194,7 +194,7 @@ class Stage {
         await(all);
         if (std::ranges::count(all, Blocker::Id::old_primary, &Blocker::id) > 0) return;
         running.by_primary = false;
-        stop_waiting("the database in " + running.from + " takes no writes any more, so the switch goes on");
+        resume("the database in " + running.from + " takes no writes any more, so the switch goes on");
     }
 
     /// A switch that nobody has touched waits only as long as it would still have to ask: at the end of a
