@@ -11,43 +11,32 @@ namespace {
 template<class... F> struct Overloaded : F... { using F::operator()...; };
 template<class... F> Overloaded(F...) -> Overloaded<F...>; // clang 16 does not deduce aggregates by itself
 
+template<class T, class... Kinds>
+concept OneOf = (std::is_same_v<T, Kinds> || ...);
+
 /// Builds "name=value" lists in which no value can be mistaken for another field.
 class KeyText {
   public:
-    explicit KeyText(std::string_view kind) : text_(kind) {}
-
     void add(std::string_view field, std::string_view value) {
-        begins_.push_back(text_.size());
-        text_.append(" ").append(field).append("=\"");
+        std::string quoted = "\"";
         for (char c : value) {
-            if (c == '"' || c == '\\') text_ += '\\';
-            text_ += c;
+            if (c == '"' || c == '\\') quoted += '\\';
+            quoted += c;
         }
-        text_ += '"';
+        add_part(field, quoted + '"');
     }
-    void add(std::string_view field, std::uint64_t value) {
-        begins_.push_back(text_.size());
-        text_.append(" ").append(field).append("=").append(std::to_string(value));
-    }
-    void add(std::string_view field, Duration value) {
-        begins_.push_back(text_.size());
-        text_.append(" ").append(field).append("=").append(to_string(value));
-    }
+    void add(std::string_view field, std::uint64_t value) { add_part(field, std::to_string(value)); }
+    void add(std::string_view field, Duration value) { add_part(field, to_string(value)); }
 
     /// " field=value", each by itself.
-    std::vector<std::string> parts() const {
-        std::vector<std::string> all;
-        for (std::size_t i = 0; i < begins_.size(); ++i)
-            all.push_back(text_.substr(begins_[i], (i + 1 < begins_.size() ? begins_[i + 1] : text_.size()) -
-                                                       begins_[i]));
-        return all;
-    }
-
-    std::string take() { return std::move(text_); }
+    const std::vector<std::string>& parts() const { return parts_; }
 
   private:
-    std::string text_;
-    std::vector<std::size_t> begins_;
+    void add_part(std::string_view field, const std::string& value) {
+        parts_.emplace_back(" ").append(field).append("=").append(value);
+    }
+
+    std::vector<std::string> parts_;
 };
 
 /// FNV-1a: a header's value may be a token, so the key carries only its fingerprint.
@@ -170,33 +159,15 @@ void add_kind(KeyText& key, const PostgresCheck& c) {
     key.add("ca", ca_file);
 }
 
-void add_api(KeyText& key, const ApiAccess& api) {
+template<OneOf<PatroniCheck, EtcdCheck, NatsCheck, RabbitmqCheck> Kind>
+void add_kind(KeyText& key, const Kind& c) {
+    const auto& [api] = c;
     const auto& [tls, sni, tls_settings, user, password_file] = api;
     key.add("api_tls", std::uint64_t{tls});
     key.add("api_sni", sni);
     key.add("user", user);
     key.add("password_file", password_file);
     if (tls) add_tls(key, tls_settings);
-}
-
-void add_kind(KeyText& key, const PatroniCheck& c) {
-    const auto& [api] = c;
-    add_api(key, api);
-}
-
-void add_kind(KeyText& key, const EtcdCheck& c) {
-    const auto& [api] = c;
-    add_api(key, api);
-}
-
-void add_kind(KeyText& key, const NatsCheck& c) {
-    const auto& [api] = c;
-    add_api(key, api);
-}
-
-void add_kind(KeyText& key, const RabbitmqCheck& c) {
-    const auto& [api] = c;
-    add_api(key, api);
 }
 
 void add_kind(KeyText& key, const MysqlCheck& c) {
@@ -226,12 +197,7 @@ void add_kind(KeyText& key, const RedisCheck& c) {
     add_session(key, tls, sni, tls_settings);
 }
 
-void add_kind(KeyText& key, const ZookeeperCheck& c) {
-    const auto& [tls, sni, tls_settings] = c;
-    add_session(key, tls, sni, tls_settings);
-}
-
-void add_kind(KeyText& key, const MongodbCheck& c) {
+template<OneOf<ZookeeperCheck, MongodbCheck> Kind> void add_kind(KeyText& key, const Kind& c) {
     const auto& [tls, sni, tls_settings] = c;
     add_session(key, tls, sni, tls_settings);
 }
@@ -280,75 +246,11 @@ void add_requirements(KeyText& key, const Requirements& r) {
     key.add("require", static_cast<std::uint64_t>(of));
 }
 
-/// Kinds of both tiers whose answers may be about our account, certificate or question.
-bool depends_on_tier(const CheckKind& kind) {
-    return std::holds_alternative<HttpCheck>(kind) || std::holds_alternative<TlsCheck>(kind) ||
-           std::holds_alternative<DnsCheck>(kind) || std::holds_alternative<GrpcCheck>(kind) ||
-           std::holds_alternative<ExecCheck>(kind);
-}
-
 bool is_told_datacenter(const CheckKind& kind) {
     const auto* asking = std::get_if<PrometheusCheck>(&kind);
     return std::holds_alternative<ExecCheck>(kind) || std::holds_alternative<PushCheck>(kind) ||
            (asking && asking->query.find("$datacenter") != std::string::npos);
 }
-
-} // namespace
-
-std::string_view kind_name(const CheckKind& kind) {
-    using Word = std::string_view;
-    return std::visit(Overloaded{[](const HttpCheck& c) -> Word { return c.tls ? "https" : "http"; },
-                                 [](const TcpCheck&) -> Word { return "tcp"; },
-                                 [](const PostgresCheck&) -> Word { return "postgres"; },
-                                 [](const TlsCheck&) -> Word { return "tls"; },
-                                 [](const DnsCheck&) -> Word { return "dns"; },
-                                 [](const GrpcCheck&) -> Word { return "grpc"; },
-                                 [](const IcmpCheck&) -> Word { return "icmp"; },
-                                 [](const AgentCheck&) -> Word { return "agent"; },
-                                 [](const ExecCheck&) -> Word { return "exec"; },
-                                 [](const PrometheusCheck&) -> Word { return "prometheus"; },
-                                 [](const MysqlCheck&) -> Word { return "mysql"; },
-                                 [](const RedisCheck&) -> Word { return "redis"; },
-                                 [](const ZookeeperCheck&) -> Word { return "zookeeper"; },
-                                 [](const PatroniCheck&) -> Word { return "patroni"; },
-                                 [](const EtcdCheck&) -> Word { return "etcd"; },
-                                 [](const NatsCheck&) -> Word { return "nats"; },
-                                 [](const RabbitmqCheck&) -> Word { return "rabbitmq"; },
-                                 [](const MongodbCheck&) -> Word { return "mongodb"; },
-                                 [](const CassandraCheck&) -> Word { return "cassandra"; },
-                                 [](const KafkaCheck&) -> Word { return "kafka"; },
-                                 [](const PushCheck&) -> Word { return "push"; }},
-                      kind);
-}
-
-std::optional<std::uint16_t> default_port(const CheckKind& kind) {
-    using Port = std::optional<std::uint16_t>;
-    return std::visit(
-        Overloaded{[](const HttpCheck& c) -> Port { return std::uint16_t(c.tls ? 443 : 80); },
-                   [](const TlsCheck&) -> Port { return std::uint16_t{443}; },
-                   [](const PostgresCheck&) -> Port { return std::uint16_t{5432}; },
-                   [](const DnsCheck&) -> Port { return std::uint16_t{53}; },
-                   [](const IcmpCheck&) -> Port { return std::uint16_t{0}; },
-                   [](const ExecCheck&) -> Port { return std::uint16_t{0}; },
-                   [](const PrometheusCheck&) -> Port { return std::uint16_t{0}; },
-                   [](const MysqlCheck&) -> Port { return std::uint16_t{3306}; },
-                   [](const RedisCheck& c) -> Port {
-                       return std::uint16_t(c.mode == RedisCheck::Mode::sentinel ? 26379 : 6379);
-                   },
-                   [](const ZookeeperCheck&) -> Port { return std::uint16_t{2181}; },
-                   [](const PatroniCheck&) -> Port { return std::uint16_t{8008}; },
-                   [](const EtcdCheck&) -> Port { return std::uint16_t{2379}; },
-                   [](const NatsCheck&) -> Port { return std::uint16_t{8222}; },
-                   [](const MongodbCheck&) -> Port { return std::uint16_t{27017}; },
-                   [](const CassandraCheck&) -> Port { return std::uint16_t{9042}; },
-                   [](const KafkaCheck&) -> Port { return std::uint16_t{9092}; },
-                   [](const PushCheck&) -> Port { return std::uint16_t{0}; },
-                   [](const RabbitmqCheck& c) -> Port { return std::uint16_t(c.api.tls ? 15671 : 15672); },
-                   [](const auto&) -> Port { return std::nullopt; }}, // tcp, grpc, agent
-        kind);
-}
-
-namespace {
 
 /// Nobody asks for the `*` of a wildcard, and servers refuse it as a Host (RFC 9112 section 3.2): one of the
 /// names that it stands for.
@@ -356,7 +258,130 @@ std::string name_below(const std::string& service) {
     return service.starts_with("*.") ? "fairway-check" + service.substr(1) : service;
 }
 
+Reports reports_of_rules(const std::vector<FactRule>& rules) {
+    using Fact = FactRule::Fact;
+    Reports r;
+    for (const FactRule& rule : rules) {
+        r.role |= rule.fact == Fact::role;
+        r.quorum |= rule.fact == Fact::quorum;
+        r.lag |= rule.fact == Fact::lag || rule.fact == Fact::position;
+        r.load |= rule.fact == Fact::load;
+    }
+    return r;
+}
+
+/// What is known of a kind without a probe.
+struct KindTraits {
+    std::string_view name;
+    std::optional<std::uint16_t> port; ///< as default_port() returns it
+    Reports reports{};
+};
+
+KindTraits traits_of(const HttpCheck& c) {
+    return {c.tls ? "https" : "http", std::uint16_t(c.tls ? 443 : 80), reports_of_rules(c.facts)};
+}
+KindTraits traits_of(const PrometheusCheck& c) {
+    Reports r = reports_of_rules(c.facts);
+    r.load = true;
+    return {"prometheus", 0, r};
+}
+KindTraits traits_of(const RedisCheck& c) {
+    using enum RedisCheck::Mode;
+    const Reports r{.role = c.mode != cluster, .quorum = c.mode != server, .lag = c.mode == server};
+    return {"redis", std::uint16_t(c.mode == sentinel ? 26379 : 6379), r};
+}
+KindTraits traits_of(const RabbitmqCheck& c) {
+    return {"rabbitmq", std::uint16_t(c.api.tls ? 15671 : 15672), {.quorum = true}};
+}
+
+constexpr Reports all_facts{.role = true, .quorum = true, .lag = true, .load = true};
+constexpr Reports replication_facts{.role = true, .quorum = true, .lag = true};
+
+KindTraits traits_of(const TcpCheck&) { return {"tcp", std::nullopt}; }
+KindTraits traits_of(const TlsCheck&) { return {"tls", 443}; }
+KindTraits traits_of(const DnsCheck&) { return {"dns", 53}; }
+KindTraits traits_of(const GrpcCheck&) { return {"grpc", std::nullopt}; }
+KindTraits traits_of(const IcmpCheck&) { return {"icmp", 0}; }
+KindTraits traits_of(const AgentCheck&) { return {"agent", std::nullopt, {.load = true}}; }
+KindTraits traits_of(const ExecCheck&) { return {"exec", 0, all_facts}; }
+KindTraits traits_of(const PushCheck&) { return {"push", 0, all_facts}; }
+KindTraits traits_of(const PostgresCheck&) { return {"postgres", 5432, {.role = true, .lag = true}}; }
+KindTraits traits_of(const PatroniCheck&) { return {"patroni", 8008, {.role = true, .lag = true}}; }
+KindTraits traits_of(const MysqlCheck&) { return {"mysql", 3306, replication_facts}; }
+KindTraits traits_of(const MongodbCheck&) { return {"mongodb", 27017, replication_facts}; }
+KindTraits traits_of(const ZookeeperCheck&) { return {"zookeeper", 2181, {.role = true, .quorum = true}}; }
+KindTraits traits_of(const EtcdCheck&) { return {"etcd", 2379, {.role = true, .quorum = true}}; }
+KindTraits traits_of(const NatsCheck&) { return {"nats", 8222, {.role = true, .quorum = true}}; }
+KindTraits traits_of(const CassandraCheck& c) { return {"cassandra", 9042, {.quorum = !c.query.empty()}}; }
+KindTraits traits_of(const KafkaCheck&) { return {"kafka", 9092, {.quorum = true}}; }
+
+KindTraits kind_traits(const CheckKind& kind) {
+    return std::visit([](const auto& k) { return traits_of(k); }, kind);
+}
+
+std::string key_of(const ProbeSpec& probe) {
+    // target_text() writes `target` and `port`, which is the check's port where it has one.
+    const auto& [check, target, port, host, sni, datacenter, stateful] = probe;
+    const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
+                 proxy_protocol] = *check;
+    KeyText key;
+    key.add("target", probe.target_text());
+    key.add("host", host);
+    key.add("sni", sni);
+    std::visit([&key](const auto& k) { add_kind(key, k); }, kind);
+    add_timing(key, timing);
+    add_requirements(key, requirements);
+    key.add("watch", std::uint64_t{watch});
+    for (const IpAddress& a : source) key.add("source", a.to_string());
+    if (proxy) key.add("proxy", proxy->to_string());
+    key.add("all_addresses", std::uint64_t{all_addresses});
+    if (proxy_protocol) key.add("proxy_protocol", std::uint64_t{1});
+    if (is_told_datacenter(kind)) key.add("datacenter", datacenter);
+    if (std::holds_alternative<PushCheck>(kind)) key.add("check", name); // reports name it
+    if (stateful && depends_on_tier(kind)) key.add("tier", "stateful");
+    // Other statuses than the default are in the key already.
+    if (const auto* http = std::get_if<HttpCheck>(&kind);
+        http && stateful && http->names_status && http->status == HttpCheck().status)
+        key.add("status", "named");
+    std::string text(kind_name(kind));
+    for (const std::string& part : key.parts()) text += part;
+    return text;
+}
+
+/// How this node gets there, and who it is: none of it decides what counts as a pass.
+bool is_local(std::string_view part) {
+    for (const std::string_view field :
+         {" ca=", " cert=", " key=", " expiry_warning=", " user=", " password_file=", " token="})
+        if (part.starts_with(field)) return true;
+    return false;
+}
+
+/// What is added for `given`, without what is added for `usual` as well.
+template<class F> std::string beyond(F add, const auto& given, const auto& usual) {
+    KeyText is, by_default;
+    add(is, given);
+    add(by_default, usual);
+    std::vector<std::string> known = by_default.parts();
+    std::string text;
+    for (const std::string& part : is.parts()) {
+        const auto same = std::find(known.begin(), known.end(), part);
+        if (same != known.end()) known.erase(same);
+        else if (!is_local(part)) text += part;
+    }
+    return text;
+}
+
 } // namespace
+
+std::string_view kind_name(const CheckKind& kind) { return kind_traits(kind).name; }
+std::optional<std::uint16_t> default_port(const CheckKind& kind) { return kind_traits(kind).port; }
+Reports reports_of(const CheckKind& kind) { return kind_traits(kind).reports; }
+
+bool depends_on_tier(const CheckKind& kind) {
+    return std::holds_alternative<HttpCheck>(kind) || std::holds_alternative<TlsCheck>(kind) ||
+           std::holds_alternative<DnsCheck>(kind) || std::holds_alternative<GrpcCheck>(kind) ||
+           std::holds_alternative<ExecCheck>(kind);
+}
 
 Asked asked_of(const CheckKind& kind, const std::string& name) {
     const std::string service = name_below(name);
@@ -377,54 +402,6 @@ Asked asked_of(const CheckKind& kind, const std::string& name) {
                       kind);
 }
 
-namespace {
-
-Reports reports_of_rules(const std::vector<FactRule>& rules) {
-    using Fact = FactRule::Fact;
-    Reports r;
-    for (const FactRule& rule : rules) {
-        r.role |= rule.fact == Fact::role;
-        r.quorum |= rule.fact == Fact::quorum;
-        r.lag |= rule.fact == Fact::lag || rule.fact == Fact::position;
-        r.load |= rule.fact == Fact::load;
-    }
-    return r;
-}
-
-} // namespace
-
-Reports reports_of(const CheckKind& kind) {
-    return std::visit(
-        Overloaded{
-            [](const HttpCheck& c) { return reports_of_rules(c.facts); },
-            [](const PrometheusCheck& c) {
-                Reports r = reports_of_rules(c.facts);
-                r.load = true;
-                return r;
-            },
-            [](const ExecCheck&) { return Reports{.role = true, .quorum = true, .lag = true, .load = true}; },
-            [](const PushCheck&) { return Reports{.role = true, .quorum = true, .lag = true, .load = true}; },
-            [](const AgentCheck&) { return Reports{.load = true}; },
-            [](const PostgresCheck&) { return Reports{.role = true, .lag = true}; },
-            [](const MysqlCheck&) { return Reports{.role = true, .quorum = true, .lag = true}; },
-            [](const RedisCheck& c) {
-                using Mode = RedisCheck::Mode;
-                return Reports{.role = c.mode != Mode::cluster,
-                               .quorum = c.mode != Mode::server,
-                               .lag = c.mode == Mode::server};
-            },
-            [](const ZookeeperCheck&) { return Reports{.role = true, .quorum = true}; },
-            [](const PatroniCheck&) { return Reports{.role = true, .lag = true}; },
-            [](const EtcdCheck&) { return Reports{.role = true, .quorum = true}; },
-            [](const NatsCheck&) { return Reports{.role = true, .quorum = true}; },
-            [](const RabbitmqCheck&) { return Reports{.quorum = true}; },
-            [](const MongodbCheck&) { return Reports{.role = true, .quorum = true, .lag = true}; },
-            [](const CassandraCheck& c) { return Reports{.quorum = !c.query.empty()}; },
-            [](const KafkaCheck&) { return Reports{.quorum = true}; },
-            [](const auto&) { return Reports{}; }}, // no store
-        kind);
-}
-
 std::string ProbeSpec::target_text() const {
     const auto* ip = std::get_if<IpAddress>(&target);
     if (port == 0) return ip ? ip->to_string() : std::get<std::string>(target);
@@ -432,65 +409,7 @@ std::string ProbeSpec::target_text() const {
               : std::get<std::string>(target) + ':' + std::to_string(port);
 }
 
-namespace {
-
-std::string key_of(const ProbeSpec& probe) {
-    // target_text() writes `target` and `port`, which is the check's port where it has one.
-    const auto& [check, target, port, host, sni, datacenter, stateful] = probe;
-    const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
-                 proxy_protocol] = *check;
-    KeyText key(kind_name(kind));
-    key.add("target", probe.target_text());
-    key.add("host", host);
-    key.add("sni", sni);
-    std::visit([&key](const auto& k) { add_kind(key, k); }, kind);
-    add_timing(key, timing);
-    add_requirements(key, requirements);
-    key.add("watch", std::uint64_t{watch});
-    for (const IpAddress& a : source) key.add("source", a.to_string());
-    if (proxy) key.add("proxy", proxy->to_string());
-    key.add("all_addresses", std::uint64_t{all_addresses});
-    if (proxy_protocol) key.add("proxy_protocol", std::uint64_t{1});
-    if (is_told_datacenter(kind)) key.add("datacenter", datacenter);
-    if (std::holds_alternative<PushCheck>(kind)) key.add("check", name); // reports name it
-    if (stateful && depends_on_tier(kind)) key.add("tier", "stateful");
-    // Other statuses than the default are in the key already.
-    if (const auto* http = std::get_if<HttpCheck>(&kind);
-        http && stateful && http->names_status && http->status == HttpCheck().status)
-        key.add("status", "named");
-    return key.take();
-}
-
-} // namespace
-
 std::string ProbeSpec::key() const { return key_of(*this); }
-
-namespace {
-
-/// How this node gets there, and who it is: none of it decides what counts as a pass.
-bool is_local(std::string_view part) {
-    for (const std::string_view field :
-         {" ca=", " cert=", " key=", " expiry_warning=", " user=", " password_file=", " token="})
-        if (part.starts_with(field)) return true;
-    return false;
-}
-
-/// What is added for `given`, without what is added for `usual` as well.
-template<class F> std::string beyond(F add, const auto& given, const auto& usual) {
-    KeyText is(""), by_default("");
-    add(is, given);
-    add(by_default, usual);
-    std::vector<std::string> known = by_default.parts();
-    std::string text;
-    for (const std::string& part : is.parts()) {
-        const auto same = std::find(known.begin(), known.end(), part);
-        if (same != known.end()) known.erase(same);
-        else if (!is_local(part)) text += part;
-    }
-    return text;
-}
-
-} // namespace
 
 std::uint64_t ProbeSpec::shared_name() const {
     constexpr std::string_view version =

@@ -72,6 +72,9 @@ struct Reports {
 };
 Reports reports_of(const CheckKind& kind);
 
+/// Kinds of both tiers whose answers may be about our account, certificate or question.
+bool depends_on_tier(const CheckKind& kind);
+
 /// Whom a look pretends to ask for.
 struct Asked {
     std::string host; ///< HTTP Host; empty for kinds without one

@@ -45,12 +45,6 @@ constexpr std::array tier_known{
     KnownAnswer{"no JSON", "the answer is that of something else", Speaks::of_us, Reason::bad_response},
 };
 
-bool serves_both_tiers(const CheckKind& kind) {
-    return std::holds_alternative<HttpCheck>(kind) || std::holds_alternative<TlsCheck>(kind) ||
-           std::holds_alternative<DnsCheck>(kind) || std::holds_alternative<GrpcCheck>(kind) ||
-           std::holds_alternative<ExecCheck>(kind);
-}
-
 /// A program that does not run has not asked the store (POSIX, Shell Command Language, section 2.8.2: not
 /// found, and not executable).
 bool has_not_run(std::string_view detail) {
@@ -89,8 +83,7 @@ Task<Finding> look(Look at) {
     const CheckKind& kind = at.spec.check->kind;
     Task<Finding> looking = std::visit([&](const auto& k) { return look(k, at); }, kind);
     Finding found = co_await looking;
-    co_return at.spec.stateful&& serves_both_tiers(kind) ? of_store(std::move(found), kind)
-                                                         : std::move(found);
+    co_return at.spec.stateful&& depends_on_tier(kind) ? of_store(std::move(found), kind) : std::move(found);
 }
 
 } // namespace fairway::probes
