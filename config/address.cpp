@@ -1,17 +1,17 @@
 #include "config/address.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
 #include <arpa/inet.h>
-#include <charconv>
 
 namespace fairway {
 namespace {
 
 /// Decimal digits only, no sign, no needless zero in front.
 std::optional<unsigned> parse_number(std::string_view text, unsigned most) {
-    unsigned n = 0;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    if (error != std::errc{} || end != text.data() + text.size() || n > most) return std::nullopt;
+    const auto n = exact_integer<unsigned>(text);
+    if (!n || *n > most) return std::nullopt;
     if (text.size() > 1 && text.front() == '0') return std::nullopt;
     return n;
 }

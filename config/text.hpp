@@ -2,6 +2,10 @@
 // shown.
 #pragma once
 
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -34,5 +38,24 @@ std::string lower_case(std::string_view text); ///< of the letters of ASCII
 
 /// Without the blanks, tabs and line ends around it.
 std::string_view trimmed(std::string_view text);
+
+inline bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
+
+inline std::string_view as_chars(std::span<const std::uint8_t> octets) {
+    return {reinterpret_cast<const char*>(octets.data()), octets.size()};
+}
+
+/// Takes an integer off the front of the text. Returns false if there is none that fits into `out`.
+template<class T> bool take_integer(std::string_view& text, T& out, int base = 10) {
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out, base);
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    return error == std::errc{};
+}
+
+/// Returns nullopt unless the whole text is an integer that fits into T.
+template<class T> std::optional<T> exact_integer(std::string_view text, int base = 10) {
+    T n{};
+    return take_integer(text, n, base) && text.empty() ? std::optional(n) : std::nullopt;
+}
 
 } // namespace fairway

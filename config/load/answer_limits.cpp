@@ -9,10 +9,6 @@
 namespace fairway::load {
 namespace {
 
-std::string_view key_of_name(std::span<const std::uint8_t> wire) {
-    return {reinterpret_cast<const char*>(wire.data()), wire.size()};
-}
-
 std::string too_many_addresses(const std::string& name, std::size_t count) {
     return name + " has " + std::to_string(count) +
            " addresses of one family, and the limit for an answer is " +
@@ -41,7 +37,7 @@ void limit_zone_addresses(const Records& records, const Place& place, Diagnostic
     if (records.size() <= most_answered_addresses) return;
     std::vector<std::size_t> by_hash(records.size() / 64);
     const auto bucket = [&](const RecordView& r) -> std::size_t& {
-        return by_hash[std::hash<std::string_view>()(key_of_name(r.owner)) % by_hash.size()];
+        return by_hash[std::hash<std::string_view>()(as_chars(r.owner)) % by_hash.size()];
     };
     for (std::size_t i = 0; i < records.size(); ++i) ++bucket(records[i]);
     if (std::ranges::max(by_hash) <= most_answered_addresses) return;
@@ -75,22 +71,22 @@ void limit_cname_chains(Binding& b) {
     for (const Zone& zone : b.model.zones)
         for (std::size_t i = 0; i < zone.records.size(); ++i)
             if (const RecordView r = zone.records[i]; r.type == rrtype::cname)
-                targets.emplace(key_of_name(r.owner), lower_case(key_of_name(r.rdata)));
+                targets.emplace(as_chars(r.owner), lower_case(as_chars(r.rdata)));
     for (const Service& s : b.model.services)
         for (const Endpoint& e : s.endpoints)
-            if (e.cname) targets.emplace(key_of_name(s.name.wire()), key_of_name(e.cname->wire()));
+            if (e.cname) targets.emplace(as_chars(s.name.wire()), as_chars(e.cname->wire()));
     const auto warn = [&](const Place& place, const Name& start) {
         b.problems.warning(place, "the CNAME chain from " + start.to_string() + " has more than " +
                                       std::to_string(longest_cname_chain) +
                                       " names. Its answer ends there, without an address");
     };
     for (std::size_t i = 0; i < b.model.services.size(); ++i)
-        if (const Name& name = b.model.services[i].name; chain_is_too_long(key_of_name(name.wire()), targets))
+        if (const Name& name = b.model.services[i].name; chain_is_too_long(as_chars(name.wire()), targets))
             warn(b.services[i].name, name);
     for (std::size_t z = 0; z < b.zones.size() && targets.size() >= longest_cname_chain; ++z)
         for (std::size_t i = 0; i < b.model.zones[z].records.size(); ++i) {
             const RecordView r = b.model.zones[z].records[i];
-            if (r.type != rrtype::cname || !chain_is_too_long(key_of_name(r.owner), targets)) continue;
+            if (r.type != rrtype::cname || !chain_is_too_long(as_chars(r.owner), targets)) continue;
             warn(b.zones[z].place, Name::from_wire(r.owner).value_or(Name()));
             break;
         }

@@ -3,9 +3,9 @@
 
 #include "config/load/binding.hpp"
 #include "config/load/secret_file.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <map>
 
@@ -25,10 +25,8 @@ bool read_url(const Mapping& m, ClusterNode& node) {
         if (port.ends_with('/')) port.remove_suffix(1);
     }
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), node.port);
-    const bool right = !host.empty() && host.find_first_of("/@[]") == host.npos && error == std::errc{} &&
-                       end == port.data() + port.size() && node.port != 0;
-    if (!right)
+    node.port = exact_integer<std::uint16_t>(port).value_or(0);
+    if (host.empty() || host.find_first_of("/@[]") != host.npos || node.port == 0)
         return wrong(*m.get("url"), *find_key("cluster.nodes.*.url"), m.problems(), "https://HOST:PORT"),
                false;
     node.host = host;

@@ -1,5 +1,7 @@
 #include "config/load/dotted_names.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
 #include <unordered_map>
 #include <vector>
@@ -17,10 +19,6 @@ bool is_dotted(std::string_view text) {
         if (text[i] == '\\') ++i;
     }
     return any && !last;
-}
-
-std::string key_of(std::span<const std::uint8_t> wire) {
-    return {reinterpret_cast<const char*>(wire.data()), wire.size()};
 }
 
 /// What would make a name exist: itself, a wildcard over it, or a delegation above it. Above the labels that
@@ -41,16 +39,16 @@ std::set<Name> DottedNames::existing(const Model& model) const {
     std::unordered_map<std::string, Wanted> wanted;
     for (const auto& [meant, entry] : entries_) {
         const Name sought = entry.use == Use::mailbox ? meant.parent() : meant;
-        wanted[key_of(sought.wire())].as_owner.push_back(&meant);
+        wanted[std::string(as_chars(sought.wire()))].as_owner.push_back(&meant);
         for (Name above = sought; above.labels() > entry.origin_labels; above = above.parent()) {
-            wanted[key_of(above.wire())].as_cut.push_back(&meant);
+            wanted[std::string(as_chars(above.wire()))].as_cut.push_back(&meant);
             if (const auto wildcard = above.child("*"); wildcard && above != sought)
-                wanted[key_of(wildcard->wire())].as_owner.push_back(&meant);
+                wanted[std::string(as_chars(wildcard->wire()))].as_owner.push_back(&meant);
         }
     }
     std::set<Name> found;
     const auto see = [&](std::span<const std::uint8_t> owner, bool cut) {
-        const auto it = wanted.find(key_of(owner));
+        const auto it = wanted.find(std::string(as_chars(owner)));
         if (it == wanted.end()) return;
         for (const Name* n : it->second.as_owner) found.insert(*n);
         for (std::size_t i = 0; cut && i < it->second.as_cut.size(); ++i) found.insert(*it->second.as_cut[i]);

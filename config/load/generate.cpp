@@ -1,5 +1,7 @@
 #include "config/load/generate.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
 #include <charconv>
 
@@ -7,12 +9,6 @@ namespace fairway::load {
 namespace {
 
 constexpr std::size_t widest = 255; // a name is no longer
-
-template<class T> bool take_number(std::string_view& text, T& out) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    return error == std::errc{};
-}
 
 bool take(std::string_view& text, char c) {
     if (!text.starts_with(c)) return false;
@@ -49,8 +45,8 @@ struct Form {
 /// What stands between the braces.
 std::optional<Form> take_form(std::string_view& text) {
     Form f;
-    if (!take_number(text, f.offset)) return std::nullopt;
-    if (take(text, ',') && (!take_number(text, f.width) || f.width > widest)) return std::nullopt;
+    if (!take_integer(text, f.offset)) return std::nullopt;
+    if (take(text, ',') && (!take_integer(text, f.width) || f.width > widest)) return std::nullopt;
     if (take(text, ',')) {
         if (text.empty() || std::string_view("doxXnN").find(text.front()) == std::string_view::npos)
             return std::nullopt;
@@ -76,8 +72,8 @@ std::optional<std::string> written(std::uint32_t number, const Form& f) {
 
 std::optional<GeneratedRange> parse_range(std::string_view text) {
     GeneratedRange r;
-    if (!take_number(text, r.first) || !take(text, '-') || !take_number(text, r.last)) return std::nullopt;
-    if (take(text, '/') && !take_number(text, r.step)) return std::nullopt;
+    if (!take_integer(text, r.first) || !take(text, '-') || !take_integer(text, r.last)) return std::nullopt;
+    if (take(text, '/') && !take_integer(text, r.step)) return std::nullopt;
     return text.empty() && r.step > 0 && r.first <= r.last ? std::optional(r) : std::nullopt;
 }
 

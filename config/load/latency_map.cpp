@@ -1,11 +1,11 @@
 #include "config/load/latency_map.hpp"
 
+#include "config/comparison.hpp"
 #include "config/system/text_file.hpp"
 #include "config/text.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -15,6 +15,11 @@ namespace {
 
 constexpr double longest_ms = 60000; // a minute away is not a place traffic goes to
 constexpr std::string_view expected = "a line has the form prefix,datacenter,milliseconds";
+
+std::optional<double> plain_milliseconds(std::string_view text) {
+    const auto ms = parse_number(text);
+    return ms && *ms >= 0 && *ms <= longest_ms ? ms : std::nullopt;
+}
 
 /// The fields of a line (RFC 4180, and what spreadsheets make of it).
 std::vector<std::string> fields_of(std::string_view line, char separator) {
@@ -75,10 +80,7 @@ std::optional<double> milliseconds(std::string text) {
         if ((!both && text.size() - at - 1 == 3) || text.find(',', at + 1) != text.npos) return std::nullopt;
         text[at] = '.';
     }
-    double ms = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-    const bool whole = error == std::errc{} && end == text.data() + text.size();
-    return whole && ms >= 0 && ms <= longest_ms ? std::optional(ms) : std::nullopt;
+    return plain_milliseconds(text);
 }
 
 std::string heading_word(std::string_view word) {
@@ -155,12 +157,8 @@ class Reader {
     bool read_plainly(std::string_view line) {
         const std::size_t first = line.find(*separator_), second = line.find(*separator_, first + 1);
         if (first == line.npos || second == line.npos || columns_ != Columns{0, 1, 2}) return false;
-        const std::string_view number = line.substr(second + 1);
-        const auto [end, error] =
-            std::from_chars(number.data(), number.data() + number.size(), measured_.milliseconds);
-        const bool whole = error == std::errc{} && end == number.data() + number.size();
-        const bool possible = measured_.milliseconds >= 0 && measured_.milliseconds <= longest_ms; // no NaN
-        if (!whole || !possible) return false;
+        const auto ms = plain_milliseconds(line.substr(second + 1));
+        if (!ms) return false;
         const std::string_view prefix = line.substr(0, first),
                                site = line.substr(first + 1, second - first - 1);
         if (prefix.empty() || site.empty() || site.find_first_of(" \t\"") != site.npos ||
@@ -168,6 +166,7 @@ class Reader {
             return false;
         measured_.prefix = prefix;
         measured_.datacenter = site;
+        measured_.milliseconds = *ms;
         return true;
     }
 

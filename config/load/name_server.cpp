@@ -6,7 +6,6 @@
 
 #include <sys/stat.h>
 
-#include <charconv>
 #include <random>
 
 namespace fairway::load {
@@ -29,9 +28,9 @@ std::optional<CookieSettings::Secret> parse_secret(std::string_view text) {
     CookieSettings::Secret secret{};
     if (text.size() != 2 * secret.size()) return std::nullopt;
     for (std::size_t i = 0; i < secret.size(); ++i) {
-        const char* const digits = text.data() + 2 * i;
-        const auto [end, error] = std::from_chars(digits, digits + 2, secret[i], 16);
-        if (error != std::errc{} || end != digits + 2) return std::nullopt;
+        const auto octet = exact_integer<std::uint8_t>(text.substr(2 * i, 2), 16);
+        if (!octet) return std::nullopt;
+        secret[i] = *octet;
     }
     return secret;
 }

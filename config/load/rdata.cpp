@@ -14,7 +14,6 @@
 #include <ldns/rr.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <cstring>
 #include <strings.h>
@@ -83,9 +82,7 @@ Fit fit(std::string_view word, ldns_rdf_type field, std::string& error) {
     if (most == 0) return Fit::fits;
     const std::size_t digits = std::min(word.find_first_not_of("0123456789"), word.size());
     if (may_be_a_word(field) && (digits == 0 || digits < word.size())) return Fit::fits;
-    std::uint64_t n = 0;
-    const auto [end, wrong] = std::from_chars(word.data(), word.data() + word.size(), n);
-    if (digits == word.size() && wrong == std::errc{} && n <= most && !word.empty()) return Fit::fits;
+    if (const auto n = exact_integer<std::uint64_t>(word); n && *n <= most) return Fit::fits;
     error = in_ticks(word) + " is not a number up to " + std::to_string(most);
     if (digits < word.size() || word.empty()) return Fit::wrong;
     return field == LDNS_RDF_TYPE_INT8 || field == LDNS_RDF_TYPE_INT16 ? Fit::wrong : Fit::wraps;

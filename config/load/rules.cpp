@@ -1,10 +1,10 @@
 // rules: what binds the automation of every service.
 #include "config/load/binding.hpp"
 #include "config/load/time_zone.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace fairway::load {
 namespace {
@@ -16,14 +16,9 @@ std::optional<minutes> time_of_week(std::string_view text) {
     constexpr std::array<std::string_view, 7> days{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"};
     if (text.size() != 9 || text[3] != ' ' || text[6] != ':') return std::nullopt;
     const auto day = std::ranges::find(days, text.substr(0, 3));
-    const auto two = [&](std::size_t at, int most) {
-        int value = -1;
-        const char* const end = text.data() + at + 2;
-        const auto [stop, error] = std::from_chars(text.data() + at, end, value);
-        return error == std::errc{} && stop == end && value >= 0 && value <= most ? value : -1;
-    };
-    const int hour = two(4, 23), minute = two(7, 59);
-    if (day == days.end() || hour < 0 || minute < 0) return std::nullopt;
+    const int hour = exact_integer<int>(text.substr(4, 2)).value_or(-1);
+    const int minute = exact_integer<int>(text.substr(7, 2)).value_or(-1);
+    if (day == days.end() || hour < 0 || hour > 23 || minute < 0 || minute > 59) return std::nullopt;
     return minutes((day - days.begin()) * 24 * 60 + hour * 60 + minute);
 }
 

@@ -1,8 +1,8 @@
 #include "config/load/time_zone.hpp"
 
 #include "config/system/text_file.hpp"
+#include "config/text.hpp"
 
-#include <charconv>
 #include <fstream>
 #include <iterator>
 #include <string_view>
@@ -132,12 +132,7 @@ class Footer {
         text_.remove_prefix(size);
         return true;
     }
-    bool number(unsigned& out, unsigned most) {
-        const auto [end, error] = std::from_chars(text_.data(), text_.data() + text_.size(), out);
-        if (error != std::errc{} || out > most) return false;
-        text_.remove_prefix(static_cast<std::size_t>(end - text_.data()));
-        return true;
-    }
+    bool number(unsigned& out, unsigned most) { return take_integer(text_, out) && out <= most; }
     /// [+-]hh[:mm[:ss]]
     bool time(seconds& out) {
         const bool negative = eat('-');

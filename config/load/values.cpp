@@ -1,19 +1,13 @@
+#include "config/comparison.hpp"
 #include "config/load/mapping.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdio>
 
 namespace fairway::load {
 namespace {
-
-std::optional<double> number(std::string_view text) {
-    double d = 0;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), d);
-    if (error != std::errc{} || end != text.data() + text.size() || !std::isfinite(d)) return std::nullopt;
-    return d;
-}
 
 std::string plain(double d) {
     char out[32];
@@ -46,18 +40,14 @@ bool in_range(const Node& n, const Key& key, double d, Diagnostics& problems) {
 
 /// A whole number without sign, in digits.
 std::optional<std::uint64_t> whole(const Node& n) {
-    std::uint64_t value = 0;
-    const std::string_view t = n.text;
-    auto [end, error] = std::from_chars(t.data(), t.data() + t.size(), value);
-    if (!n.is_scalar() || error != std::errc{} || end != t.data() + t.size()) return std::nullopt;
-    return value;
+    return n.is_scalar() ? exact_integer<std::uint64_t>(n.text) : std::nullopt;
 }
 
 std::optional<double> share(const Node& n) {
     if (!n.is_scalar()) return std::nullopt;
     if (n.text == "0") return 0.0; // nothing needs no unit
     if (!n.text.ends_with('%')) return std::nullopt;
-    auto d = number(std::string_view(n.text).substr(0, n.text.size() - 1));
+    auto d = parse_number(std::string_view(n.text).substr(0, n.text.size() - 1));
     if (d) *d /= 100;
     return d;
 }
@@ -115,7 +105,9 @@ bool read_value(const Node& n, const Key& key, std::uint16_t& out, Diagnostics& 
 
 bool read_value(const Node& n, const Key& key, double& out, Diagnostics& problems) {
     assert(key.type == Type::decimal || key.type == Type::share);
-    const auto value = key.type == Type::share ? share(n) : n.is_scalar() ? number(n.text) : std::nullopt;
+    const auto value = key.type == Type::share ? share(n)
+                       : n.is_scalar()         ? parse_number(n.text)
+                                               : std::nullopt;
     if (!value) return wrong(n, key, problems), false;
     if (!in_range(n, key, *value, problems)) return false;
     out = *value;

@@ -1,6 +1,7 @@
 #include "config/load/zone_builder.hpp"
 
 #include "config/sentence.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -9,12 +10,8 @@
 namespace fairway::load {
 namespace {
 
-std::string_view text_of(std::span<const std::uint8_t> octets) {
-    return {reinterpret_cast<const char*>(octets.data()), octets.size()};
-}
-
 bool same(std::span<const std::uint8_t> a, std::span<const std::uint8_t> b) {
-    return text_of(a) == text_of(b);
+    return as_chars(a) == as_chars(b);
 }
 
 std::uint32_t last_word(std::span<const std::uint8_t> rdata) {
@@ -33,7 +30,7 @@ bool by_a_signer(std::uint16_t type) {
 
 std::uint64_t hash_of(const RecordView& r) {
     const std::hash<std::string_view> h;
-    return (h(text_of(r.owner)) * 31 + r.type) * 1099511628211ULL + h(text_of(r.rdata));
+    return (h(as_chars(r.owner)) * 31 + r.type) * 1099511628211ULL + h(as_chars(r.rdata));
 }
 
 } // namespace
@@ -108,12 +105,12 @@ void ZoneBuilder::check_cnames() {
     std::unordered_map<std::string_view, std::size_t> cnames;
     for (std::size_t i = 0; i < records_.size(); ++i) {
         const RecordView r = records_[i];
-        if (r.type == rrtype::cname) cnames.try_emplace(text_of(r.owner), i);
+        if (r.type == rrtype::cname) cnames.try_emplace(as_chars(r.owner), i);
         if (!signed_ && !signed_here_) tell_signed(r, i);
     }
     for (std::size_t i = 0; !cnames.empty() && i < records_.size(); ++i) {
         const RecordView r = records_[i];
-        const auto it = cnames.find(text_of(r.owner));
+        const auto it = cnames.find(as_chars(r.owner));
         if (it == cnames.end() || it->second == i || beside_cname(r.type)) continue;
         if (r.type == rrtype::cname && same(r.rdata, records_[it->second].rdata))
             continue; // given twice, no more

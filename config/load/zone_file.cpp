@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <filesystem>
 
 namespace fairway::load {
@@ -36,9 +35,7 @@ std::optional<std::uint32_t> parse_ttl(std::string_view text) {
     if (text.empty()) return std::nullopt;
     while (!text.empty()) {
         std::uint32_t n = 0;
-        auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-        if (error != std::errc{}) return std::nullopt;
-        text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+        if (!take_integer(text, n)) return std::nullopt;
         std::uint64_t unit = 1;
         if (!text.empty()) {
             const char c = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));

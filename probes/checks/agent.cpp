@@ -8,11 +8,11 @@
 // takes traffic away counts. Who is drained works, and is told in peace; who is down or in maintenance has
 // failed.
 #include "config/comparison.hpp"
+#include "config/text.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/tools.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <cstring>
 
 namespace fairway::probes {
@@ -22,12 +22,6 @@ namespace {
 constexpr std::size_t line_limit = 1024; // bytes; HAProxy reads as much as its buffer holds, agents say a few
 
 constexpr double heaviest = 256; // HAProxy's highest weight of a server
-
-std::string lower(std::string_view text) {
-    std::string out(text);
-    for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    return out;
-}
 
 enum class Word { goes_on, goes_out, other };
 
@@ -54,7 +48,8 @@ std::optional<double> share(std::string_view word) {
 }
 
 Finding judge(std::string_view said) {
-    const std::string text = lower(said.substr(0, said.find('#'))); // a reason goes on to the end of the line
+    const std::string text =
+        lower_case(said.substr(0, said.find('#'))); // a reason goes on to the end of the line
     std::string_view line = text;
     Facts facts;
     bool heard = false;

@@ -14,8 +14,6 @@ constexpr std::size_t window = 65536; // bytes; a greeting or a reply is some hu
 /// Postfix keeps strangers waiting for the last line of its greeting for 6 s (postscreen_greet_wait).
 constexpr Duration greeting_takes = 10s;
 
-bool digit(char c) { return c >= '0' && c <= '9'; }
-
 bool sends_one_of(const Exchange& e, std::initializer_list<std::string_view> commands) {
     const std::string first = lower_case(e.send.substr(0, e.send.find_first_of(" \r\n")));
     return std::ranges::find(commands, first) != commands.end();
@@ -31,7 +29,7 @@ bool resembles_greeting(const Exchange& e) {
 
 /// An SMTP or FTP command with a numeric reply: the server certainly sends a greeting.
 bool follows_greeting(const Exchange& e) {
-    return !e.expect.empty() && digit(e.expect.front()) &&
+    return !e.expect.empty() && is_ascii_digit(e.expect.front()) &&
            sends_one_of(e, {"ehlo", "helo", "lhlo", "quit", "noop", "help", "feat", "syst", "starttls"});
 }
 
@@ -42,7 +40,7 @@ bool is_whole(std::string_view greeting) {
         if (end == greeting.npos) return false;
         const std::string_view line = greeting.substr(0, end);
         const bool goes_on =
-            line.size() > 3 && line[3] == '-' && std::all_of(line.begin(), line.begin() + 3, digit);
+            line.size() > 3 && line[3] == '-' && std::all_of(line.begin(), line.begin() + 3, is_ascii_digit);
         if (!goes_on) return true;
         greeting.remove_prefix(end + 1);
     }

@@ -1,7 +1,8 @@
 #include "probes/checks/gtid.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <mutex>
 #include <vector>
 
@@ -15,12 +16,6 @@ std::string_view take_until(std::string_view& rest, char separator) {
     rest.remove_prefix(std::min(rest.size(), part.size() + 1));
     part.remove_prefix(std::min(part.size(), part.find_first_not_of(" \n")));
     return part;
-}
-
-std::optional<std::uint64_t> sequence_number(std::string_view text) {
-    std::uint64_t n = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    return error == std::errc() && end == text.data() + text.size() ? std::optional(n) : std::nullopt;
 }
 
 using GtidRanges = std::vector<std::pair<std::uint64_t, std::uint64_t>>; // first and last, from 1
@@ -56,7 +51,7 @@ std::optional<GtidCounts> mariadb_counts(std::string_view list, std::string_view
         if (gtid.empty()) continue;
         const std::string domain(take_until(gtid, '-'));
         const std::string_view server = take_until(gtid, '-');
-        const auto sequence = sequence_number(gtid);
+        const auto sequence = exact_integer<std::uint64_t>(gtid);
         if (!sequence) return std::nullopt;
         if (author.empty() || server == author) counts[domain] = std::max(counts[domain], *sequence);
     }
@@ -75,8 +70,8 @@ std::optional<GtidCounts> mysql_counts(std::string_view set, std::string_view au
                 origin = uuid + ':' + std::string(part);
                 continue;
             }
-            const auto first = sequence_number(take_until(part, '-'));
-            const auto last = part.empty() ? first : sequence_number(part);
+            const auto first = exact_integer<std::uint64_t>(take_until(part, '-'));
+            const auto last = part.empty() ? first : exact_integer<std::uint64_t>(part);
             if (!first || !last || *first == 0 || *last < *first) return std::nullopt;
             if (author.empty() || uuid == author) ranges[origin].emplace_back(*first, *last);
         }

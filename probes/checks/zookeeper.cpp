@@ -1,12 +1,12 @@
 // zookeeper: the four-letter word srvr, the one that 4lw.commands.whitelist does not forbid since 3.5
 // (manual: packaging/recipes/zookeeper.yaml).
+#include "config/text.hpp"
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
 #include "probes/checks/opening.hpp"
 #include "probes/checks/tools.hpp"
 
 #include <array>
-#include <charconv>
 
 namespace fairway::probes {
 
@@ -46,11 +46,9 @@ std::string_view value_in(std::string_view text, std::string_view name) {
 
 /// A zxid's high half: it grows with each leader (ZooKeeper internals, "Atomic broadcast").
 std::optional<std::uint64_t> epoch_of(std::string_view zxid) {
-    std::uint64_t n = 0;
     if (!zxid.starts_with("0x")) return std::nullopt;
-    const auto [end, error] = std::from_chars(zxid.data() + 2, zxid.data() + zxid.size(), n, 16);
-    if (error != std::errc() || end != zxid.data() + zxid.size()) return std::nullopt;
-    return n >> 32;
+    const auto n = exact_integer<std::uint64_t>(zxid.substr(2), 16);
+    return n ? std::optional(*n >> 32) : std::nullopt;
 }
 
 Finding judge_server(std::string_view said) {
