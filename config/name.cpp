@@ -1,5 +1,7 @@
 #include "config/name.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
 
 namespace fairway {
@@ -9,24 +11,6 @@ constexpr std::size_t max_label = 63; // RFC 1035 section 2.3.4: the upper two b
 constexpr std::size_t max_name = 255; // the same: octets in wire form, the root's included
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-bool digit(char c) { return c >= '0' && c <= '9'; }
-
-/// Takes one character of presentation form, escapes resolved, off the front of `text`.
-std::optional<char> take(std::string_view& text) {
-    const bool escaped = text.front() == '\\';
-    if (escaped) text.remove_prefix(1);
-    if (text.empty()) return std::nullopt;
-    if (!escaped || !digit(text[0])) {
-        const char c = text.front();
-        text.remove_prefix(1);
-        return c;
-    }
-    if (text.size() < 3 || !digit(text[1]) || !digit(text[2])) return std::nullopt;
-    const int value = (text[0] - '0') * 100 + (text[1] - '0') * 10 + (text[2] - '0');
-    text.remove_prefix(3);
-    if (value > 255) return std::nullopt;
-    return static_cast<char>(value);
-}
 
 /// Takes one label and the dot behind it. `dotted` says whether there was one.
 std::optional<std::string> take_label(std::string_view& text, bool& dotted) {
@@ -38,9 +22,9 @@ std::optional<std::string> take_label(std::string_view& text, bool& dotted) {
             dotted = true;
             break;
         }
-        auto c = take(text);
+        const auto c = take_octet(text);
         if (!c) return std::nullopt;
-        label += lower(*c);
+        label += lower(static_cast<char>(*c));
     }
     if (label.empty() || label.size() > max_label) return std::nullopt;
     return label;
@@ -73,14 +57,37 @@ void append_octet(std::string& out, char c) {
     } else if (u > 0x20 && u < 0x7f) {
         out += c;
     } else {
-        out += '\\';
-        out += static_cast<char>('0' + u / 100);
-        out += static_cast<char>('0' + u / 10 % 10);
-        out += static_cast<char>('0' + u % 10);
+        append_decimal(out, c);
     }
 }
 
 } // namespace
+
+std::optional<std::uint8_t> take_octet(std::string_view& text) {
+    std::size_t length = 1;
+    int octet = static_cast<std::uint8_t>(text[0]);
+    if (text[0] == '\\') {
+        if (text.size() < 2) return std::nullopt;
+        length = 2;
+        octet = static_cast<std::uint8_t>(text[1]);
+        if (is_ascii_digit(text[1])) {
+            if (text.size() < 4 || !is_ascii_digit(text[2]) || !is_ascii_digit(text[3])) return std::nullopt;
+            length = 4;
+            octet = (text[1] - '0') * 100 + (text[2] - '0') * 10 + (text[3] - '0');
+        }
+    }
+    if (octet > 255) return std::nullopt;
+    text.remove_prefix(length);
+    return static_cast<std::uint8_t>(octet);
+}
+
+void append_decimal(std::string& out, char c) {
+    const auto u = static_cast<unsigned char>(c);
+    out += '\\';
+    out += static_cast<char>('0' + u / 100);
+    out += static_cast<char>('0' + u / 10 % 10);
+    out += static_cast<char>('0' + u % 10);
+}
 
 std::optional<Name> Name::parse(std::string_view text) {
     if (text == "@") return std::nullopt; // there is no origin for it to mean

@@ -41,4 +41,9 @@ class Name {
     std::string wire_;
 };
 
+/// Takes one octet of presentation form off the front, an escape resolved; nothing if the escape is none.
+std::optional<std::uint8_t> take_octet(std::string_view& text);
+/// Appends the escape \DDD.
+void append_decimal(std::string& out, char c);
+
 } // namespace fairway

@@ -1,5 +1,6 @@
 #include "config/load/dotted_names.hpp"
 
+#include "config/load/idna.hpp"
 #include "config/text.hpp"
 
 #include <algorithm>
@@ -11,16 +12,6 @@ namespace {
 
 constexpr std::size_t most_told = 20;
 
-bool is_dotted(std::string_view text) {
-    bool any = false, last = false;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        last = text[i] == '.';
-        any = any || last;
-        if (text[i] == '\\') ++i;
-    }
-    return any && !last;
-}
-
 /// What would make a name exist: itself, a wildcard over it, or a delegation above it. Above the labels that
 /// were written nothing counts: a wildcard of the whole zone has every name, the mistaken ones included.
 struct Wanted {
@@ -31,7 +22,7 @@ struct Wanted {
 
 void DottedNames::add(const Place& place, std::string_view text, const Name& meant, const Name& origin,
                       Use use) {
-    if (!is_dotted(text) || entries_.size() >= most) return;
+    if (!has_inner_dot(text) || entries_.size() >= most) return;
     entries_.try_emplace(meant, Entry{place, std::string(text), origin.labels(), use});
 }
 

@@ -10,10 +10,6 @@
 namespace fairway::load {
 namespace {
 
-struct FreeIdn {
-    void operator()(char* text) const { idn2_free(text); }
-};
-
 /// The dot behind the label at the front, or the end; an escaped one is part of the label.
 std::size_t end_of_label(std::string_view text) {
     std::size_t i = 0;
@@ -25,7 +21,7 @@ std::optional<std::string> ascii_label(std::string_view label, std::string& why)
     char* made = nullptr;
     const int status =
         idn2_to_ascii_8z(std::string(label).c_str(), &made, IDN2_NFC_INPUT | IDN2_NONTRANSITIONAL);
-    const std::unique_ptr<char, FreeIdn> owned(made);
+    const std::unique_ptr<char, void (*)(void*)> owned(made, idn2_free);
     if (status == IDN2_OK) return std::string(made);
     why = "`" + std::string(label) + "` cannot be part of a name: " + idn2_strerror(status);
     return std::nullopt;
@@ -39,6 +35,16 @@ bool has_control(std::string_view text) {
 constexpr const char* control = "has a control character, which nobody sees: type the name anew";
 
 } // namespace
+
+bool has_inner_dot(std::string_view name) {
+    bool any = false, last = false;
+    for (std::size_t i = 0; i < name.size(); ++i) {
+        last = name[i] == '.';
+        any = any || last;
+        if (name[i] == '\\') ++i;
+    }
+    return any && !last;
+}
 
 std::optional<std::string> ascii_name(std::string_view text, std::string& why) {
     why = has_control(text) ? control : "";

@@ -18,6 +18,9 @@ std::optional<std::string> ascii_name(std::string_view text, std::string& why);
 /// name.
 std::optional<Name> parse_name(std::string_view text, std::string& why, const Name* origin = nullptr);
 
+/// Has dots, and none at its end.
+bool has_inner_dot(std::string_view name);
+
 /// The name of something that people ask for, such as a service: a URL, a port or a blank is refused, too.
 std::optional<Name> parse_host(std::string_view text, std::string& why);
 

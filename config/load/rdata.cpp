@@ -152,17 +152,6 @@ std::string wrong_word(const ldns_rr_descriptor* d, std::string_view data) {
                                                       : in_ticks(more) + " is more than belongs there";
 }
 
-/// Has dots, and none at its end.
-bool has_inner_dot(std::string_view name) {
-    bool any = false, last = false;
-    for (std::size_t i = 0; i < name.size(); ++i) {
-        last = name[i] == '.';
-        any = any || last;
-        if (name[i] == '\\') ++i;
-    }
-    return any && !last;
-}
-
 } // namespace
 
 struct RdataReader::Impl {

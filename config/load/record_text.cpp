@@ -1,31 +1,12 @@
 #include "config/load/record_text.hpp"
 
+#include "config/load/zone_lines.hpp"
+#include "config/name.hpp"
+
 #include <algorithm>
 
 namespace fairway::load {
 namespace {
-
-bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
-bool digit(char c) { return c >= '0' && c <= '9'; }
-
-/// Takes one octet off the front, an escape resolved; nothing if the escape is none.
-std::optional<std::uint8_t> take_octet(std::string_view& text) {
-    std::size_t length = 1;
-    int octet = static_cast<std::uint8_t>(text[0]);
-    if (text[0] == '\\') {
-        if (text.size() < 2) return std::nullopt;
-        length = 2;
-        octet = static_cast<std::uint8_t>(text[1]);
-        if (digit(text[1])) {
-            if (text.size() < 4 || !digit(text[2]) || !digit(text[3])) return std::nullopt;
-            length = 4;
-            octet = (text[1] - '0') * 100 + (text[2] - '0') * 10 + (text[3] - '0');
-        }
-    }
-    if (octet > 255) return std::nullopt;
-    text.remove_prefix(length);
-    return static_cast<std::uint8_t>(octet);
-}
 
 /// Takes one text off the front, its quotes included.
 std::optional<std::vector<std::uint8_t>> take_text(std::string_view& data) {

@@ -1,21 +1,10 @@
 #include "config/load/zone_lines.hpp"
 
+#include "config/name.hpp"
+
 #include <algorithm>
 
 namespace fairway::load {
-namespace {
-
-bool blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
-
-void append_decimal(std::string& out, char c) {
-    const auto u = static_cast<unsigned char>(c);
-    out += '\\';
-    out += static_cast<char>('0' + u / 100);
-    out += static_cast<char>('0' + u / 10 % 10);
-    out += static_cast<char>('0' + u % 10);
-}
-
-} // namespace
 
 char ZoneLines::take() {
     const char c = rest_.front();
@@ -47,7 +36,7 @@ void ZoneLines::quoted(ZoneEntry& entry, std::string& error) {
 }
 
 void ZoneLines::octet(char c, ZoneEntry& entry) {
-    entry.text += blank(c) ? ' ' : c;
+    entry.text += is_blank(c) ? ' ' : c;
     if (c == '\\' && !rest_.empty() && rest_.front() != '\n') entry.text += take();
 }
 
@@ -58,7 +47,7 @@ bool ZoneLines::next(ZoneEntry& entry, std::string& error) {
     error.clear();
     entry.line = line_;
     while (!rest_.empty()) {
-        if (entry.text.empty() && !content) entry.line = line_, entry.indented = blank(rest_.front());
+        if (entry.text.empty() && !content) entry.line = line_, entry.indented = is_blank(rest_.front());
         const char c = take();
         if (c == ';') {
             comment();
@@ -71,7 +60,7 @@ bool ZoneLines::next(ZoneEntry& entry, std::string& error) {
             if (depth < 0) error = "a closing parenthesis without an opening one", depth = 0;
             entry.text += ' ';
         } else {
-            content = content || !blank(c);
+            content = content || !is_blank(c);
             if (c == '"') entry.text += c, quoted(entry, error);
             else octet(c, entry);
             if (!error.empty()) depth = 0;
@@ -82,13 +71,13 @@ bool ZoneLines::next(ZoneEntry& entry, std::string& error) {
 }
 
 std::string_view take_word(std::string_view& text) {
-    while (!text.empty() && blank(text.front())) text.remove_prefix(1);
+    while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
     std::size_t end = 0;
     const bool quoted = text.starts_with('"');
     if (quoted) ++end;
     for (; end < text.size(); ++end) {
         if (text[end] == '\\') ++end;
-        else if (quoted ? text[end] == '"' : blank(text[end])) break;
+        else if (quoted ? text[end] == '"' : is_blank(text[end])) break;
     }
     end = std::min(end + (quoted && end < text.size()), text.size());
     const std::string_view word = text.substr(0, end);

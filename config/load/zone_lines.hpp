@@ -31,6 +31,8 @@ class ZoneLines {
     int line_ = 1;
 };
 
+inline bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
+
 /// Takes one word, blanks skipped, off the front; a quoted text is one word, quotes included.
 std::string_view take_word(std::string_view& text);
 
