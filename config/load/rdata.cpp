@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <memory>
 #include <strings.h>
 #include <utility>
 #include <vector>
@@ -42,6 +43,7 @@ struct FreeRr {
 struct FreeRdf {
     void operator()(ldns_rdf* rdf) const { ldns_rdf_deep_free(rdf); }
 };
+using Rdf = std::unique_ptr<ldns_rdf, FreeRdf>;
 
 /// How ldns is told the type: by its number, so that no spelling is lost on the way.
 std::string type_word(RecordType type) {
@@ -142,7 +144,7 @@ std::string wrong_word(const ldns_rr_descriptor* d, std::string_view data) {
         const std::string_view word = take_word(data);
         const ldns_rdf_type field = ldns_rr_descriptor_field_type(d, i);
         if (word.empty()) return "something is missing at its end";
-        const std::unique_ptr<ldns_rdf, FreeRdf> read(ldns_rdf_new_frm_str(field, std::string(word).c_str()));
+        const Rdf read(ldns_rdf_new_frm_str(field, std::string(word).c_str()));
         if (read) continue;
         if (describe(field) == "something else") return {}; // of several words, perhaps: ldns says more
         return in_ticks(word) + " is not " + std::string(describe(field));
@@ -154,48 +156,38 @@ std::string wrong_word(const ldns_rr_descriptor* d, std::string_view data) {
 
 } // namespace
 
-struct RdataReader::Impl {
-    Name name;
-    std::unique_ptr<ldns_rdf, FreeRdf> origin; ///< the same
-    std::string line, unnoticed;
-    std::vector<std::uint8_t> wire;
-    std::vector<Dotted> dotted;
-
-    bool words(RecordType type, std::string_view data, std::string& error);
-    bool word(std::string_view word, ldns_rdf_type field, bool mailbox, std::string& error);
-    bool parse(RecordType type, std::string_view data, std::string& error);
-    bool take(std::optional<std::vector<std::uint8_t>> made) {
-        if (made) wire = std::move(*made);
-        return made.has_value();
-    }
-};
+bool RdataReader::take(std::optional<std::vector<std::uint8_t>> made) {
+    if (made) wire_ = std::move(*made);
+    return made.has_value();
+}
 
 /// Adds a word to the line for ldns, in the form that ldns takes.
-bool RdataReader::Impl::word(std::string_view word, ldns_rdf_type field, bool mailbox, std::string& error) {
+bool RdataReader::word(std::string_view word, unsigned field_type, bool mailbox, std::string& error) {
+    const auto field = static_cast<ldns_rdf_type>(field_type);
     std::string why;
     if (const Fit f = fit(word, field, why); f == Fit::wrong) return error = why, false;
-    else if (f == Fit::wraps && unnoticed.empty()) unnoticed = why;
-    line += ' ';
+    else if (f == Fit::wraps && unnoticed_.empty()) unnoticed_ = why;
+    line_ += ' ';
     if (field == LDNS_RDF_TYPE_DNAME) {
         const auto ascii = ascii_name(word, why);
-        if (!ascii && unnoticed.empty()) unnoticed = in_ticks(word) + ' ' + why;
-        line += ascii.value_or(std::string(word));
-        if (has_inner_dot(word)) dotted.push_back({word, mailbox});
+        if (!ascii && unnoticed_.empty()) unnoticed_ = in_ticks(word) + ' ' + why;
+        line_ += ascii.value_or(std::string(word));
+        if (has_inner_dot(word)) dotted_.push_back({word, mailbox});
     } else if (field == LDNS_RDF_TYPE_LONG_STR && !word.starts_with('"')) {
-        line.append("\"").append(word).append("\""); // RFC 8659 section 4.1.1 wants no quotes, ldns does
+        line_.append("\"").append(word).append("\""); // RFC 8659 section 4.1.1 wants no quotes, ldns does
     } else {
         if (field == LDNS_RDF_TYPE_STR && text_size(word) > longest_text)
             return error = "a text has " + std::to_string(text_size(word)) +
                            " bytes, and at most 255 fit into one",
                    false;
-        line += word;
+        line_ += word;
     }
     return true;
 }
 
 /// One blank between words and none behind them: ldns takes a blank behind a quote for more data, and behind
 /// a size for another size.
-bool RdataReader::Impl::words(RecordType type, std::string_view data, std::string& error) {
+bool RdataReader::words(RecordType type, std::string_view data, std::string& error) {
     const ldns_rr_descriptor* d = ldns_rr_descript(type);
     std::string_view rest = data;
     const bool generic = take_word(rest) == "\\#"; // RFC 3597: no fields to look at
@@ -210,11 +202,13 @@ bool RdataReader::Impl::words(RecordType type, std::string_view data, std::strin
     }
 }
 
-bool RdataReader::Impl::parse(RecordType type, std::string_view data, std::string& error) {
-    line.assign(". 0 IN ").append(type_word(type));
+bool RdataReader::parse(RecordType type, std::string_view data, std::string& error) {
+    line_.assign(". 0 IN ").append(type_word(type));
     if (!words(type, data, error)) return false;
+    const Rdf origin(
+        ldns_rdf_new_frm_data(LDNS_RDF_TYPE_DNAME, origin_.wire().size(), origin_.wire().data()));
     ldns_rr* made = nullptr;
-    const ldns_status status = ldns_rr_new_frm_str(&made, line.c_str(), 0, origin.get(), nullptr);
+    const ldns_status status = ldns_rr_new_frm_str(&made, line_.c_str(), 0, origin.get(), nullptr);
     const std::unique_ptr<ldns_rr, FreeRr> rr(made);
     if (status != LDNS_STATUS_OK) {
         error = wrong_word(ldns_rr_descript(type), data);
@@ -222,46 +216,32 @@ bool RdataReader::Impl::parse(RecordType type, std::string_view data, std::strin
             error = std::string(ldns_get_errorstr_by_id(status)) + ": " + in_ticks(trimmed(data));
         return false;
     }
-    wire.clear();
+    wire_.clear();
     for (std::size_t i = 0; i < ldns_rr_rd_count(rr.get()); ++i) {
         const ldns_rdf* field = ldns_rr_rdf(rr.get(), i);
-        wire.insert(wire.end(), ldns_rdf_data(field), ldns_rdf_data(field) + ldns_rdf_size(field));
+        wire_.insert(wire_.end(), ldns_rdf_data(field), ldns_rdf_data(field) + ldns_rdf_size(field));
     }
     return true;
 }
 
-RdataReader::RdataReader(const Name& origin) : impl_(std::make_unique<Impl>()) { set_origin(origin); }
-RdataReader::~RdataReader() = default;
-
-void RdataReader::set_origin(const Name& origin) {
-    impl_->name = origin;
-    impl_->origin.reset(
-        ldns_rdf_new_frm_data(LDNS_RDF_TYPE_DNAME, origin.wire().size(), origin.wire().data()));
-}
-
-const std::string& RdataReader::unnoticed() const { return impl_->unnoticed; }
-std::span<const RdataReader::Dotted> RdataReader::dotted() const { return impl_->dotted; }
-
 std::optional<std::span<const std::uint8_t>> RdataReader::read(std::uint16_t type, std::string_view data,
                                                                std::string& error) {
-    impl_->unnoticed.clear();
-    impl_->dotted.clear();
+    unnoticed_.clear();
+    dotted_.clear();
     if (const auto address = plain_address(type, data)) {
-        impl_->wire.assign(address->bytes.begin(),
-                           address->bytes.begin() + static_cast<int>(address->size()));
-        return impl_->wire;
+        wire_.assign(address->bytes.begin(), address->bytes.begin() + static_cast<int>(address->size()));
+        return wire_;
     }
     std::string_view rest = data;
     const bool generic = take_word(rest) == "\\#";
     bool read = false;
     if (!generic && (type == rrtype::a || type == rrtype::aaaa)) error = wrong_address(type, data);
-    else if (!generic && is_text(type)) read = impl_->take(parse_texts(data, error));
+    else if (!generic && is_text(type)) read = take(parse_texts(data, error));
     else if (!generic && (type == rrtype::svcb || type == rrtype::https))
-        read = impl_->take(parse_service_binding(data, impl_->name, error));
-    else read = impl_->parse(type, data, error);
-    if (read && impl_->wire.size() > 65535)
-        return error = "its data have more than 65535 octets", std::nullopt;
-    return read ? std::optional<std::span<const std::uint8_t>>(impl_->wire) : std::nullopt;
+        read = take(parse_service_binding(data, origin_, error));
+    else read = parse(type, data, error);
+    if (read && wire_.size() > 65535) return error = "its data have more than 65535 octets", std::nullopt;
+    return read ? std::optional<std::span<const std::uint8_t>>(wire_) : std::nullopt;
 }
 
 std::optional<std::uint16_t> record_type(std::string_view word) {

@@ -4,11 +4,11 @@
 #include "config/name.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace fairway::load {
 
@@ -27,9 +27,8 @@ class RdataReader {
         bool mailbox = false;  ///< its first label is a person
     };
 
-    explicit RdataReader(const Name& origin);
-    ~RdataReader();
-    void set_origin(const Name& origin);
+    explicit RdataReader(const Name& origin) : origin_(origin) {}
+    void set_origin(const Name& origin) { origin_ = origin; }
 
     /// Wire form, uncompressed, valid until the next call; nothing if it is wrong, and `error` says why.
     std::optional<std::span<const std::uint8_t>> read(std::uint16_t type, std::string_view data,
@@ -37,12 +36,19 @@ class RdataReader {
 
     /// Of the data that was read last: what is wrong with it and went unnoticed before, a number that does not
     /// fit its field, or a name that nobody can ask for. Empty: nothing.
-    const std::string& unnoticed() const;
-    std::span<const Dotted> dotted() const; ///< of the data that was read last
+    const std::string& unnoticed() const { return unnoticed_; }
+    std::span<const Dotted> dotted() const { return dotted_; } ///< of the data that was read last
 
   private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    bool words(std::uint16_t type, std::string_view data, std::string& error);
+    bool word(std::string_view word, unsigned field_type, bool mailbox, std::string& error);
+    bool parse(std::uint16_t type, std::string_view data, std::string& error);
+    bool take(std::optional<std::vector<std::uint8_t>> made);
+
+    Name origin_;
+    std::string line_, unnoticed_;
+    std::vector<std::uint8_t> wire_;
+    std::vector<Dotted> dotted_;
 };
 
 } // namespace fairway::load

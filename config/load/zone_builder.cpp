@@ -124,13 +124,6 @@ void ZoneBuilder::check_cnames() {
     }
 }
 
-void ZoneBuilder::check_service(const Name& service, const Place& place, std::size_t record) {
-    const std::uint16_t type = records_[record].type;
-    if (type != rrtype::a && type != rrtype::aaaa && type != rrtype::cname) return;
-    problems_.error(place_of(record), service.to_string() + " is a service (" + place.to_string() +
-                                          ") and cannot have addresses or a CNAME of its own");
-}
-
 void ZoneBuilder::check_services(const std::map<Name, Place>& services) {
     std::set<Name> cuts;
     for (std::size_t i = 0; i < records_.size() && !services.empty(); ++i) {
@@ -139,7 +132,9 @@ void ZoneBuilder::check_services(const std::map<Name, Place>& services) {
         if (!cut && r.type != rrtype::a && r.type != rrtype::aaaa && r.type != rrtype::cname) continue;
         const Name owner = *Name::from_wire(r.owner);
         if (cut) cuts.insert(owner);
-        if (auto it = services.find(owner); it != services.end()) check_service(owner, it->second, i);
+        else if (const auto it = services.find(owner); it != services.end())
+            problems_.error(place_of(i), owner.to_string() + " is a service (" + it->second.to_string() +
+                                             ") and cannot have addresses or a CNAME of its own");
     }
     for (const auto& [service, place] : services)
         for (Name n = service; !cuts.empty() && n.labels() > name_.labels(); n = n.parent())

@@ -54,7 +54,6 @@ class ZoneBuilder {
     void note_apex(std::uint16_t type, std::uint32_t ttl, std::span<const std::uint8_t> rdata);
     void tell_signed(const RecordView& record, std::size_t index);
     void check_cnames();
-    void check_service(const Name& service, const Place& place, std::size_t record);
     void check_services(const std::map<Name, Place>& services);
     void drop_duplicates();
 
