@@ -83,4 +83,10 @@ bool Prefix::contains(const IpAddress& a) const {
 
 std::string Prefix::to_string() const { return address.to_string() + '/' + std::to_string(length); }
 
+bool is_loopback_url(std::string_view url) {
+    for (std::string_view start : {"http://127.", "http://[::1]", "http://localhost:", "http://localhost/"})
+        if (url.starts_with(start)) return true;
+    return false;
+}
+
 } // namespace fairway

@@ -46,4 +46,7 @@ struct Prefix {
     auto operator<=>(const Prefix&) const = default;
 };
 
+/// Whether the URL is plain HTTP to this machine.
+bool is_loopback_url(std::string_view url);
+
 } // namespace fairway

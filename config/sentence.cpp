@@ -23,10 +23,10 @@ std::string as_sentence(const std::string& clause) {
     return with_capital(clause) + (command ? "" : ".");
 }
 
-std::string listed(const std::vector<std::string>& names) {
+std::string listed(const std::vector<std::string>& names, const std::string& conjunction) {
     std::string text;
     for (std::size_t i = 0; i < names.size(); ++i)
-        text += (i == 0 ? "" : i + 1 == names.size() ? " and " : ", ") + names[i];
+        text += (i == 0 ? "" : i + 1 == names.size() ? ' ' + conjunction + ' ' : ", ") + names[i];
     return text;
 }
 

@@ -15,7 +15,7 @@ std::string with_capital(std::string text);
 std::string as_sentence(const std::string& clause);
 
 /// "east, eu and west".
-std::string listed(const std::vector<std::string>& names);
+std::string listed(const std::vector<std::string>& names, const std::string& conjunction = "and");
 
 /// "40%" of 0.4.
 std::string percent(double part);

@@ -5,12 +5,6 @@
 namespace fairway::load {
 namespace {
 
-bool is_loopback(std::string_view url) {
-    for (std::string_view start : {"http://127.", "http://[::1]", "http://localhost:", "http://localhost/"})
-        if (url.starts_with(start)) return true;
-    return false;
-}
-
 bool is_web(std::string_view url) {
     const auto start = url.find("://") + 3;
     return (url.starts_with("http://") || url.starts_with("https://")) && start < url.size() &&
@@ -26,10 +20,9 @@ void read_target(const Node& n, const std::string& path, std::vector<AlertTarget
         return b.problems.error(m.get("url")->place(),
                                 "the URL in `" + path.substr(0, path.rfind('.')) + "` must be http://HOST... or "
                                  "https://HOST..., without a user or a password");
-    for (const auto& [key, file] : {std::pair("token", &t.token_file), std::pair("ca", &t.ca_file)})
-        if (m.read(key, *file))
-            (file == &t.token_file ? secret_file : readable_file)(m.get(key), *file, b.problems);
-    if (!t.token_file.empty() && !t.url.starts_with("https://") && !is_loopback(t.url))
+    read_secret_file(m, "token", t.token_file);
+    read_file(m, "ca", t.ca_file);
+    if (!t.token_file.empty() && !t.url.starts_with("https://") && !is_loopback_url(t.url))
         return b.problems.error(m.place_of("token"),
                                 "`token` is a secret, so the URL must begin with https://");
     out.push_back(std::move(t));

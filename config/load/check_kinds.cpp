@@ -11,11 +11,6 @@
 
 namespace fairway::load {
 
-void read_file(const Mapping& m, std::string_view key, std::string& out) {
-    const bool secret = key == "key" || key == "password_file";
-    if (m.read(key, out)) (secret ? secret_file : readable_file)(m.get(key), out, m.problems());
-}
-
 void read_tls(const Mapping& m, TlsSettings& tls) {
     const Node* n = m.get("tls");
     if (!n) return;
@@ -26,7 +21,7 @@ void read_tls(const Mapping& m, TlsSettings& tls) {
               {"require", TlsSettings::Verify::none}});
     read_file(t, "ca", tls.ca_file);
     read_file(t, "cert", tls.cert_file);
-    read_file(t, "key", tls.key_file);
+    read_secret_file(t, "key", tls.key_file);
     t.read("expiry_warning", tls.expiry_warning);
     if (t.has("cert") != t.has("key"))
         m.problems().error(t.place(), "`cert` and `key` of `tls` only make sense together");
@@ -142,11 +137,9 @@ HttpCheck read_http(const Mapping& m, bool tls) {
     HttpCheck c;
     c.tls = tls;
     m.read("method", c.method);
-    if (!token(c.method))
-        wrong(*m.get("method"), *find_key("checks.*.method"), m.problems(), "a request method");
+    if (!token(c.method)) m.refuse("method", "a request method");
     if (m.read("path", c.path) && (c.path.front() != '/' || c.path.find_first_of(" \r\n") != c.path.npos))
-        wrong(*m.get("path"), *find_key("checks.*.path"), m.problems(),
-              "a path that starts with / and has no spaces");
+        m.refuse("path", "a path that starts with / and has no spaces");
     read_headers(m, c);
     read_statuses(m, c);
     m.choose("http_version", c.http2, {{"1.1", false}, {"2", true}});
@@ -209,15 +202,13 @@ DnsCheck read_dns(const Mapping& m) {
                                "a check of type dns needs a `query`, which is the name to ask for");
     } else if (std::string why; const auto name = ascii_name(c.name, why)) {
         c.name = *name;
-        if (!Name::parse(c.name))
-            wrong(*m.get("query"), *find_key("checks.*.query"), m.problems(), "a domain name");
+        if (!Name::parse(c.name)) m.refuse("query", "a domain name");
     } else {
-        wrong(*m.get("query"), *find_key("checks.*.query"), m.problems(), "a domain name");
+        m.refuse("query", "a domain name");
     }
     m.read("record", c.type);
     const auto type = record_type(c.type);
-    if (!type)
-        wrong(*m.get("record"), *find_key("checks.*.record"), m.problems(), "a record type such as AAAA");
+    if (!type) m.refuse("record", "a record type such as AAAA");
     m.choose<std::string>("rcode", c.rcode,
                           {{"NOERROR", "NOERROR"},
                            {"NXDOMAIN", "NXDOMAIN"},
@@ -250,7 +241,7 @@ PrometheusCheck read_prometheus(const Mapping& m) {
         if (!m.has(key))
             m.problems().error(m.place(), "a check of type prometheus needs a `" + std::string(key) + "`");
     if (!c.url.empty() && !c.url.starts_with("http://") && !c.url.starts_with("https://"))
-        wrong(*m.get("url"), *find_key("checks.*.url"), m.problems(), "http://HOST[:PORT] or https://");
+        m.refuse("url", "http://HOST[:PORT] or https://");
     if (const Node* n = m.get("value"))
         read_comparison(*n, "checks.*.value", c.value.emplace(), m.problems());
     read_tls(m, c.tls_settings);

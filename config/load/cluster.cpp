@@ -27,8 +27,7 @@ bool read_url(const Mapping& m, ClusterNode& node) {
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
     node.port = exact_integer<std::uint16_t>(port).value_or(0);
     if (host.empty() || host.find_first_of("/@[]") != host.npos || node.port == 0)
-        return wrong(*m.get("url"), *find_key("cluster.nodes.*.url"), m.problems(), "https://HOST:PORT"),
-               false;
+        return m.refuse("url", "https://HOST:PORT"), false;
     node.host = host;
     return true;
 }
@@ -148,11 +147,10 @@ void read_etcd(const Mapping& cluster, Binding& b) {
                   "https://HOST:PORT");
     }
     m.read("user", e.user);
-    if (m.read("password_file", e.password_file))
-        secret_file(m.get("password_file"), e.password_file, b.problems);
-    for (const auto& [key, file] : {std::pair("ca", &e.ca_file), std::pair("cert", &e.cert_file)})
-        if (m.read(key, *file)) readable_file(m.get(key), *file, b.problems);
-    if (m.read("key", e.key_file)) secret_file(m.get("key"), e.key_file, b.problems);
+    read_secret_file(m, "password_file", e.password_file);
+    read_file(m, "ca", e.ca_file);
+    read_file(m, "cert", e.cert_file);
+    read_secret_file(m, "key", e.key_file);
     if (e.ca_file.empty()) e.ca_file = b.model.cluster.ca_file;
     if (!e.user.empty() && e.password_file.empty())
         b.problems.error(m.place(), "`user` of `cluster.etcd` needs a `password_file`");
@@ -173,9 +171,9 @@ void read_cluster(const Node& n, Binding& b) {
     m.choose("no_quorum", c.no_quorum, {{"hold", hold}, {"act", act}});
     if (const Node* t = m.get("tls")) {
         const Mapping tls(*t, "cluster.tls", b.problems);
-        for (const auto& [key, file] : {std::pair("cert", &c.cert_file), std::pair("ca", &c.ca_file)})
-            if (tls.read(key, *file)) readable_file(tls.get(key), *file, b.problems);
-        if (tls.read("key", c.key_file)) secret_file(tls.get("key"), c.key_file, b.problems);
+        read_file(tls, "cert", c.cert_file);
+        read_file(tls, "ca", c.ca_file);
+        read_secret_file(tls, "key", c.key_file);
     }
     read_etcd(m, b);
     read_nodes(m, c, b);

@@ -96,11 +96,12 @@ std::string pem_of(const ZoneKey& key) {
     return {text, static_cast<std::size_t>(size)};
 }
 
+/// In the order of ZoneKey::State.
+constexpr std::array<std::string_view, 4> key_states{"published", "active", "retired", "leaving"};
+
 std::optional<ZoneKey::State> parse_state(std::string_view word) {
-    if (word == "published") return ZoneKey::State::published;
-    if (word == "active") return ZoneKey::State::active;
-    if (word == "retired") return ZoneKey::State::retired;
-    if (word == "leaving") return ZoneKey::State::leaving;
+    for (std::size_t i = 0; i < key_states.size(); ++i)
+        if (key_states[i] == word) return static_cast<ZoneKey::State>(i);
     return std::nullopt;
 }
 
@@ -159,15 +160,7 @@ KeyFile parse_key_file(std::string_view text) {
     return file;
 }
 
-std::string_view word_of(ZoneKey::State state) {
-    switch (state) {
-    case ZoneKey::State::published: return "published";
-    case ZoneKey::State::active: return "active";
-    case ZoneKey::State::retired: return "retired";
-    case ZoneKey::State::leaving: return "leaving";
-    }
-    return "active";
-}
+std::string_view word_of(ZoneKey::State state) { return key_states.at(static_cast<std::size_t>(state)); }
 
 std::string utc(std::time_t t) {
     std::array<char, 32> text{};

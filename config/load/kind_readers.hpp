@@ -3,11 +3,10 @@
 #pragma once
 
 #include "config/load/binding.hpp"
+#include "config/load/secret_file.hpp"
 
 namespace fairway::load {
 
-/// A path whose file must be readable now.
-void read_file(const Mapping& m, std::string_view key, std::string& out);
 /// `tls`, of kinds that speak TLS from the first byte.
 void read_tls(const Mapping& m, TlsSettings& tls);
 /// A name that a target is asked for; one outside of ASCII in the form that servers know.

@@ -11,10 +11,9 @@ namespace {
 /// Without a kubeconfig: where the server is, who signs its certificate, and a token.
 void read_directly(const Mapping& m, KubernetesCluster& c) {
     m.read("server", c.server);
-    if (m.has("server") && !c.server.starts_with("https://"))
-        wrong(*m.get("server"), *find_key("kubernetes.*.server"), m.problems(), "https://HOST:PORT");
-    if (m.read("ca", c.ca.file)) readable_file(m.get("ca"), c.ca.file, m.problems());
-    if (m.read("token_file", c.token_file)) secret_file(m.get("token_file"), c.token_file, m.problems());
+    if (m.has("server") && !c.server.starts_with("https://")) m.refuse("server", "https://HOST:PORT");
+    read_file(m, "ca", c.ca.file);
+    read_secret_file(m, "token_file", c.token_file);
     if (c.server.empty() || c.token_file.empty())
         m.problems().error(m.place(),
                            "this cluster needs a `kubeconfig`, or `server` and `token_file`; or "

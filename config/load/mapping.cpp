@@ -1,7 +1,8 @@
 #include "config/load/mapping.hpp"
 
+#include "config/sentence.hpp"
+
 #include <algorithm>
-#include <span>
 
 namespace fairway::load {
 
@@ -17,16 +18,6 @@ std::vector<std::string_view> words_of(std::string_view list) {
 }
 
 namespace {
-
-/// "a, b or c", with that conjunction.
-std::string alternatives(std::span<const std::string_view> words, std::string_view conjunction) {
-    std::string out;
-    for (std::size_t i = 0; i < words.size(); ++i) {
-        if (i > 0) out += i + 1 == words.size() ? ' ' + std::string(conjunction) + ' ' : ", ";
-        out += words[i];
-    }
-    return out;
-}
 
 /// Keys that people type, and where what they mean is said.
 struct Hint {
@@ -98,7 +89,9 @@ void Mapping::check_entry(Entry& e) {
             return;
         }
     std::string message = "there is no key " + with_nearest(e.name, known);
-    if (nearest(e.name, known).empty()) { message += ". The keys here are " + alternatives(known, "and"); }
+    if (nearest(e.name, known).empty()) {
+        message += ". The keys here are " + fairway::listed({known.begin(), known.end()});
+    }
     problems_.error(e.place, message);
     e.value = nullptr;
 }
@@ -133,8 +126,8 @@ void Mapping::no_such_word(const Node& n, const Key& k) const {
     if (n.is_scalar() && listed(k, n.text))
         return not_supported(n.place(), std::string(k.path) + ": " + n.text, problems_);
     const auto words = words_of(k.words);
-    std::string message =
-        "`" + std::string(k.name()) + "` must be " + alternatives(words, "or") + ", but it is ";
+    std::string message = "`" + std::string(k.name()) + "` must be " +
+                          fairway::listed({words.begin(), words.end()}, "or") + ", but it is ";
     message += n.is_scalar() ? with_nearest(n.text, words) : n.describe();
     problems_.error(n.place(), message);
 }

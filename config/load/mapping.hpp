@@ -68,6 +68,11 @@ class Mapping {
         return n && read_value(*n, key(name), out, problems_);
     }
 
+    /// Reports that the value of a key that is present must be `what`.
+    void refuse(std::string_view name, std::string_view what) const {
+        wrong(*get(name), key(name), problems_, what);
+    }
+
     /// One of the words the schema lists; of those, one without a meaning here is not supported yet.
     template<class E>
     bool choose(std::string_view name, E& out,

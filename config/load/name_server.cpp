@@ -76,9 +76,7 @@ void read_cookies(const Node& n, Binding& b) {
 }
 
 void read_text(const Mapping& m, std::string_view name, std::string& out) {
-    if (m.read(name, out) && out.size() > max_text)
-        wrong(*m.get(name), *find_key("dns.chaos." + std::string(name)), m.problems(),
-              "a text of at most 255 bytes");
+    if (m.read(name, out) && out.size() > max_text) m.refuse(name, "a text of at most 255 bytes");
 }
 
 void read_chaos(const Node& n, Binding& b) {
@@ -122,7 +120,7 @@ void read_tcp(const Node& n, Binding& b) {
 void read_dns(const Node& n, Binding& b) {
     const Mapping m(n, "dns", b.problems);
     if (m.read("listen", b.model.dns.listen) && b.model.dns.listen.empty())
-        wrong(*m.get("listen"), *find_key("dns.listen"), b.problems, "at least one address");
+        m.refuse("listen", "at least one address");
     m.read("spin", b.model.dns.spin);
     m.read("nsid", b.model.dns.nsid);
     const Node* threads = m.get("threads");

@@ -23,4 +23,12 @@ void secret_file(const Node* n, const std::string& file, Diagnostics& problems) 
                                      mode.data() + "). Run chmod o= on it");
 }
 
+void read_file(const Mapping& m, std::string_view key, std::string& out) {
+    if (m.read(key, out)) readable_file(m.get(key), out, m.problems());
+}
+
+void read_secret_file(const Mapping& m, std::string_view key, std::string& out) {
+    if (m.read(key, out)) secret_file(m.get(key), out, m.problems());
+}
+
 } // namespace fairway::load

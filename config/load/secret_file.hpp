@@ -1,7 +1,7 @@
 // Files that hold a key, a password or a token.
 #pragma once
 
-#include "config/load/node.hpp"
+#include "config/load/mapping.hpp"
 
 #include <string>
 
@@ -9,5 +9,10 @@ namespace fairway::load {
 
 /// Reports a file that cannot be read, and warns of one that everybody on this machine may read.
 void secret_file(const Node* n, const std::string& file, Diagnostics& problems);
+
+/// Reads the path of a file that must be readable now.
+void read_file(const Mapping& m, std::string_view key, std::string& out);
+/// The same for a secret.
+void read_secret_file(const Mapping& m, std::string_view key, std::string& out);
 
 } // namespace fairway::load

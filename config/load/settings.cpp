@@ -15,8 +15,6 @@ std::string host_name() {
     return gethostname(name, sizeof name - 1) == 0 && name[0] ? name : "fairway";
 }
 
-SocketAddress socket(std::string_view text) { return *SocketAddress::parse(text); }
-
 void read_node(const Node& n, Binding& b) {
     const Mapping m(n, "node", b.problems);
     if (m.read("name", b.model.node.name)) b.node_name = m.get("name")->place();
@@ -33,13 +31,9 @@ void read_http(const Node& n, Binding& b) {
     Mapping(n, "http", b.problems).read("listen", b.model.http.listen);
 }
 
-void read_settings_file(const Mapping& m, std::string_view key, std::string& out) {
-    if (m.read(key, out)) readable_file(m.get(key), out, m.problems());
-}
-
 /// Whoever reads the tokens may command: they are not for everybody.
 void read_tokens(const Mapping& m, std::string& out) {
-    read_settings_file(m, "tokens", out);
+    read_file(m, "tokens", out);
     struct stat s {};
     if (!out.empty() && may_look_for(out) && stat(out.c_str(), &s) == 0 && (s.st_mode & S_IRWXO) != 0)
         m.problems().error(m.get("tokens")->place(),
@@ -52,8 +46,8 @@ void read_remote_control(const Mapping& m, Binding& b) {
     m.read("listen", c.listen);
     if (const Node* n = m.get("tls")) {
         const Mapping tls(*n, "control.tls", b.problems);
-        read_settings_file(tls, "cert", c.cert_file);
-        if (tls.read("key", c.key_file)) secret_file(tls.get("key"), c.key_file, b.problems);
+        read_file(tls, "cert", c.cert_file);
+        read_secret_file(tls, "key", c.key_file);
     }
     read_tokens(m, c.tokens_file);
     if (!m.has("listen")) return;
@@ -68,8 +62,7 @@ void read_control(const Node& n, Binding& b) {
     read_remote_control(m, b);
     if (!m.read("socket", b.model.control.socket)) return;
     constexpr std::size_t longest = 107; // sockaddr_un::sun_path with its final zero
-    if (b.model.control.socket.size() > longest)
-        wrong(*m.get("socket"), *find_key("control.socket"), b.problems, "a path of at most 107 bytes");
+    if (b.model.control.socket.size() > longest) m.refuse("socket", "a path of at most 107 bytes");
 }
 
 void read_state(const Node& n, Binding& b) {
@@ -159,7 +152,7 @@ void read_timing(const Mapping& m, CheckTiming& out) {
 void read_settings(const Mapping& file, Binding& b) {
     b.model.node.name = host_name();
     set_dns_defaults(b.model.dns);
-    b.model.http.listen = {socket("127.0.0.1:9553")};
+    b.model.http.listen = {*SocketAddress::parse("127.0.0.1:9553")};
     using Reader = void (*)(const Node&, Binding&);
     const std::pair<std::string_view, Reader> readers[] = {{"node", read_node},
                                                            {"dns", read_dns},

@@ -19,7 +19,7 @@ ApiAccess read_api(const Mapping& m) {
 ApiAccess read_api_login(const Mapping& m) {
     ApiAccess api = read_api(m);
     m.read("user", api.user);
-    read_file(m, "password_file", api.password_file);
+    read_secret_file(m, "password_file", api.password_file);
     if (api.user.empty() != api.password_file.empty())
         m.problems().error(m.place(), "`user` and `password_file` only make sense together");
     return api;

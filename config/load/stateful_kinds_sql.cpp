@@ -28,7 +28,7 @@ PostgresCheck read_postgres(const Mapping& m) {
     c.dbname = "postgres";
     m.read("user", c.user);
     m.read("dbname", c.dbname);
-    read_file(m, "password_file", c.password_file);
+    read_secret_file(m, "password_file", c.password_file);
     if (const Node* n = m.get("tls")) {
         const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
         read_mode(t, c.tls, c.ca_file);
@@ -42,12 +42,12 @@ MysqlCheck read_mysql(const Mapping& m) {
     c.user = "fairway";
     m.read("user", c.user);
     m.read("dbname", c.dbname);
-    read_file(m, "password_file", c.password_file);
+    read_secret_file(m, "password_file", c.password_file);
     if (const Node* n = m.get("tls")) {
         const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
         read_mode(t, c.tls, c.ca_file);
         read_file(t, "cert", c.cert_file);
-        read_file(t, "key", c.key_file);
+        read_secret_file(t, "key", c.key_file);
         refuse(t, "expiry_warning", "mysql");
         if (t.has("cert") != t.has("key"))
             m.problems().error(t.place(), "`cert` and `key` of `tls` only make sense together");

@@ -9,7 +9,7 @@ RedisCheck read_redis(const Mapping& m) {
              {{"server", Mode::server}, {"sentinel", Mode::sentinel}, {"cluster", Mode::cluster}});
     m.read("group", c.group);
     m.read("user", c.user);
-    read_file(m, "password_file", c.password_file);
+    read_secret_file(m, "password_file", c.password_file);
     read_asked_name(m, "sni", c.sni);
     c.tls = m.has("tls");
     read_tls(m, c.tls_settings);
@@ -18,8 +18,7 @@ RedisCheck read_redis(const Mapping& m) {
                            "`mode: sentinel` needs a `group`, which is Sentinel's name for the master");
     if (c.mode != Mode::sentinel && m.has("group"))
         m.problems().error(m.place_of("group"), "`group` only has a meaning with `mode: sentinel`");
-    if (c.group.find_first_of(" \t\r\n") != c.group.npos)
-        wrong(*m.get("group"), *find_key("checks.*.group"), m.problems(), "a name without spaces");
+    if (c.group.find_first_of(" \t\r\n") != c.group.npos) m.refuse("group", "a name without spaces");
     if (m.has("user") && !m.has("password_file"))
         m.problems().error(m.place_of("user"), "a `user` needs a `password_file`");
     return c;

@@ -16,7 +16,7 @@ void say_untested(const Mapping& m, std::string_view kind) {
 
 template<class Check> void read_login(const Mapping& m, Check& c, std::string_view kind) {
     m.read("user", c.user);
-    read_file(m, "password_file", c.password_file);
+    read_secret_file(m, "password_file", c.password_file);
     if (m.has("user") != m.has("password_file"))
         m.problems().error(m.place(), "`user` and `password_file` of a check of type " + std::string(kind) +
                                           " only make sense together");
@@ -47,8 +47,7 @@ bool is_topic(std::string_view name) {
 CassandraCheck read_cassandra(const Mapping& m) {
     CassandraCheck c;
     read_login(m, c, "cassandra");
-    if (m.read("query", c.query) && !is_select(c.query))
-        wrong(*m.get("query"), *find_key("checks.*.query"), m.problems(), "a SELECT");
+    if (m.read("query", c.query) && !is_select(c.query)) m.refuse("query", "a SELECT");
     say_untested(m, "cassandra");
     return c;
 }
@@ -65,7 +64,7 @@ KafkaCheck read_kafka(const Mapping& m) {
         m.problems().error(m.place_of("mechanism"), "`mechanism` only has a meaning with a `user`");
     m.read("topics", c.topics);
     if (std::any_of(c.topics.begin(), c.topics.end(), [](const auto& name) { return !is_topic(name); }))
-        wrong(*m.get("topics"), *find_key("checks.*.topics"), m.problems(), "names of topics");
+        m.refuse("topics", "names of topics");
     say_untested(m, "kafka");
     return c;
 }

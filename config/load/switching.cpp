@@ -79,9 +79,7 @@ void read_on_all_down(const Mapping& service, Draft& d, Binding& b) {
     }
     const Mapping m(*n, "services.*.on_all_down", b.problems);
     out.mode = fixed;
-    if (m.read("static", out.addresses) && out.addresses.empty())
-        wrong(*m.get("static"), *find_key("services.*.on_all_down.static"), b.problems,
-              "at least one address");
+    if (m.read("static", out.addresses) && out.addresses.empty()) m.refuse("static", "at least one address");
     else if (n->members.empty()) wrong(*n, key, b.problems, key.words);
 }
 
@@ -97,8 +95,7 @@ void read_no_primary(const Mapping& service, Draft& d) {
 
 /// https, or http where nobody can listen.
 bool hook_url(std::string_view url) {
-    for (std::string_view start : {"http://127.", "http://[::1]", "http://localhost:", "http://localhost/"})
-        if (url.starts_with(start)) return true;
+    if (is_loopback_url(url)) return true;
     return url.starts_with("https://") && url.size() > std::string_view("https://").size();
 }
 
@@ -116,8 +113,7 @@ Hook read_hook(const Node& n, bool fence, Binding& b) {
     const Mapping m(n, "services.*.hooks.*", b.problems);
     read_exec(m, hook);
     if (m.read("http", hook.http) && !hook_url(hook.http))
-        wrong(*m.get("http"), *find_key("services.*.hooks.*.http"), b.problems,
-              "https://..., or http:// to loopback");
+        m.refuse("http", "https://..., or http:// to loopback");
     if (n.is_mapping() && m.has("exec") == m.has("http"))
         b.problems.error(m.place(), "a hook has either `exec` or `http`");
     m.read("timeout", hook.timeout);
