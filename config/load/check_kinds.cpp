@@ -176,9 +176,13 @@ GrpcCheck read_grpc(const Mapping& m) {
     GrpcCheck c;
     m.read("service", c.service);
     read_asked_name(m, "host", c.host);
-    read_asked_name(m, "sni", c.sni);
-    c.tls = m.has("tls");
-    read_tls(m, c.tls_settings);
+    read_session(m, c);
+    return c;
+}
+
+template<class Kind> CheckKind read_session_only(const Mapping& m) {
+    Kind c;
+    read_session(m, c);
     return c;
 }
 
@@ -196,15 +200,13 @@ void read_data(const Mapping& m, DnsCheck& c, std::uint16_t type) {
 
 DnsCheck read_dns(const Mapping& m) {
     DnsCheck c;
-    if (!m.read("query", c.name)) {
-        if (!m.has("query"))
-            m.problems().error(m.place(),
-                               "a check of type dns needs a `query`, which is the name to ask for");
-    } else if (std::string why; const auto name = ascii_name(c.name, why)) {
-        c.name = *name;
-        if (!Name::parse(c.name)) m.refuse("query", "a domain name");
-    } else {
-        m.refuse("query", "a domain name");
+    if (m.read("query", c.name)) {
+        std::string why;
+        const auto name = ascii_name(c.name, why);
+        if (name) c.name = *name;
+        if (!name || !Name::parse(*name)) m.refuse("query", "a domain name");
+    } else if (!m.has("query")) {
+        m.problems().error(m.place(), "a check of type dns needs a `query`, which is the name to ask for");
     }
     m.read("record", c.type);
     const auto type = record_type(c.type);
@@ -275,29 +277,30 @@ PushCheck read_push(const Mapping& m) {
 bool read_kind(const Mapping& m, CheckKind& kind) {
     using Read = CheckKind (*)(const Mapping&);
     Read read = nullptr;
-    if (!m.choose<Read>("type", read,
-                        {{"http", [](const Mapping& c) -> CheckKind { return read_http(c, false); }},
-                         {"https", [](const Mapping& c) -> CheckKind { return read_http(c, true); }},
-                         {"tcp", [](const Mapping& c) -> CheckKind { return TcpCheck{read_exchange(c)}; }},
-                         {"tls", [](const Mapping& c) -> CheckKind { return read_tls_session(c); }},
-                         {"dns", [](const Mapping& c) -> CheckKind { return read_dns(c); }},
-                         {"grpc", [](const Mapping& c) -> CheckKind { return read_grpc(c); }},
-                         {"icmp", [](const Mapping&) -> CheckKind { return IcmpCheck{}; }},
-                         {"agent", [](const Mapping& c) -> CheckKind { return read_agent(c); }},
-                         {"exec", [](const Mapping& c) -> CheckKind { return read_exec(c); }},
-                         {"prometheus", [](const Mapping& c) -> CheckKind { return read_prometheus(c); }},
-                         {"push", [](const Mapping& c) -> CheckKind { return read_push(c); }},
-                         {"patroni", [](const Mapping& c) -> CheckKind { return read_patroni(c); }},
-                         {"etcd", [](const Mapping& c) -> CheckKind { return read_etcd(c); }},
-                         {"nats", [](const Mapping& c) -> CheckKind { return read_nats(c); }},
-                         {"mongodb", [](const Mapping& c) -> CheckKind { return read_mongodb(c); }},
-                         {"cassandra", [](const Mapping& c) -> CheckKind { return read_cassandra(c); }},
-                         {"kafka", [](const Mapping& c) -> CheckKind { return read_kafka(c); }},
-                         {"rabbitmq", [](const Mapping& c) -> CheckKind { return read_rabbitmq(c); }},
-                         {"postgres", [](const Mapping& c) -> CheckKind { return read_postgres(c); }},
-                         {"mysql", [](const Mapping& c) -> CheckKind { return read_mysql(c); }},
-                         {"redis", [](const Mapping& c) -> CheckKind { return read_redis(c); }},
-                         {"zookeeper", [](const Mapping& c) -> CheckKind { return read_zookeeper(c); }}}))
+    if (!m.choose<Read>(
+            "type", read,
+            {{"http", [](const Mapping& c) -> CheckKind { return read_http(c, false); }},
+             {"https", [](const Mapping& c) -> CheckKind { return read_http(c, true); }},
+             {"tcp", [](const Mapping& c) -> CheckKind { return TcpCheck{read_exchange(c)}; }},
+             {"tls", [](const Mapping& c) -> CheckKind { return read_tls_session(c); }},
+             {"dns", [](const Mapping& c) -> CheckKind { return read_dns(c); }},
+             {"grpc", [](const Mapping& c) -> CheckKind { return read_grpc(c); }},
+             {"icmp", [](const Mapping&) -> CheckKind { return IcmpCheck{}; }},
+             {"agent", [](const Mapping& c) -> CheckKind { return read_agent(c); }},
+             {"exec", [](const Mapping& c) -> CheckKind { return read_exec(c); }},
+             {"prometheus", [](const Mapping& c) -> CheckKind { return read_prometheus(c); }},
+             {"push", [](const Mapping& c) -> CheckKind { return read_push(c); }},
+             {"patroni", [](const Mapping& c) -> CheckKind { return PatroniCheck{read_api(c)}; }},
+             {"etcd", [](const Mapping& c) -> CheckKind { return EtcdCheck{read_api_login(c)}; }},
+             {"nats", [](const Mapping& c) -> CheckKind { return NatsCheck{read_api(c)}; }},
+             {"mongodb", read_session_only<MongodbCheck>},
+             {"cassandra", [](const Mapping& c) -> CheckKind { return read_cassandra(c); }},
+             {"kafka", [](const Mapping& c) -> CheckKind { return read_kafka(c); }},
+             {"rabbitmq", [](const Mapping& c) -> CheckKind { return RabbitmqCheck{read_api_login(c)}; }},
+             {"postgres", [](const Mapping& c) -> CheckKind { return read_postgres(c); }},
+             {"mysql", [](const Mapping& c) -> CheckKind { return read_mysql(c); }},
+             {"redis", [](const Mapping& c) -> CheckKind { return read_redis(c); }},
+             {"zookeeper", read_session_only<ZookeeperCheck>}}))
         return false;
     kind = read(m);
     return true;

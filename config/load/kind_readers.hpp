@@ -16,11 +16,16 @@ bool is_json_pointer(std::string_view text);
 /// `path` is the key's in the schema.
 bool read_comparison(const Node& n, std::string_view path, Comparison& out, Diagnostics& problems);
 
+/// `sni` and `tls`, of kinds for which TLS is optional.
+template<class Kind> void read_session(const Mapping& m, Kind& c) {
+    read_asked_name(m, "sni", c.sni);
+    c.tls = m.has("tls");
+    read_tls(m, c.tls_settings);
+}
+
 // stateful_kinds_http.cpp: products that are asked by their own HTTP interface; facts in any other's answer
-PatroniCheck read_patroni(const Mapping& m);
-EtcdCheck read_etcd(const Mapping& m);
-NatsCheck read_nats(const Mapping& m);
-RabbitmqCheck read_rabbitmq(const Mapping& m);
+ApiAccess read_api(const Mapping& m);
+ApiAccess read_api_login(const Mapping& m); ///< of products that ask who is there
 std::vector<FactRule> read_facts(const Mapping& m);
 
 // stateful_kinds_sql.cpp: databases that are logged in to
@@ -29,8 +34,6 @@ MysqlCheck read_mysql(const Mapping& m);
 
 // stateful_kinds_text.cpp: stores that answer lines
 RedisCheck read_redis(const Mapping& m);
-ZookeeperCheck read_zookeeper(const Mapping& m);
-MongodbCheck read_mongodb(const Mapping& m);
 
 // stateful_kinds_wire.cpp: stores that are spoken to by a binary protocol of their own
 CassandraCheck read_cassandra(const Mapping& m);

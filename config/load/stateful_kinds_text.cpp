@@ -10,9 +10,7 @@ RedisCheck read_redis(const Mapping& m) {
     m.read("group", c.group);
     m.read("user", c.user);
     read_secret_file(m, "password_file", c.password_file);
-    read_asked_name(m, "sni", c.sni);
-    c.tls = m.has("tls");
-    read_tls(m, c.tls_settings);
+    read_session(m, c);
     if (c.mode == Mode::sentinel && !m.has("group"))
         m.problems().error(m.place(),
                            "`mode: sentinel` needs a `group`, which is Sentinel's name for the master");
@@ -21,22 +19,6 @@ RedisCheck read_redis(const Mapping& m) {
     if (c.group.find_first_of(" \t\r\n") != c.group.npos) m.refuse("group", "a name without spaces");
     if (m.has("user") && !m.has("password_file"))
         m.problems().error(m.place_of("user"), "a `user` needs a `password_file`");
-    return c;
-}
-
-ZookeeperCheck read_zookeeper(const Mapping& m) {
-    ZookeeperCheck c;
-    read_asked_name(m, "sni", c.sni);
-    c.tls = m.has("tls");
-    read_tls(m, c.tls_settings);
-    return c;
-}
-
-MongodbCheck read_mongodb(const Mapping& m) {
-    MongodbCheck c;
-    read_asked_name(m, "sni", c.sni);
-    c.tls = m.has("tls");
-    read_tls(m, c.tls_settings);
     return c;
 }
 

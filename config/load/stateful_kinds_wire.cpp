@@ -20,9 +20,7 @@ template<class Check> void read_login(const Mapping& m, Check& c, std::string_vi
     if (m.has("user") != m.has("password_file"))
         m.problems().error(m.place(), "`user` and `password_file` of a check of type " + std::string(kind) +
                                           " only make sense together");
-    read_asked_name(m, "sni", c.sni);
-    c.tls = m.has("tls");
-    read_tls(m, c.tls_settings);
+    read_session(m, c);
 }
 
 /// What is asked every few seconds must not write.
