@@ -6,20 +6,6 @@
 
 namespace fairway::probes {
 
-// Each stands in the source of its check.
-extern const AnswerTable postgres_answers;
-extern const AnswerTable patroni_answers;
-extern const AnswerTable mysql_answers;
-extern const AnswerTable mongodb_answers;
-extern const AnswerTable redis_answers;
-extern const AnswerTable etcd_answers;
-extern const AnswerTable nats_answers;
-extern const AnswerTable zookeeper_answers;
-extern const AnswerTable rabbitmq_answers;
-extern const AnswerTable cassandra_answers;
-extern const AnswerTable kafka_answers;
-extern const AnswerTable both_tiers_answers;
-
 std::span<const AnswerTable* const> answer_tables() {
     static constexpr std::array tables{
         &connection_answers, //

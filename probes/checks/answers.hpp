@@ -37,8 +37,22 @@ struct AnswerTable {
     std::span<const KnownAnswer> answers{}; ///< the first whose code fits counts
 };
 
+// Each stands in the source of its check.
+extern const AnswerTable postgres_answers;
+extern const AnswerTable patroni_answers;
+extern const AnswerTable mysql_answers;
+extern const AnswerTable mongodb_answers;
+extern const AnswerTable redis_answers;
+extern const AnswerTable etcd_answers;
+extern const AnswerTable nats_answers;
+extern const AnswerTable zookeeper_answers;
+extern const AnswerTable rabbitmq_answers;
+extern const AnswerTable cassandra_answers;
+extern const AnswerTable kafka_answers;
+extern const AnswerTable both_tiers_answers;
+
 /// The tables of all stateful checks, in the order of the manual. Each is defined in the source of its check
-/// and declared in answers.cpp.
+/// and declared above.
 std::span<const AnswerTable* const> answer_tables();
 
 /// What may come of a connection, of TLS and of HTTP, before the product itself has spoken. Its codes are the

@@ -69,13 +69,6 @@ constexpr const char* about_itself = "SELECT data_center, bootstrapped, release_
 constexpr const char* about_others = "SELECT dc, active_connections FROM system_views.internode_outbound";
 constexpr int first_with_views = 4;
 
-} // namespace
-
-extern const AnswerTable cassandra_answers;
-constinit const AnswerTable cassandra_answers{"cassandra", cassandra_known};
-
-namespace {
-
 /// A failed read of system_auth has the code of a refused login or permission. Only the message names the
 /// cause, behind words that differ between versions (PasswordAuthenticator, CassandraAuthorizer).
 std::string code_and_cause(const CqlError& e) {
@@ -138,6 +131,8 @@ Task<Finding> converse(CassandraSession& session, const CassandraCheck& check) {
 }
 
 } // namespace
+
+constinit const AnswerTable cassandra_answers{"cassandra", cassandra_known};
 
 Task<Finding> look(const CassandraCheck& check, Look at) {
     std::optional<std::string> password = password_in(check.password_file);

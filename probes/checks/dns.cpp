@@ -1,6 +1,7 @@
 // dns: a name server answers a question, with the rcode and the records it should.
 #include "config/counted.hpp"
 #include "probes/async/race.hpp"
+#include "probes/checks/big_endian.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/tools.hpp"
 #include "probes/glue/dns_message.hpp"
@@ -36,6 +37,10 @@ Finding judge(const DnsCheck& check, const DnsReply& reply) {
     return pass(rcode + ", " + fairway::counted(reply.answers, "record"));
 }
 
+Heard failed_with(int error, const SocketAddress& peer) {
+    return {reason_of_errno(error, peer), std::strerror(error), {}};
+}
+
 /// The next datagram that bears the question's id; others are of somebody else's making.
 Task<Heard> receive(Loop& loop, int fd, const std::string& query, const SocketAddress& from) {
     std::array<char, udp_limit> buffer;
@@ -43,11 +48,7 @@ Task<Heard> receive(Loop& loop, int fd, const std::string& query, const SocketAd
     for (;;) {
         co_await Ready(loop, fd, Loop::readable);
         const ssize_t n = recv(fd, buffer.data(), buffer.size(), 0);
-        if (n < 0 && errno != EAGAIN) {
-            heard.reason = reason_of_errno(errno, from);
-            heard.detail = std::strerror(errno);
-            co_return heard;
-        }
+        if (n < 0 && errno != EAGAIN) co_return failed_with(errno, from);
         if (n >= 2 && std::memcmp(buffer.data(), query.data(), 2) == 0) {
             heard.text.assign(buffer.data(), static_cast<std::size_t>(n));
             co_return heard;
@@ -58,14 +59,9 @@ Task<Heard> receive(Loop& loop, int fd, const std::string& query, const SocketAd
 /// Asks again every third of the time there is: a lost datagram is no news of the server.
 Task<Heard> ask_by_datagram(Look at, std::string query) {
     const Connection c = connect_datagram(at.address, at.source());
-    Heard failed;
     for (int error = c.error;;) {
         if (error == 0 && send(c.socket.fd(), query.data(), query.size(), 0) < 0) error = errno;
-        if (error != 0) {
-            failed.reason = reason_of_errno(error, at.address);
-            failed.detail = std::strerror(error);
-            co_return failed;
-        }
+        if (error != 0) co_return failed_with(error, at.address);
         Task<Heard> receiving = receive(at.loop(), c.socket.fd(), query, at.address);
         Task<std::optional<Heard>> limited =
             with_timeout(at.loop(), at.spec.check->timing.timeout / 3, std::move(receiving));
@@ -87,12 +83,10 @@ Task<Heard> ask_by_stream(Look at, std::string query) {
     }
     Stream stream(at.loop(), std::move(c.socket), at.address);
     at.silence = Reason::timeout_first_byte;
-    const std::string length{static_cast<char>(query.size() >> 8), static_cast<char>(query.size() & 0xff)};
-    Task<Heard> writing = stream.write(length + query);
+    Task<Heard> writing = stream.write(counted(query, 2));
     heard = co_await writing;
     const auto whole = [](const std::string& s) {
-        const auto octet = [&](std::size_t i) { return static_cast<unsigned char>(s[i]); };
-        return s.size() >= 2 && s.size() - 2 >= (octet(0) * 256U + octet(1));
+        return s.size() >= 2 && s.size() - 2 >= BigEndian(s).number(2);
     };
     std::string came;
     while (heard.reason == Reason::ok && !whole(came)) {

@@ -1,5 +1,6 @@
 // grpc: the standard health protocol (grpc/doc/health-checking.md): Health/Check for one service, over
 // HTTP/2.
+#include "probes/checks/big_endian.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/tools.hpp"
 
@@ -22,17 +23,13 @@ std::string request_for(const std::string& service) {
         message += static_cast<char>(n);
         message += service;
     }
-    std::string frame(1, '\0');
-    for (int shift = 24; shift >= 0; shift -= 8) frame += static_cast<char>((message.size() >> shift) & 0xff);
-    return frame + message;
+    return '\0' + counted(message, 4);
 }
 
 /// The status of a HealthCheckResponse: field 1, a varint; left out it is 0. Nothing: no such message.
 std::optional<unsigned> status_in(std::string_view body) {
     if (body.size() < 5 || body[0] != 0) return std::nullopt;
-    std::size_t length = 0;
-    for (int i = 1; i <= 4; ++i)
-        length = length << 8 | static_cast<unsigned char>(body[static_cast<std::size_t>(i)]);
+    const std::uint64_t length = BigEndian(body.substr(1)).number(4);
     body.remove_prefix(5);
     if (length != body.size()) return std::nullopt;
     if (body.empty()) return 0U;

@@ -80,20 +80,6 @@ void spare(const std::string& broker, Instant now) {
     spared[broker] = now + spared_for;
 }
 
-} // namespace
-
-extern const AnswerTable kafka_answers;
-constinit const AnswerTable kafka_answers{"kafka", kafka_known};
-
-Finding of_kafka_error(std::int16_t code, const std::string& about, Facts facts) {
-    const std::string number = std::to_string(code);
-    const KnownAnswer* known = find_answer(kafka_answers, number);
-    const std::string meaning = known ? std::string(known->meaning) : "error " + number;
-    return by_table(kafka_answers, number, about + ": " + meaning, std::move(facts));
-}
-
-namespace {
-
 /// What is known of a cluster by and by.
 struct Cluster {
     std::set<std::int32_t> nodes; ///< brokers that are up, and those that have replicas
@@ -257,6 +243,15 @@ Task<std::optional<Finding>> converse(KafkaSession& session, const KafkaCheck& c
 }
 
 } // namespace
+
+constinit const AnswerTable kafka_answers{"kafka", kafka_known};
+
+Finding of_kafka_error(std::int16_t code, const std::string& about, Facts facts) {
+    const std::string number = std::to_string(code);
+    const KnownAnswer* known = find_answer(kafka_answers, number);
+    const std::string meaning = known ? std::string(known->meaning) : "error " + number;
+    return by_table(kafka_answers, number, about + ": " + meaning, std::move(facts));
+}
 
 Task<Finding> look(const KafkaCheck& check, Look at) {
     const Instant begun = at.loop().now().mono;

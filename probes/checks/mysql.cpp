@@ -18,8 +18,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable mysql_answers;
-
 namespace {
 
 // MySQL's "Server Error Message Reference"; MariaDB's "Error Codes" (perror tells both); beyond them states
@@ -166,14 +164,12 @@ bool is_fatal(const MysqlAnswer& a) {
 /// What is known by and by; `over` once nothing more is to be asked.
 struct Said {
     Facts facts;
-    Finding over;
-    bool is_over = false;
+    std::optional<Finding> over;
     std::string weakness; ///< it serves, but: for people
     bool leads = false;   ///< its group
     /// By a state that the table has.
     void end(std::string_view state, std::string detail) {
         over = by_table(mysql_answers, state, std::move(detail), facts);
-        is_over = true;
     }
 };
 
@@ -385,17 +381,13 @@ void hear_group_channels(MysqlAnswer a, Said& said) {
 }
 
 Finding judge(Said said) {
-    if (said.is_over) return std::move(said.over);
+    if (said.over) return std::move(*said.over);
     if (!said.weakness.empty()) return degraded(Reason::lag, said.weakness, std::move(said.facts));
     const char* what = !said.facts.role                   ? "read-only, follows nobody"
                        : said.facts.role == Role::primary ? "primary"
                                                           : "standby";
     return pass(what, std::move(said.facts));
 }
-
-} // namespace
-
-namespace {
 
 /// The whole conversation; a session that it ends without is not gone on with.
 Task<Finding> converse(MysqlSession& session, Look at) {
@@ -435,7 +427,7 @@ Task<Finding> converse(MysqlSession& session, Look at) {
         if (members.reason != Reason::ok) co_return of_answer(members);
         hear_group(members, s, said);
     }
-    if (said.is_over || said.facts.role == Role::primary) co_return judge(std::move(said));
+    if (said.over || said.facts.role == Role::primary) co_return judge(std::move(said));
 
     const bool mariadb = value(s, "version").find("MariaDB") != std::string_view::npos;
     Task<MysqlAnswer> asking = session.ask(mariadb ? mariadb_replicas : mysql_replicas);

@@ -16,8 +16,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable postgres_answers;
-
 namespace {
 
 // PostgreSQL's manual, appendix A, "Error Codes"; src/backend/utils/init/postinit.c and postmaster say when a

@@ -10,8 +10,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable both_tiers_answers;
-
 namespace {
 
 // RFC 9110 section 15.5; grpc/doc/statuscodes.md; RFC 1035 section 4.1.1, RFC 2136 section 2.2. All other

@@ -10,8 +10,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable zookeeper_answers;
-
 namespace {
 
 // ZooKeeper, server/command/AbstractFourLetterCommand.java: ZK_NOT_SERVING; server/NettyServerCnxn.java: the
