@@ -1,5 +1,7 @@
 #include "config/title.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -13,8 +15,6 @@ struct Half {
 };
 constexpr std::array<Half, 2> halves{{{" A", Family::v4}, {" AAAA", Family::v6}}};
 
-bool same_letter(char a, char b) { return a == b || (a >= 'a' && a <= 'z' && a - 'a' + 'A' == b); }
-
 } // namespace
 
 std::optional<Title> Title::parse(std::string_view text) {
@@ -22,7 +22,7 @@ std::optional<Title> Title::parse(std::string_view text) {
     for (const Half& h : halves) {
         if (text.size() < h.suffix.size()) continue;
         const std::string_view end = text.substr(text.size() - h.suffix.size());
-        if (!std::ranges::equal(end, h.suffix, same_letter)) continue;
+        if (lower_case(end) != lower_case(h.suffix)) continue;
         family = h.family;
         text.remove_suffix(h.suffix.size());
         break;

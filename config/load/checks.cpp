@@ -101,11 +101,7 @@ void read_reporting(const Mapping& m, Check& check, Binding& b) {
 }
 
 void read_requirements(const Mapping& m, Requirements& r) {
-    enum class Wanted { primary, standby, any };
-    Wanted role = Wanted::any;
-    m.choose("role", role,
-             {{"primary", Wanted::primary}, {"standby", Wanted::standby}, {"any", Wanted::any}});
-    if (role != Wanted::any) r.role = role == Wanted::primary ? Role::primary : Role::standby;
+    m.choose("role", r.role, {{"primary", Role::primary}, {"standby", Role::standby}, {"any", std::nullopt}});
     m.read("max_lag", r.max_lag);
     m.read("quorum", r.quorum);
     using Of = Requirements::Of;

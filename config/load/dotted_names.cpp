@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::size_t most_told = 20;
 
+std::string key_of(std::span<const std::uint8_t> wire) { return std::string(as_chars(wire)); }
+
 /// What would make a name exist: itself, a wildcard over it, or a delegation above it. Above the labels that
 /// were written nothing counts: a wildcard of the whole zone has every name, the mistaken ones included.
 struct Wanted {
@@ -30,16 +32,16 @@ std::set<Name> DottedNames::existing(const Model& model) const {
     std::unordered_map<std::string, Wanted> wanted;
     for (const auto& [meant, entry] : entries_) {
         const Name sought = entry.use == Use::mailbox ? meant.parent() : meant;
-        wanted[std::string(as_chars(sought.wire()))].as_owner.push_back(&meant);
+        wanted[key_of(sought.wire())].as_owner.push_back(&meant);
         for (Name above = sought; above.labels() > entry.origin_labels; above = above.parent()) {
-            wanted[std::string(as_chars(above.wire()))].as_cut.push_back(&meant);
+            wanted[key_of(above.wire())].as_cut.push_back(&meant);
             if (const auto wildcard = above.child("*"); wildcard && above != sought)
-                wanted[std::string(as_chars(wildcard->wire()))].as_owner.push_back(&meant);
+                wanted[key_of(wildcard->wire())].as_owner.push_back(&meant);
         }
     }
     std::set<Name> found;
     const auto see = [&](std::span<const std::uint8_t> owner, bool cut) {
-        const auto it = wanted.find(std::string(as_chars(owner)));
+        const auto it = wanted.find(key_of(owner));
         if (it == wanted.end()) return;
         for (const Name* n : it->second.as_owner) found.insert(*n);
         for (std::size_t i = 0; cut && i < it->second.as_cut.size(); ++i) found.insert(*it->second.as_cut[i]);

@@ -1,4 +1,5 @@
 #include "config/load/kind_readers.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -26,9 +27,7 @@ template<class Check> void read_login(const Mapping& m, Check& c, std::string_vi
 /// What is asked every few seconds must not write.
 bool is_select(std::string_view query) {
     constexpr std::string_view word = "select ";
-    return query.size() > word.size() &&
-           std::equal(word.begin(), word.end(), query.begin(),
-                      [](char a, char b) { return a == std::tolower(static_cast<unsigned char>(b)); });
+    return query.size() > word.size() && lower_case(query).starts_with(word);
 }
 
 /// Kafka's own rule (org.apache.kafka.common.internals.Topic).

@@ -48,8 +48,8 @@ std::optional<double> share(std::string_view word) {
 }
 
 Finding judge(std::string_view said) {
-    const std::string text =
-        lower_case(said.substr(0, said.find('#'))); // a reason goes on to the end of the line
+    // A reason goes on to the end of the line.
+    const std::string text = lower_case(said.substr(0, said.find('#')));
     std::string_view line = text;
     Facts facts;
     bool heard = false;
