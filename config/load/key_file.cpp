@@ -16,6 +16,7 @@
 #include <optional>
 #include <stdexcept>
 #include <time.h>
+#include <utility>
 
 namespace fairway::load {
 namespace {
