@@ -76,14 +76,16 @@ void Adoption::reload(const Loaded& loaded, bool forced) {
 
 void Adoption::update(const Loaded& loaded, Loader::Update what) {
     using enum Loader::Update;
-    const auto log = [&](const char* id, const char* key, std::size_t count) {
-        parts_.log.write(Severity::info, id, {{key, std::to_string(count)}});
-    };
-    if (what == joins) log("services-joined", "services", loaded.model->services.size());
-    if (what == learned) log("latency-learned", "networks", parts_.learner.networks());
-    if (what == data_files) log("data-files-read", "networks", loaded.model->clients.networks.size());
+    const Log& log = parts_.log;
+    if (what == joins)
+        log.write(Severity::info, "services-joined",
+                  {{"services", std::to_string(loaded.model->services.size())}});
+    if (what == learned)
+        log.write(Severity::info, "latency-learned",
+                  {{"networks", std::to_string(parts_.learner.networks())}});
+    if (what == data_files) log.write(Severity::info, "data-files-read", {});
     if (what == signatures) {
-        if (loaded.names->fixed->signing) parts_.log.write(Severity::info, "signatures-renewed", {});
+        if (loaded.names->fixed->signing) log.write(Severity::info, "signatures-renewed", {});
         parts_.front.renew(*loaded.names);
     } else {
         parts_.front.adopt(loaded);

@@ -502,7 +502,7 @@ std::string Controller::hold_still() { return state_->hold_still(); }
 std::string Controller::not_stored() const { return state_->not_stored(); }
 void Controller::go_on() { state_->go_on(); }
 
-Report Controller::report() {
+Report Controller::report() const {
     Report r = state_->engine.report(state_->loop.now());
     r.generation = generation();
     for (ServiceIndex s = 0; s < r.services.size(); ++s)

@@ -71,7 +71,7 @@ class Controller {
     void inherit_alarms(std::span<const policies::Transition> history);
 
     /// Reviews the alarms, too: every alarm that a reader is shown has been reported by a transition.
-    policies::Report report();
+    policies::Report report() const;
     policies::Explanation explain(ServiceIndex s, std::optional<IpAddress> client) const;
     const policies::Engine& engine() const;
     std::uint64_t generation() const; ///< of the last publication; never goes back

@@ -123,8 +123,11 @@ void KubernetesClusters::watch_endpoints() {
                 [this](const ClusterWatch& w, auto changes) { hear(w, std::move(changes)); });
         orders.emplace_back(&watches_.at(c.name), std::move(wanted), joining);
     }
-    for (const auto& [name, gone] : before)
+    for (const auto& [name, gone] : before) {
         if (!watches_.contains(name)) parts_.alarms.kubernetes(name, "");
+        const std::lock_guard hold(mutex_);
+        vitals_.erase(name);
+    }
     for (auto& [watch, wanted, joining] : orders) watch->order(std::move(wanted), joining);
 }
 
@@ -132,7 +135,12 @@ void KubernetesClusters::hear(const ClusterWatch& watch, ClusterWatch::Changes c
     for (NameObservation& seen : changes.objects) seen.at = parts_.loop.now().mono;
     hold_back(watch, changes.objects);
     if (!changes.objects.empty()) parts_.controller.resolved(changes.objects);
-    parts_.alarms.kubernetes(watch.cluster().name, trouble_text(watch));
+    const std::string& name = watch.cluster().name;
+    parts_.alarms.kubernetes(name, trouble_text(watch));
+    {
+        const std::lock_guard hold(mutex_);
+        vitals_[name] = {name, watch.heard(), watch.size(), watch.missing().size()};
+    }
     if (configuring_) return;
     if (changes.requests) return choose();
     const auto differs = [&](const Join& j) {
@@ -249,9 +257,9 @@ CommandResult KubernetesClusters::accept(const std::string& cluster) {
 }
 
 std::vector<KubernetesVitals> KubernetesClusters::vitals() const {
+    const std::lock_guard hold(mutex_);
     std::vector<KubernetesVitals> all;
-    for (const auto& [name, watch] : watches_)
-        all.push_back({name, watch.heard(), watch.size(), watch.missing().size()});
+    for (const auto& [name, vitals] : vitals_) all.push_back(vitals);
     return all;
 }
 

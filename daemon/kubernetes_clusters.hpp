@@ -13,6 +13,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -49,7 +50,7 @@ class KubernetesClusters {
 
     std::shared_ptr<const load::JoinRules> joining() const { return rules_; }
     DnsRecords& records() { return records_; }
-    std::vector<KubernetesVitals> vitals() const;
+    std::vector<KubernetesVitals> vitals() const; ///< any thread
 
   private:
     const Model& model() const { return parts_.controller.engine().model(); }
@@ -72,6 +73,8 @@ class KubernetesClusters {
     bool configuring_ = false;                    ///< some watches may not exist yet
     bool waiting_ = false;                        ///< the choice can change without news from a cluster
     std::map<std::string, NameObservation> held_; ///< deletions that the engine has not been told yet
+    mutable std::mutex mutex_;
+    std::map<std::string, KubernetesVitals> vitals_; ///< under the mutex
     DnsRecords records_;
 };
 

@@ -47,7 +47,7 @@ TREE = {
 }
 
 # daemon/http/ is the edge: it calls the parts of the daemon, and only these may include it.
-HTTP_USERS = ("daemon/http/", "daemon/daemon.cpp", "daemon/external_dns.", "tests/")
+HTTP_USERS = ("daemon/http/", "daemon/daemon.cpp", "tests/")
 
 # These see nothing but the standard library: no system calls, no clock, no library.
 PURE = ["config/", "policies/"]

@@ -120,8 +120,8 @@ class WireReader {
     }
     void clock(WallTime& t) {
         constexpr std::int64_t latest = 7'258'118'400'000; // the year 2200: an offset must fit a Duration
-        t = WallTime(WallTime::duration(
-            std::clamp<std::int64_t>(static_cast<std::int64_t>(eight_bytes()), 0, latest)));
+        const auto ms = static_cast<std::int64_t>(eight_bytes());
+        t = WallTime(std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, latest)));
     }
     void age(Instant& t) { t = now.mono - duration(); }
     void age(WallTime& t, bool future) {

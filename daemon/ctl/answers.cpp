@@ -90,4 +90,9 @@ int read_report(Context& c, daemon::JsonValue& report) {
     return answer.ok() ? ok : complain(c, answer);
 }
 
+std::string Context::text(const std::string& name) const {
+    const auto it = said.find(name);
+    return it == said.end() ? std::string() : it->second;
+}
+
 } // namespace fairway::ctl

@@ -16,9 +16,4 @@ const std::vector<Command>& commands() {
     return all;
 }
 
-std::string Context::text(const std::string& name) const {
-    const auto it = said.find(name);
-    return it == said.end() ? std::string() : it->second;
-}
-
 } // namespace fairway::ctl

@@ -23,12 +23,18 @@ std::uint32_t uint32_at(std::string_view message, std::size_t offset) {
     return BSON_UINT32_FROM_LE(n);
 }
 
-/// In libbson 1.23, bson_validate() recurses without a limit, also into the scope of JavaScript code.
-bool is_shallow(bson_iter_t& fields, int levels) {
-    for (bson_iter_t child; bson_iter_next(&fields);) {
-        if (BSON_ITER_HOLDS_CODEWSCOPE(&fields)) return false;
-        if (bson_iter_recurse(&fields, &child) && (levels == 0 || !is_shallow(child, levels - 1)))
-            return false;
+/// Checks what bson_validate() of libbson 1.23 does not. That recurses without a limit, also into the scope
+/// of JavaScript code, and skips a nested document whose length or terminator is wrong.
+bool nesting_is_valid(const std::uint8_t* bytes, std::size_t size, int levels) {
+    bson_iter_t field;
+    if (levels == 0 || !bson_iter_init_from_data(&field, bytes, size) || bytes[size - 1] != 0) return false;
+    while (bson_iter_next(&field)) {
+        std::uint32_t length = 0;
+        const std::uint8_t* nested = nullptr;
+        if (BSON_ITER_HOLDS_CODEWSCOPE(&field)) return false;
+        if (BSON_ITER_HOLDS_DOCUMENT(&field)) bson_iter_document(&field, &length, &nested);
+        if (BSON_ITER_HOLDS_ARRAY(&field)) bson_iter_array(&field, &length, &nested);
+        if (nested && !nesting_is_valid(nested, length, levels - 1)) return false;
     }
     return true;
 }
@@ -103,9 +109,8 @@ std::optional<MongodbHello> mongodb_hello_in(std::string_view message) {
     const auto* bytes = reinterpret_cast<const std::uint8_t*>(message.data()) + before_document;
     constexpr int max_levels = 32; // a reply has three
     bson_t reply;
-    bson_iter_t fields;
     if (message.size() < overhead || !bson_init_static(&reply, bytes, message.size() - overhead) ||
-        !bson_iter_init(&fields, &reply) || !is_shallow(fields, max_levels) ||
+        !nesting_is_valid(bytes, reply.len, max_levels) ||
         !bson_validate(&reply, BSON_VALIDATE_NONE, nullptr))
         return std::nullopt;
     return MongodbHello{.ok = integer_field(reply, "ok") == 1,

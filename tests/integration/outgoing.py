@@ -180,26 +180,27 @@ def _(world: World) -> None:
     proxy, server = Receiver(), Receiver()
     exempt = f"http://127.0.0.1:{server.port}/exempt"
     hidden = "http://hidden.example.test"  # only the proxy would know its address
-    node = world.start(server.url, [f'"{hidden}/webhook"', f'"{exempt}"'], hook=f"{hidden}/hook", first_resolver_lost=True,
-                       env={"http_proxy": proxy.url, "no_proxy": "127.0.0.0/8"})
+    node = world.start(server.url, [f'"{hidden}/webhook"', f'"{exempt}"'], hook="https://hidden.example.test/hook",
+                       env={"http_proxy": proxy.url, "https_proxy": f"{SERVER}:{proxy.port}", "no_proxy": "127.0.0.0/8"})
     cause_transition(node)
     node.try_ctl("preflight", WWW)
     server.wait_for("/exempt")
     server.wait_for("/v3/kv/range")
     proxy.wait_for(f"{hidden}/webhook")
-    proxy.wait_for(f"{hidden}/hook")
+    proxy.wait_for("hidden.example.test:443")
     world.remote_status("https://hidden.example.test:9554", HTTPS_PROXY=proxy.url, https_proxy="", no_proxy="", NO_PROXY="")
-    equal(set(proxy.targets), {f"{hidden}/webhook", f"{hidden}/hook", "hidden.example.test:9554"}, "the requests of the proxy")
+    equal(set(proxy.targets), {f"{hidden}/webhook", "hidden.example.test:443", "hidden.example.test:9554"}, "the proxied requests")
 
 
 @story("etcd, webhooks and hooks are reached while the first resolver is lost")
 def _(world: World) -> None:
-    server = Receiver()
-    node = world.start(server.url, [f'"{server.url}/webhook"'], hook=f"{server.url}/hook", first_resolver_lost=True)
+    server, hook = Receiver(), Receiver(world.public_pem)
+    node = world.start(server.url, [f'"{server.url}/webhook"'], hook=f"{hook.url}/hook", first_resolver_lost=True)
     cause_transition(node)
     node.try_ctl("preflight", WWW)
-    for target in ("/v3/kv/range", "/webhook", "/hook"):
-        server.wait_for(target)
+    server.wait_for("/v3/kv/range")
+    server.wait_for("/webhook")
+    hook.wait_for("/hook")
 
 
 @story("the last good addresses are used while all resolvers are lost, and a new address once one returns")
@@ -213,7 +214,7 @@ def _(world: World) -> None:
             return bool(ready)
 
         node = world.start(server.url, [f'"{server.url}/webhook"'],
-                           peer=f'ns2: {{datacenter: west, url: "https://{SERVER}:{peer.getsockname()[1]}"}}')
+                           peer=f'ns2: {{datacenter: east, url: "https://{SERVER}:{peer.getsockname()[1]}"}}')
         server.wait_for("/v3/kv/range")
         wait_until("the other node is dialled", peer_is_dialled, 20)
         for resolver in world.resolvers:

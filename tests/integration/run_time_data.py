@@ -75,7 +75,7 @@ def _(world: World) -> None:
 
 @story("a name that a team publishes does not end a drill")
 def _(world: World) -> None:
-    world.fairway.ctl("drill", "lose", "east", "--for", "10m", "--yes")
+    world.fairway.ctl("drill", "lose", "east", "--for", "10m")
     world.west.apply({"create": [record(name, WEST) for name in MANY]})
     world.answers(MANY[-1], WEST)
     check(world.fairway.status()["drill"]["running"], "the drill has ended")

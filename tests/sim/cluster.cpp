@@ -137,7 +137,7 @@ struct ClusterStory::Node::Process {
     daemon::Peers::Callbacks peer_callbacks() {
         return {*controller, right,
                 [this](const std::string& id, const std::string& text) {
-                    controller->alarm(id, Severity::warning, text);
+                    controller->alarm({.id = id, .severity = Severity::warning, .text = text});
                 },
                 "simulated", [this](const Command& c) { return controller->command(c); }};
     }

@@ -233,14 +233,20 @@ TEST_CASE(
     CHECK(told.back() == "West would bear 1050 of 1000, which is 105% of its capacity. Now it bears 150.");
 }
 
-TEST_CASE("load is shed step by step while latencies are learned") {
-    Drill s{three(loaded, "400")};
-    s.runs(5s);
-    Clients c(s, "www", 2000);
-    for (unsigned round = 1; round <= 30; ++round) {
-        c.live(10s);
-        s.learns({{.network = *fairway::Prefix::parse("203.0.113.0/24"),
-                   .sites = {{.datacenter = "eu", .used_ms = 10 * round}}}});
-    }
-    CHECK(c.share("east") * 2000 <= 0.81 * 400);
+TEST_CASE("load is shed in the same steps while latencies are learned") {
+    const auto share_in_the_end = [](bool learns) {
+        Drill s{three(loaded, "400")};
+        s.runs(5s);
+        Clients c(s, "www", 2000);
+        for (unsigned round = 1; round <= 30; ++round) {
+            c.live(10s);
+            const policies::LearnedRecord measured{*fairway::Prefix::parse("203.0.113.0/24"),
+                                                   {{.datacenter = "eu", .used_ms = 10 * round}}};
+            if (learns) s.learns({measured});
+        }
+        return c.share("east");
+    };
+    const double undisturbed = share_in_the_end(false);
+    CHECK(undisturbed < 0.2);
+    CHECK(share_in_the_end(true) == doctest::Approx(undisturbed));
 }

@@ -156,3 +156,10 @@ TEST_CASE("whatever is cut off or changed is refused or read, and takes no more 
                 broken.size());
     }
 }
+
+TEST_CASE("the offset of another node's clock fits a Duration, whatever that node sends") {
+    for (const WallTime clock : {WallTime::min(), WallTime::max()}) {
+        const WallTime read = sent(Heartbeat{.clock = clock}).clock;
+        CHECK((read > now.wall - std::chrono::years(290) && read < now.wall + std::chrono::years(290)));
+    }
+}

@@ -20,7 +20,7 @@ namespace {
 
 using Messages = std::vector<JsonValue>;
 
-Alarm an_alarm(std::string id, std::string service = "shop.test") {
+policies::Alarm an_alarm(std::string id, std::string service = "shop.test") {
     return {std::move(id), Severity::critical, std::move(service), "", "its words", Instant(1h)};
 }
 const Now noon{Instant(2h), WallTime(std::chrono::hours(500'000))};
@@ -70,7 +70,7 @@ struct Listener {
 struct World {
     probes::UvLoop loop;
     ControlThread control_thread{loop};
-    std::vector<Alarm> alarms; // the control thread's
+    std::vector<policies::Alarm> alarms; // the control thread's
     NewestReport reports{control_thread,
                          [this] {
                              Report r;
@@ -89,8 +89,8 @@ struct World {
         thread.join();
     }
 
-    void raise(std::vector<Alarm> now) {
-        for (Alarm& a : now) a.since = clock_now().mono; // which may be less than the hour of an_alarm()
+    void raise(std::vector<policies::Alarm> now) {
+        for (policies::Alarm& a : now) a.since = clock_now().mono; // which may be less than the hour of an_alarm()
         control_thread.ask([&] { return alarms = std::move(now), reports.changed(), true; }, 5s);
     }
     void happen(std::uint64_t id) {
@@ -113,7 +113,7 @@ std::vector<std::string> told(const std::vector<HttpRequest>& requests) {
 
 TEST_CASE("an alarm is told with its labels, again while it lasts, and once more when it has ended") {
     AlarmLedger ledger("ns1");
-    const std::vector<Alarm> alarms{an_alarm("no_primary")};
+    const std::vector<policies::Alarm> alarms{an_alarm("no_primary")};
     CHECK(ledger.update(alarms, noon));
     CHECK_FALSE(ledger.update(alarms, noon));
     const auto first = parsed(ledger.messages(noon, 4min).at(0)).items().at(0);
@@ -141,7 +141,7 @@ TEST_CASE("an alarm is told with its labels, again while it lasts, and once more
 
 TEST_CASE("an alarm that becomes graver ends as what it was; one that returns begins anew") {
     AlarmLedger ledger("ns1");
-    Alarm a = an_alarm("no_primary");
+    policies::Alarm a = an_alarm("no_primary");
     a.severity = Severity::warning;
     ledger.update(std::span(&a, 1), noon);
     a.severity = Severity::critical;
@@ -159,7 +159,7 @@ TEST_CASE("an alarm that becomes graver ends as what it was; one that returns be
 TEST_CASE("an alarm never ends before it begins, however the clock is set meanwhile") {
     for (const Duration set : {-1h, 1h, -24h * 365}) {
         AlarmLedger ledger("ns1");
-        const Alarm a{.id = "all_down", .since = noon.mono};
+        const policies::Alarm a{.id = "all_down", .since = noon.mono};
         ledger.update(std::span(&a, 1), noon);
         const Now after{noon.mono + 10s,
                         noon.wall + 10s + std::chrono::duration_cast<std::chrono::milliseconds>(set)};
@@ -172,7 +172,7 @@ TEST_CASE("an alarm never ends before it begins, however the clock is set meanwh
 
 TEST_CASE("many alarms are several messages, and ended ones that nobody hears of are bounded") {
     AlarmLedger ledger("ns1");
-    std::vector<Alarm> many;
+    std::vector<policies::Alarm> many;
     for (int i = 0; i < 600; ++i) many.push_back(an_alarm("endpoint_unfit", std::to_string(i) + ".test"));
     ledger.update(many, noon);
     CHECK(ledger.messages(noon, 4min).size() == 3);
@@ -207,7 +207,7 @@ TEST_CASE("a message that is refused stops neither the others nor news") {
     am.say(400);
     World w;
     w.alerts.configure({.alertmanagers = {{"http://" + am.host, "", ""}}}, "ns1");
-    std::vector<Alarm> many;
+    std::vector<policies::Alarm> many;
     for (int i = 0; i < 600; ++i) many.push_back(an_alarm("endpoint_unfit", std::to_string(i) + ".test"));
     w.raise(many);
     w.happen(1);

@@ -170,6 +170,7 @@ TEST_CASE("mongodb: a reply is rejected if any part of it is malformed") {
     CHECK_FALSE(mongodb_hello_in(message(one("ok") + "\x05garbage")));
     CHECK_FALSE(mongodb_hello_in(message(one("ok") + inner("a", "\x12" + zero("b") + "1234"))));
     CHECK_FALSE(mongodb_hello_in(message(one("ok") + "\x03" + zero("a") + written_u32(4))));
+    CHECK_FALSE(mongodb_hello_in(message(one("ok") + "\x04" + zero("a") + written_u32(5) + "x")));
     CHECK_FALSE(mongodb_hello_in(message(one("ok")) + '\0'));
 }
 

@@ -1,4 +1,4 @@
-#include "daemon/external_dns.hpp"
+#include "daemon/http/external_dns.hpp"
 
 #include "config/system/text_file.hpp"
 #include "daemon/files/tokens.hpp"
