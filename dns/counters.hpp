@@ -14,7 +14,7 @@ class Counter {
     void add(std::uint64_t n) noexcept {
         value_.store(value_.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
     }
-    std::uint64_t get() const noexcept { return value_.load(std::memory_order_relaxed); }
+    operator std::uint64_t() const noexcept { return value_.load(std::memory_order_relaxed); }
 
   private:
     std::atomic<std::uint64_t> value_{0};
@@ -31,30 +31,44 @@ enum class TcpEnd : std::uint8_t {
 };
 inline constexpr std::size_t tcp_ends = 6;
 
-/// Sums at one moment, as metrics show them.
-struct Counts {
+/// What is counted. `Number` is a worker's Counter, or a plain number in a sum.
+template<class Number> struct Tally {
     static constexpr std::size_t rcodes = 24; ///< up to BADCOOKIE (23)
-    std::uint64_t queries = 0;                ///< whatever arrived
-    std::uint64_t silent = 0;                 ///< got no answer: not a query at all
-    std::array<std::uint64_t, rcodes> by_rcode{};
-    std::uint64_t truncated = 0;
-    std::uint64_t send_errors = 0;            ///< answers the kernel would not take
-    std::array<std::uint64_t, 4> by_cookie{}; ///< queries, by CookieState
-    std::array<std::uint64_t, RateLimitSettings::classes> slipped{}, dropped{}; ///< by the class limited
-    std::uint64_t connections = 0, ended = 0;     ///< TCP: accepted, and no longer there
-    std::array<std::uint64_t, tcp_ends> closed{}; ///< TCP: by TcpEnd
 
-    Counts& operator+=(const Counts& o);
+    Number queries{}; ///< whatever arrived
+    Number silent{};  ///< got no answer: not a query at all
+    std::array<Number, rcodes> by_rcode{};
+    Number truncated{};
+    Number send_errors{};              ///< answers the kernel would not take
+    std::array<Number, 4> by_cookie{}; ///< queries, by CookieState
+    std::array<Number, RateLimitSettings::classes> slipped{}, dropped{}; ///< by the class limited
+    Number connections{}, ended{};         ///< TCP: accepted, and no longer there
+    std::array<Number, tcp_ends> closed{}; ///< TCP: by TcpEnd
+
+    template<class Other> Tally& operator+=(const Tally<Other>& o) {
+        const auto add = [](auto& to, const auto& from) {
+            for (std::size_t i = 0; i < to.size(); ++i) to[i] += from[i];
+        };
+        queries += o.queries;
+        silent += o.silent;
+        add(by_rcode, o.by_rcode);
+        truncated += o.truncated;
+        send_errors += o.send_errors;
+        add(by_cookie, o.by_cookie);
+        add(slipped, o.slipped);
+        add(dropped, o.dropped);
+        connections += o.connections;
+        ended += o.ended;
+        add(closed, o.closed);
+        return *this;
+    }
 };
 
-/// Aligned so that two workers never share a cache line.
-struct alignas(64) Counters {
-    Counter queries, silent, truncated, send_errors, connections, ended;
-    std::array<Counter, Counts::rcodes> by_rcode;
-    std::array<Counter, 4> by_cookie;
-    std::array<Counter, RateLimitSettings::classes> slipped, dropped;
-    std::array<Counter, tcp_ends> closed;
+/// Sums at one moment, as metrics show them.
+using Counts = Tally<std::uint64_t>;
 
+/// Aligned so that two workers never share a cache line.
+struct alignas(64) Counters : Tally<Counter> {
     void count(const Reply& reply) noexcept {
         if (reply.limited)
             (reply.size ? slipped : dropped)[static_cast<std::size_t>(reply.limited_as)].add(1);
@@ -66,7 +80,7 @@ struct alignas(64) Counters {
         by_rcode[static_cast<std::size_t>(reply.rcode)].add(1);
         if (reply.truncated) truncated.add(1);
     }
-    Counts read() const;
+    Counts read() const { return Counts() += *this; }
 };
 
 } // namespace fairway::dns
