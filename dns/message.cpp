@@ -1,7 +1,5 @@
 #include "dns/message.hpp"
 
-#include "dns/rdata.hpp"
-
 namespace fairway::dns {
 
 std::size_t Message::locate(std::size_t at, std::size_t skip) const noexcept {
@@ -17,20 +15,10 @@ std::size_t Message::locate(std::size_t at, std::size_t skip) const noexcept {
 }
 
 void Message::relocate(std::uint8_t* record, std::size_t count, std::uint16_t type, OwnerAt owner) noexcept {
-    const auto [skip, names] = compressible_names(type);
+    const CompressibleNames names = compressible_names(type);
     for (; count; --count) {
         put16(record, pointer_mark | owner.offset);
-        std::uint8_t* at = record + 12 + skip;
-        for (unsigned n = 0; n < names; ++n) {
-            while (*at && *at <= max_label) at += *at + 1u;
-            if (*at == 0) {
-                ++at;
-                continue;
-            }
-            const std::size_t in_owner = (get16(at) & max_pointer) - header_size;
-            put16(at, pointer_mark | locate(owner.offset, in_owner + owner.longer));
-            at += 2;
-        }
+        point_names(record + 12, names, owner);
         record += 12 + get16(record + 10);
     }
 }
@@ -69,16 +57,44 @@ std::size_t Message::add_named(Section section, const RrsetHeader& set, Bytes na
 bool Message::add_cname(OwnerAt owner, std::uint32_t ttl, Bytes prefix, std::size_t tail) noexcept {
     if (at_ + 12 + prefix.size() + 2 > limit_) return false;
     std::uint8_t* const rr = out_ + at_;
-    put16(rr, pointer_mark | owner.offset);
-    put16(rr + 2, rrtype::cname);
-    put16(rr + 4, class_in);
-    put32(rr + 6, ttl);
-    put16(rr + 10, prefix.size() + 2);
+    put_record_head(rr, rrtype::cname, ttl, prefix.size() + 2, owner.offset);
     std::memcpy(rr + 12, prefix.data(), prefix.size());
     put16(rr + 12 + prefix.size(), pointer_mark | tail);
     at_ += 14 + prefix.size();
     count(Section::answer, 1);
     return true;
+}
+
+std::vector<std::uint8_t> question_message(Bytes name, std::uint16_t type, std::uint16_t flags) {
+    std::vector<std::uint8_t> m(header_size + name.size() + 4);
+    put16(m.data() + 2, flags);
+    put16(m.data() + 4, 1);
+    std::memcpy(m.data() + header_size, name.data(), name.size());
+    put16(m.data() + m.size() - 4, type);
+    put16(m.data() + m.size() - 2, class_in);
+    return m;
+}
+
+void append_record(std::vector<std::uint8_t>& out, std::uint16_t type, std::uint32_t ttl, Bytes rdata) {
+    std::uint8_t rr[12];
+    put_record_head(rr, type, ttl, rdata.size());
+    out.insert(out.end(), rr, rr + sizeof rr);
+    out.insert(out.end(), rdata.begin(), rdata.end());
+}
+
+void append_record(std::vector<std::uint8_t>& out, const IpAddress& a, std::uint32_t ttl) {
+    append_record(out, a.family == Family::v4 ? rrtype::a : rrtype::aaaa, ttl, {a.bytes.data(), a.size()});
+}
+
+std::optional<Lying> record_at(Bytes message, std::size_t at) noexcept {
+    constexpr std::size_t fixed = 10;
+    std::size_t i = at;
+    while (i < message.size() && message[i] && message[i] <= max_label) i += message[i] + 1u;
+    if (i >= message.size()) return std::nullopt;
+    i += message[i] ? 2 : 1;
+    if (i + fixed > message.size()) return std::nullopt;
+    const Lying r{at, i + fixed, get16(message.data() + i + 8), get16(message.data() + i)};
+    return r.data + r.size <= message.size() ? std::optional(r) : std::nullopt;
 }
 
 } // namespace fairway::dns

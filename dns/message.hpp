@@ -4,7 +4,9 @@
 // server's name) or longer than what is stored (a wildcard), each pointer is moved.
 #pragma once
 
+#include "config/address.hpp"
 #include "dns/name_table.hpp"
+#include "dns/rdata.hpp"
 
 #include <array>
 
@@ -42,6 +44,22 @@ class Message {
     /// The offset of what is left of the name at `at` once `skip` octets of it are taken away.
     std::size_t locate(std::size_t at, std::size_t skip) const noexcept;
 
+    /// A name in stored data ends with a pointer into its owner, as if that stood at offset 12. Moves those.
+    [[gnu::always_inline]] void point_names(std::uint8_t* data, CompressibleNames names,
+                                            OwnerAt owner) const noexcept {
+        std::uint8_t* at = data + names.skip;
+        for (unsigned n = 0; n < names.count; ++n) {
+            while (*at && *at <= max_label) at += *at + 1u;
+            if (*at == 0) {
+                ++at;
+                continue;
+            }
+            const std::size_t in_owner = (get16(at) & max_pointer) - header_size;
+            put16(at, pointer_mark | locate(owner.offset, in_owner + owner.longer));
+            at += 2;
+        }
+    }
+
     /// Takes back the last octets of what has been added, and `records` of their section with them.
     void shorten(std::size_t octets, Section section, std::size_t records) noexcept {
         at_ -= octets;
@@ -71,5 +89,19 @@ class Message {
     std::size_t at_, start_, limit_;
     std::array<std::uint16_t, 3> counts_{};
 };
+
+/// A message with one question of class IN, and no records yet.
+std::vector<std::uint8_t> question_message(Bytes name, std::uint16_t type, std::uint16_t flags);
+
+/// Appends a record whose owner is a pointer to offset 12.
+void append_record(std::vector<std::uint8_t>& out, std::uint16_t type, std::uint32_t ttl, Bytes rdata);
+void append_record(std::vector<std::uint8_t>& out, const IpAddress& a, std::uint32_t ttl);
+
+/// A record where it lies.
+struct Lying {
+    std::size_t at, data, size;
+    std::uint16_t type;
+};
+std::optional<Lying> record_at(Bytes message, std::size_t at) noexcept; ///< nullopt: it is not whole
 
 } // namespace fairway::dns

@@ -2,6 +2,7 @@
 
 #include "dns/address_hints.hpp"
 #include "dns/folded_name.hpp"
+#include "dns/message.hpp"
 #include "dns/rdata.hpp"
 
 #include <algorithm>
@@ -67,7 +68,7 @@ class Converted {
                 out_.records.append(s.name, v6 ? rrtype::aaaa : rrtype::a, ttl, {a.bytes.data(), a.size()});
                 has[v6] = true;
                 Addresses& now = services_[s.name];
-                append_address(v6 ? now.v6 : now.v4, a);
+                append_record(v6 ? now.v6 : now.v4, a, ttl);
             }
             // In a signed zone a client gets the family that the first one lacks from the next that has it.
             if (!order.together && out_.keys.empty() && (has[0] || has[1])) return;
@@ -104,11 +105,6 @@ class Converted {
     struct Addresses {
         std::vector<std::uint8_t> v4, v6;
     };
-    static void append_address(std::vector<std::uint8_t>& records, const IpAddress& a) {
-        records.resize(records.size() + 12);
-        records.insert(records.end(), a.bytes.begin(),
-                       a.bytes.begin() + static_cast<std::ptrdiff_t>(a.size()));
-    }
 
     /// Hints of a service's addresses are those that it has here.
     void fit_hints() {

@@ -2,6 +2,7 @@
 
 #include "config/record.hpp"
 #include "config/rendezvous.hpp"
+#include "dns/message.hpp"
 #include "dns/signer.hpp"
 #include "dns/wire.hpp"
 
@@ -9,24 +10,6 @@
 #include <new>
 
 namespace fairway::dns {
-namespace {
-
-void append_record(std::vector<std::uint8_t>& out, std::uint16_t type, std::uint32_t ttl, Bytes rdata) {
-    std::uint8_t rr[12];
-    put16(rr, pointer_mark | header_size);
-    put16(rr + 2, type);
-    put16(rr + 4, class_in);
-    put32(rr + 6, ttl);
-    put16(rr + 10, rdata.size());
-    out.insert(out.end(), rr, rr + sizeof rr);
-    out.insert(out.end(), rdata.begin(), rdata.end());
-}
-
-void append_record(std::vector<std::uint8_t>& out, const IpAddress& a, std::uint32_t ttl) {
-    append_record(out, a.family == Family::v4 ? rrtype::a : rrtype::aaaa, ttl, {a.bytes.data(), a.size()});
-}
-
-} // namespace
 
 // The parts of a block before they are laid out.
 struct ServiceAnswers::Compiled {

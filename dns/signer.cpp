@@ -207,11 +207,7 @@ std::uint8_t* ZoneSigner::sign(const SetToSign& set, std::uint32_t served_ttl, s
         const std::uint32_t due = kept.until - least;
         for (std::uint32_t first = due_; due < first && !due_.compare_exchange_weak(first, due);) {}
 
-        put16(out, pointer_mark | header_size);
-        put16(out + 2, rrtype::rrsig);
-        put16(out + 4, class_in);
-        put32(out + 6, served_ttl);
-        put16(out + 10, record_size() - 12);
+        put_record_head(out, rrtype::rrsig, served_ttl, record_size() - 12);
         const std::size_t head = 18 + zone_.wire().size();
         std::memcpy(out + 12, over.data(), head);
         std::memcpy(out + 12 + head, kept.signature.data(), kept.signature.size());

@@ -2,6 +2,7 @@
 #include "dns/address_hints.hpp"
 #include "dns/canonical.hpp"
 #include "dns/denial.hpp"
+#include "dns/message.hpp"
 #include "dns/rdata.hpp"
 #include "dns/table_builder.hpp"
 
@@ -40,12 +41,8 @@ std::size_t in_words(std::size_t octets) { return (octets + 3) / 4 * 4; }
 /// The endpoint's addresses of a family as keep_address_hints() takes them.
 std::vector<std::uint8_t> as_records(const Endpoint& e, Family family) {
     std::vector<std::uint8_t> records;
-    for (const IpAddress& a : e.addresses) {
-        if (a.family != family) continue;
-        records.resize(records.size() + 12);
-        records.insert(records.end(), a.bytes.begin(),
-                       a.bytes.begin() + static_cast<std::ptrdiff_t>(a.size()));
-    }
+    for (const IpAddress& a : e.addresses)
+        if (a.family == family) append_record(records, a, 0);
     return records;
 }
 

@@ -1,6 +1,7 @@
 #include "dns/transfer.hpp"
 
 #include "config/record.hpp"
+#include "dns/message.hpp"
 #include "dns/plain_zone.hpp"
 #include "dns/signing.hpp"
 
@@ -12,15 +13,10 @@ namespace {
 /// Of the SOA record with which an IXFR question says what its asker has (RFC 1995 section 3).
 std::optional<std::uint32_t> serial_in(const Query& query, Bytes message) {
     if (query.type != rrtype::ixfr || get16(message.data() + 8) != 1) return std::nullopt;
-    std::size_t at = query.question_end;
-    while (at < message.size() && message[at] && message[at] <= max_label) at += message[at] + 1u;
-    if (at >= message.size()) return std::nullopt;
-    at += message[at] ? 2 : 1;
-    constexpr std::size_t fixed = 10, numbers = 20; // after the two names
-    if (at + fixed > message.size() || get16(message.data() + at) != rrtype::soa) return std::nullopt;
-    const std::size_t size = get16(message.data() + at + 8);
-    if (size < numbers || at + fixed + size > message.size()) return std::nullopt;
-    return get32(message.data() + at + fixed + size - numbers);
+    constexpr std::size_t numbers = 20; // after the two names
+    const auto soa = record_at(message, query.question_end);
+    if (!soa || soa->type != rrtype::soa || soa->size < numbers) return std::nullopt;
+    return get32(message.data() + soa->data + soa->size - numbers);
 }
 
 /// Serial number arithmetic (RFC 1982 section 3.2).

@@ -1,6 +1,7 @@
 #include "dns/tsig.hpp"
 
 #include "config/record.hpp"
+#include "dns/message.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -21,13 +22,6 @@ std::uint64_t get48(const std::uint8_t* p) { return std::uint64_t{get16(p)} << 3
 void put48(std::uint8_t* p, std::uint64_t v) {
     put16(p, static_cast<std::size_t>(v >> 32 & 0xffff));
     put32(p + 2, static_cast<std::uint32_t>(v));
-}
-
-/// Octets of the name at `at`, as it lies there.
-std::size_t written(Bytes message, std::size_t at) noexcept {
-    std::size_t i = at;
-    while (message[i] && message[i] <= max_label) i += message[i] + 1u;
-    return i - at + (message[i] ? 2 : 1);
 }
 
 struct Hash {
@@ -95,16 +89,15 @@ struct TsigExchange::Record {
     /// Nothing of one that is not whole.
     static std::optional<Record> read(Bytes message, std::size_t at) noexcept {
         Record r{.at = at};
-        if (!r.key.expand(message, at)) return std::nullopt;
-        const std::size_t data = at + written(message, at) + fixed;
-        const std::uint8_t* const head = message.data() + data - fixed;
-        if (data > message.size() || get16(head) != rrtype::tsig || get16(head + 2) != class_any ||
-            get32(head + 4) != 0)
+        const auto lying = record_at(message, at);
+        if (!lying || !r.key.expand(message, at)) return std::nullopt;
+        const std::uint8_t* const head = message.data() + lying->data - fixed;
+        if (lying->type != rrtype::tsig || get16(head + 2) != class_any || get32(head + 4) != 0)
             return std::nullopt;
-        const Bytes all = message.subspan(data);
+        const Bytes all = message.subspan(lying->data);
         const std::size_t algorithm = name_length(all);
         if (algorithm == 0 || algorithm + time_and_fudge + 2 > all.size()) return std::nullopt;
-        if (get16(head + 8) != all.size()) return std::nullopt; // it is the last one
+        if (lying->size != all.size()) return std::nullopt; // it is the last one
         r.algorithm.assign(all.first(algorithm));
         const Bytes rest = all.subspan(algorithm);
         r.time = get48(rest.data());

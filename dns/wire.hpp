@@ -67,6 +67,16 @@ inline std::uint64_t load64(const std::uint8_t* p) {
     return v;
 }
 
+/// Writes the twelve octets before a record's data. Its owner is a pointer to the offset `owner`.
+inline void put_record_head(std::uint8_t* record, std::uint16_t type, std::uint32_t ttl,
+                            std::size_t data_size, std::size_t owner = header_size) {
+    put16(record, pointer_mark | owner);
+    put16(record + 2, type);
+    put16(record + 4, class_in);
+    put32(record + 6, ttl);
+    put16(record + 10, data_size);
+}
+
 /// How far beyond its end a copy_wide() may read, and write.
 inline constexpr std::size_t copy_slack = 15;
 

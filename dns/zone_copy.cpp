@@ -44,15 +44,7 @@ class ZoneCopy::Writer {
         start_ = out_.size();
         count_ = 0;
         owner_ = nullptr;
-        std::uint8_t head[header_size] = {};
-        put16(head + 2, flag::qr | flag::aa);
-        put16(head + 4, 1);
-        append({head, sizeof head});
-        append(apex_);
-        std::uint8_t question[4];
-        put16(question, rrtype::axfr);
-        put16(question + 2, class_in);
-        append({question, sizeof question});
+        append(question_message(apex_, rrtype::axfr, flag::qr | flag::aa));
     }
     void append(Bytes octets) { out_.insert(out_.end(), octets.begin(), octets.end()); }
 
@@ -72,25 +64,10 @@ class ZoneCopy::Writer {
         append(pointer);
         at = out_.size();
         append(record.subspan(2));
-        point(out_.data() + at + 10, type);
-        ++count_, ++copy_.records_;
-    }
-
-    /// A name in stored data ends with a pointer into its owner, as if that stood at offset 12.
-    void point(std::uint8_t* data, std::uint16_t type) {
-        const auto [skip, names] = compressible_names(type);
-        data += skip;
         const Message message(out_.data() + start_, out_.size() - start_, out_.size() - start_);
-        for (unsigned n = 0; n < names; ++n) {
-            while (*data && *data <= max_label) data += *data + 1u;
-            if (*data == 0) {
-                ++data;
-                continue;
-            }
-            const std::size_t in_owner = (get16(data) & max_pointer) - header_size;
-            put16(data, pointer_mark | message.locate(owner_at_, in_owner));
-            data += 2;
-        }
+        message.point_names(out_.data() + at + 10, compressible_names(type),
+                            {static_cast<std::uint16_t>(owner_at_), 0});
+        ++count_, ++copy_.records_;
     }
 
     ZoneCopy& copy_;

@@ -26,14 +26,8 @@ ListedName::Kind kind_of(const Node& node) {
 
 /// A record set as the answer to the question for it, which is how its owner can point at offset 12.
 std::vector<std::uint8_t> as_message(const Name& owner, const RrsetHeader& set) {
-    std::vector<std::uint8_t> m(header_size);
-    m[2] = 0x84; // QR, AA
-    put16(m.data() + 4, 1);
+    auto m = question_message(owner.wire(), set.type, flag::qr | flag::aa);
     put16(m.data() + 6, set.count);
-    m.insert(m.end(), owner.wire().begin(), owner.wire().end());
-    m.resize(m.size() + 4);
-    put16(m.data() + m.size() - 4, set.type);
-    put16(m.data() + m.size() - 2, class_in);
     m.insert(m.end(), set.wire(), set.wire() + set.size);
     return m;
 }

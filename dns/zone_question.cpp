@@ -1,6 +1,7 @@
 #include "dns/zone_question.hpp"
 
 #include "config/record.hpp"
+#include "dns/message.hpp"
 
 namespace fairway::dns {
 namespace {
@@ -11,34 +12,12 @@ std::uint16_t flags_of(ZoneQuestion::Kind kind) {
     return kind == ZoneQuestion::Kind::changed ? notify | flag::aa : std::uint16_t{0};
 }
 
-/// A record where it lies.
-struct Lying {
-    std::size_t at, data, size;
-    std::uint16_t type;
-};
-std::optional<Lying> record_at(Bytes message, std::size_t at) {
-    constexpr std::size_t fixed = 10;
-    std::size_t i = at;
-    while (i < message.size() && message[i] && message[i] <= max_label) i += message[i] + 1u;
-    if (i >= message.size()) return std::nullopt;
-    i += message[i] ? 2 : 1;
-    if (i + fixed > message.size()) return std::nullopt;
-    const Lying r{at, i + fixed, get16(message.data() + i + 8), get16(message.data() + i)};
-    return r.data + r.size <= message.size() ? std::optional(r) : std::nullopt;
-}
-
 } // namespace
 
 std::vector<std::uint8_t> ZoneQuestion::write(std::optional<TsigExchange>& signature,
                                               std::uint64_t now) const {
-    std::vector<std::uint8_t> m(header_size);
+    auto m = question_message(zone.wire(), rrtype::soa, flags_of(kind));
     put16(m.data(), id);
-    put16(m.data() + 2, flags_of(kind));
-    put16(m.data() + 4, 1);
-    m.insert(m.end(), zone.wire().begin(), zone.wire().end());
-    m.resize(m.size() + 4);
-    put16(m.data() + m.size() - 4, rrtype::soa);
-    put16(m.data() + m.size() - 2, class_in);
     if (!signature) return m;
     const std::size_t size = m.size();
     m.resize(size + signature->size());
