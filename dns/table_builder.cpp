@@ -375,27 +375,23 @@ unsigned TableBuilder::put_rrset(const Draft& draft, RecordIndices indices) {
     std::uint32_t ttl = records[indices[0]].ttl;
     for (const auto i : indices) ttl = std::min(ttl, records[i].ttl);
 
-    const std::uint16_t type = records[indices[0]].type;
-    auto* const set = new (at_) RrsetHeader{type, static_cast<std::uint16_t>(indices.size()), 0};
-    at_ += sizeof(RrsetHeader);
-    for (const auto i : indices) set->size += static_cast<std::uint32_t>(put_record(draft, records[i], ttl));
-    align();
-    if (!signer(draft.zone)) return 1;
-    std::vector<Bytes> data;
-    for (const auto i : indices) data.push_back(records[i].rdata);
-    return 1 + put_signatures(draft, type, ttl, ttl, std::move(data));
+    set_data_.clear();
+    for (const auto i : indices) set_data_.push_back(records[i].rdata);
+    return put_set(draft, records[indices[0]].type, ttl, ttl, set_data_);
 }
 
-std::size_t TableBuilder::put_record(const Draft& owner, const RecordView& record, std::uint32_t ttl) {
-    put16(at_, pointer_mark | header_size);
-    put16(at_ + 2, record.type);
-    put16(at_ + 4, class_in);
-    put32(at_ + 6, ttl);
-    std::uint8_t* const end = put_rdata(at_ + 12, record.type, record.rdata, {owner.name, owner.length});
-    const auto size = static_cast<std::size_t>(end - at_);
-    put16(at_ + 10, size - 12);
-    at_ = end;
-    return size;
+unsigned TableBuilder::put_set(const Draft& owner, std::uint16_t type, std::uint32_t ttl,
+                               std::uint32_t served, const std::vector<Bytes>& data) {
+    auto* const set = new (at_) RrsetHeader{type, static_cast<std::uint16_t>(data.size()), 0};
+    at_ += sizeof(RrsetHeader);
+    for (const Bytes rdata : data) {
+        std::uint8_t* const end = put_rdata(at_ + 12, type, rdata, {owner.name, owner.length});
+        put_record_head(at_, type, served, static_cast<std::size_t>(end - at_) - 12);
+        at_ = end;
+    }
+    set->size = static_cast<std::uint32_t>(at_ - set->wire());
+    align();
+    return signer(owner.zone) ? 1 + put_signatures(owner, type, ttl, served, data) : 1;
 }
 
 void TableBuilder::put_zone(std::uint32_t zone) {
@@ -406,12 +402,7 @@ void TableBuilder::put_zone(std::uint32_t zone) {
         const RecordView soa = records_of(apex)[i];
         if (soa.type != rrtype::soa) continue;
         info.negative_soa = reinterpret_cast<const RrsetHeader*>(at_);
-        auto* const set = new (at_) RrsetHeader{rrtype::soa, 1, 0};
-        at_ += sizeof(RrsetHeader);
-        const std::uint32_t minimum = get32(soa.rdata.data() + soa.rdata.size() - 4);
-        set->size = static_cast<std::uint32_t>(put_record(apex, soa, std::min(soa.ttl, minimum)));
-        align();
-        if (signer(zone)) put_signatures(apex, rrtype::soa, soa.ttl, std::min(soa.ttl, minimum), {soa.rdata});
+        put_set(apex, rrtype::soa, soa.ttl, negative_ttl(zone), {soa.rdata});
         info.soa_pointers = pointers_in_soa(*info.negative_soa);
         break;
     }

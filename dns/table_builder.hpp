@@ -59,7 +59,10 @@ class TableBuilder {
         while (reinterpret_cast<std::uintptr_t>(at_) & 3) *at_++ = 0;
     }
     unsigned put_rrset(const Draft& draft, RecordIndices records); ///< how many sets that made
-    std::size_t put_record(const Draft& owner, const RecordView& record, std::uint32_t ttl);
+    /// A set with the TTL `served` and, in a signed zone, its signatures for `ttl`. Returns how many sets
+    /// that made.
+    unsigned put_set(const Draft& owner, std::uint16_t type, std::uint32_t ttl, std::uint32_t served,
+                     const std::vector<Bytes>& data);
     void put_zone(std::uint32_t zone);
     void fill_slot(std::uint64_t hash, const Node* node);
     const Records& records_of(const Draft& draft) const { return model_.zones[draft.zone].records; }
@@ -103,6 +106,7 @@ class TableBuilder {
     std::vector<std::vector<std::uint32_t>> parent_records_; // of parent_side_
     bool any_cover_ = false;                                 // some cut or DNAME exists
     NameTable table_;
+    std::vector<Bytes> set_data_; // of put_rrset(), kept so that a set needs no allocation
     NameTable::Bucket* buckets_ = nullptr;
     std::uint8_t* at_ = nullptr;
 };

@@ -202,13 +202,7 @@ unsigned TableBuilder::put_binding_set(const Draft& draft, RecordIndices indices
     const Records& records = records_of(draft);
     std::uint32_t ttl = records[indices[0]].ttl;
     for (const auto i : indices) ttl = std::min(ttl, records[i].ttl);
-    const std::uint16_t type = records[indices[0]].type;
-    auto* const set = new (at_) RrsetHeader{type, static_cast<std::uint16_t>(kept.size()), 0};
-    at_ += sizeof(RrsetHeader);
-    for (const auto& data : kept)
-        set->size += static_cast<std::uint32_t>(put_record(draft, {{}, type, ttl, data}, ttl));
-    align();
-    return 1 + put_signatures(draft, type, ttl, ttl, {kept.begin(), kept.end()});
+    return put_set(draft, records[indices[0]].type, ttl, ttl, {kept.begin(), kept.end()});
 }
 
 unsigned TableBuilder::put_signatures(const Draft& draft, std::uint16_t type, std::uint32_t ttl,
@@ -256,11 +250,7 @@ unsigned TableBuilder::put_denials(const Draft& draft, const Node& node, std::ui
         const auto map = type_bitmap(now);
         data.insert(data.end(), map.begin(), map.end());
         const std::uint32_t ttl = negative_ttl(draft.zone);
-        auto* const nsec = new (at_) RrsetHeader{rrtype::nsec, 1, 0};
-        at_ += sizeof(RrsetHeader);
-        nsec->size = static_cast<std::uint32_t>(put_record(draft, {{}, rrtype::nsec, ttl, data}, ttl));
-        align();
-        put += 1 + put_signatures(draft, rrtype::nsec, ttl, ttl, {Bytes(data)});
+        put += put_set(draft, rrtype::nsec, ttl, ttl, {Bytes(data)});
     }
     return put;
 }
