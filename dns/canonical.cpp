@@ -1,15 +1,9 @@
 #include "dns/canonical.hpp"
 
-#include "dns/folded_name.hpp"
-
 #include <algorithm>
 
 namespace fairway::dns {
 namespace {
-
-std::uint8_t lower_octet(std::uint8_t c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<std::uint8_t>(c + 32) : c;
-}
 
 /// Where the names begin, and how many there are.
 struct NamesAt {
@@ -62,6 +56,17 @@ OrderKey::OrderKey(Bytes name) noexcept {
             octets[size++] = static_cast<char>(octet < 'A' ? octet + 1 : lower_octet(octet));
         octets[size++] = '\0';
     }
+}
+
+std::vector<const Node*> names_in_order(const NameTable& names) {
+    std::vector<std::pair<std::string, const Node*>> keyed;
+    keyed.reserve(names.names());
+    names.each([&](const Node& n) { keyed.emplace_back(OrderKey({n.name(), n.name_length}).view(), &n); });
+    std::ranges::sort(keyed);
+    std::vector<const Node*> all;
+    all.reserve(keyed.size());
+    for (const auto& [key, node] : keyed) all.push_back(node);
+    return all;
 }
 
 std::vector<std::uint8_t> canonical_data(std::uint16_t type, Bytes data) {

@@ -1,7 +1,7 @@
 // Names and record data in the one form and order that everybody gives them (RFC 4034 section 6).
 #pragma once
 
-#include "dns/wire.hpp"
+#include "dns/name_table.hpp"
 
 #include <array>
 #include <string>
@@ -18,6 +18,9 @@ struct OrderKey {
     std::array<char, max_name> octets;
     std::size_t size = 0;
 };
+
+/// Every name once, in that order.
+std::vector<const Node*> names_in_order(const NameTable& names);
 
 /// The data with its names in lower case, for those types that section 6.2 and RFC 6840 section 5.1 list.
 std::vector<std::uint8_t> canonical_data(std::uint16_t type, Bytes data);

@@ -8,12 +8,6 @@ void FoldedName::assign(Bytes wire) noexcept {
     finish();
 }
 
-unsigned FoldedName::labels() const noexcept {
-    unsigned n = 0;
-    for (std::size_t i = 0; bytes[i]; i += bytes[i] + 1u) ++n;
-    return n;
-}
-
 bool FoldedName::expand(Bytes message, std::size_t at) noexcept {
     std::size_t out = 0, ceiling = at;
     while (at < message.size()) {

@@ -52,8 +52,6 @@ struct FoldedName {
 
     Bytes wire() const { return {bytes, length}; }
 
-    unsigned labels() const noexcept; ///< the root is not counted
-
     /// The name is in `bytes` in whatever case, `length` is set: fold, pad, hash.
     void finish() noexcept {
         std::memset(bytes + length, 0, block_size);

@@ -1,5 +1,6 @@
 #include "dns/plain_zone.hpp"
 
+#include "config/text.hpp"
 #include "dns/address_hints.hpp"
 #include "dns/folded_name.hpp"
 #include "dns/message.hpp"
@@ -134,15 +135,12 @@ class Converted {
     static bool same(std::span<const std::uint8_t> owner, const Name& name) {
         return std::ranges::equal(owner, name.wire());
     }
-    static std::string_view text(std::span<const std::uint8_t> name) {
-        return {reinterpret_cast<const char*>(name.data()), name.size()};
-    }
 
     /// Its own, or those of the other half of a service whose families are decided apart.
     bool has_records(const Name& name) {
         for (std::size_t i = 0; owners_.empty() && i < given_.size(); ++i)
-            owners_.insert(text(given_[i].owner));
-        return owners_.contains(text(name.wire())) || services_.contains(name);
+            owners_.insert(as_chars(given_[i].owner));
+        return owners_.contains(as_chars(name.wire())) || services_.contains(name);
     }
 
     const Records& given_;

@@ -1,6 +1,8 @@
 // The generator that draws answers: small, seeded, one a worker. Not for secrets.
 #pragma once
 
+#include "config/rendezvous.hpp"
+
 #include <cstdint>
 
 namespace fairway::dns {
@@ -12,12 +14,7 @@ class Random {
   public:
     explicit Random(std::uint64_t seed) : state_(seed) {}
 
-    std::uint64_t next() noexcept {
-        std::uint64_t z = state_ += 0x9e3779b97f4a7c15;
-        z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
-        z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
-        return z ^ (z >> 31);
-    }
+    std::uint64_t next() noexcept { return spread_bits(state_ += 0x9e3779b97f4a7c15); }
 
   private:
     std::uint64_t state_;

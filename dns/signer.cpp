@@ -52,9 +52,8 @@ void append(std::vector<std::uint8_t>& to, Bytes octets) {
 
 /// Without the root, and without the asterisk of a wildcard (RFC 4034 section 3.1.3).
 std::uint8_t signed_labels(Bytes owner) {
-    std::uint8_t labels = 0;
-    for (std::size_t at = 0; owner[at]; at += owner[at] + 1u) ++labels;
-    return owner[0] == 1 && owner[1] == '*' ? static_cast<std::uint8_t>(labels - 1) : labels;
+    const unsigned labels = count_labels(owner.data());
+    return static_cast<std::uint8_t>(owner[0] == 1 && owner[1] == '*' ? labels - 1 : labels);
 }
 
 /// What is signed of a set besides the signature's own record (RFC 4034 section 3.1.8.1).
@@ -122,7 +121,6 @@ Signer::Signer(Clock clock, Clock steady, std::uint32_t past)
       steady_(steady ? std::move(steady) : Clock(steady_time)),
       past_(past ? past : clock_()),
       past_at_(steady_()) {}
-Signer::~Signer() = default;
 
 Signer::Span Signer::present() const {
     const std::uint32_t said = clock_(), counted = past_ + (steady_() - past_at_);
@@ -146,10 +144,8 @@ void Signer::forget_expired() {
 ZoneSigner::ZoneSigner(const Zone& zone, SignerPtr signer)
     : zone_(zone.name), signer_(std::move(signer)), thirds_(zone.transfer.on() ? 2 : 1) {
     std::vector<const ZoneKey*> order, others;
-    for (const ZoneKey& k : zone.keys)
-        if (k.signs()) order.push_back(&k);
-    for (const ZoneKey& k : zone.keys)
-        if (!k.signs()) order.push_back(&k);
+    for (const ZoneKey& k : zone.keys) order.push_back(&k);
+    std::ranges::stable_partition(order, &ZoneKey::signs);
     std::vector<std::uint8_t> signing; // algorithms
     for (const ZoneKey* k : order) {
         const bool first = std::ranges::find(signing, k->algorithm) == signing.end();

@@ -31,7 +31,6 @@ class Signer {
     /// Without them the system's: the time of day, and one that never steps. `past`: a time that is certainly
     /// over, such as that of a file; 0: none is known.
     explicit Signer(Clock clock = {}, Clock steady = {}, std::uint32_t past = 0);
-    ~Signer();
 
     std::uint32_t now() const { return clock_(); }
     /// Between which times it is now. They differ where the clock was set, or was wrong at the start. A

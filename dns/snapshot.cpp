@@ -10,9 +10,6 @@ namespace fairway::dns {
 namespace {
 // RFC 5001 sets no limit; a name of this length leaves room for a question within 512 octets.
 constexpr std::size_t max_nsid = 128;
-} // namespace
-
-namespace {
 
 std::shared_ptr<const ClientPart> client_part(const Clients& clients) {
     return std::make_shared<const ClientPart>(

@@ -20,18 +20,6 @@ std::uint64_t hash_of(Bytes name) {
 
 Bytes parent_of(Bytes name) { return name.subspan(name[0] + 1u); }
 bool is_wildcard(Bytes name) { return name.size() > 2 && name[0] == 1 && name[1] == '*'; }
-std::uint8_t lower(std::uint8_t c) { return c >= 'A' && c <= 'Z' ? static_cast<std::uint8_t>(c + 32) : c; }
-
-unsigned count_labels(Bytes name) {
-    unsigned labels = 0;
-    for (; name[0]; name = parent_of(name)) ++labels;
-    return labels;
-}
-
-bool same_tail(Bytes a, Bytes b) {
-    return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                      [](auto x, auto y) { return lower(x) == lower(y); });
-}
 
 // Where in `owner` the longest tail of `name` begins, and how much of `name` comes before it.
 struct SharedTail {
@@ -42,7 +30,7 @@ SharedTail shared_tail(Bytes name, Bytes owner) {
     const std::size_t first = is_wildcard(owner) ? 2 : 0;
     for (std::size_t before = 0; name[before]; before += name[before] + 1u)
         for (std::size_t k = first; owner[k]; k += owner[k] + 1u)
-            if (owner.size() - k == name.size() - before && same_tail(name.subspan(before), owner.subspan(k)))
+            if (std::ranges::equal(name.subspan(before), owner.subspan(k), {}, lower_octet, lower_octet))
                 return {k, before};
     return {0, name.size()};
 }
@@ -243,7 +231,7 @@ void TableBuilder::add_parents() {
     for (DraftIndex d = 0; d < drafts_.size(); ++d) {
         const Draft draft = drafts_[d];
         const Bytes name{draft.name, draft.length};
-        table_.max_labels_ = std::max(table_.max_labels_, count_labels(name));
+        table_.max_labels_ = std::max(table_.max_labels_, count_labels(name.data()));
         if (draft.flags & Node::apex) {
             // What is above an inner zone exists in the zone around it, delegated or not (RFC 8020).
             if (const Draft& outside = parent_side_[draft.zone]; outside.length)

@@ -66,14 +66,9 @@ struct TsigKeys::Key {
     FoldedName name;
 };
 
-TsigKeys::TsigKeys() = default;
-TsigKeys::~TsigKeys() = default;
-TsigKeys::TsigKeys(TsigKeys&&) noexcept = default;
-TsigKeys& TsigKeys::operator=(TsigKeys&&) noexcept = default;
-
 void TsigKeys::add(const TransferKey& key) {
     if (std::ranges::none_of(keys_, [&](const auto& k) { return k->said == key; }))
-        keys_.push_back(std::make_unique<const Key>(key));
+        keys_.push_back(std::make_shared<const Key>(key));
 }
 
 const TsigKeys::Key* TsigKeys::find(Bytes name, Bytes algorithm) const noexcept {
@@ -120,18 +115,14 @@ struct TsigExchange::Record {
     Bytes signature{}, other{};
 };
 
-bool TsigExchange::name(const Record& record, const TsigKeys& keys) noexcept {
-    key_name_ = record.key;
-    algorithm_ = record.algorithm;
-    key_ = keys.find(key_name_.wire(), algorithm_.wire());
-    return key_ != nullptr;
-}
-
 TsigExchange::TsigExchange(Bytes message, std::size_t at, const TsigKeys& keys, std::uint64_t now) noexcept {
     const auto record = Record::read(message, at);
     if (!record) return;
     asked_at_ = record->time, fudge_ = record->fudge, id_ = record->id;
-    if (!name(*record, keys)) {
+    key_name_ = record->key;
+    algorithm_ = record->algorithm;
+    key_ = keys.find(key_name_.wire(), algorithm_.wire());
+    if (!key_) {
         error_ = Error::bad_key;
         return;
     }

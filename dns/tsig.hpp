@@ -17,17 +17,12 @@ class TsigKeys {
   public:
     struct Key;
 
-    TsigKeys();
-    ~TsigKeys();
-    TsigKeys(TsigKeys&&) noexcept;
-    TsigKeys& operator=(TsigKeys&&) noexcept;
-
     void add(const TransferKey& key); ///< once, however many zones have it; throws std::runtime_error
     bool empty() const { return keys_.empty(); }
     const Key* find(Bytes name, Bytes algorithm) const noexcept; ///< in lower case; null: there is none
 
   private:
-    std::vector<std::unique_ptr<const Key>> keys_;
+    std::vector<std::shared_ptr<const Key>> keys_;
 };
 
 /// Signs the messages of one exchange: an answer to a signed question, or a question of our own.
@@ -63,7 +58,6 @@ class TsigExchange {
     static constexpr std::size_t longest_digest = 64;
     using Digest = std::array<std::uint8_t, longest_digest>;
     struct Record; // as it lies in a message
-    bool name(const Record& record, const TsigKeys& keys) noexcept;
     bool is_right(Bytes message, const Record& record) const noexcept;
     std::size_t digest(std::span<const Bytes> message, std::uint64_t time, Error error, Bytes other,
                        Digest& out) const noexcept;

@@ -67,6 +67,17 @@ inline std::uint64_t load64(const std::uint8_t* p) {
     return v;
 }
 
+inline std::uint8_t lower_octet(std::uint8_t c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<std::uint8_t>(c + 32) : c;
+}
+
+/// Of an uncompressed name; the root is not counted.
+inline unsigned count_labels(const std::uint8_t* name) noexcept {
+    unsigned n = 0;
+    for (std::size_t i = 0; name[i]; i += name[i] + 1u) ++n;
+    return n;
+}
+
 /// Writes the twelve octets before a record's data. Its owner is a pointer to the offset `owner`.
 inline void put_record_head(std::uint8_t* record, std::uint16_t type, std::uint32_t ttl,
                             std::size_t data_size, std::size_t owner = header_size) {

@@ -9,20 +9,6 @@
 #include <utility>
 
 namespace fairway::dns {
-namespace {
-
-/// Every name once, in order: the apex is the first.
-std::vector<const Node*> in_order(const NameTable& names) {
-    std::vector<std::pair<std::string, const Node*>> keyed;
-    keyed.reserve(names.names());
-    names.each([&](const Node& n) { keyed.emplace_back(OrderKey({n.name(), n.name_length}).view(), &n); });
-    std::ranges::sort(keyed);
-    std::vector<const Node*> all;
-    for (const auto& [key, node] : keyed) all.push_back(node);
-    return all;
-}
-
-} // namespace
 
 /// Writes record after record, and begins another message where one is full.
 class ZoneCopy::Writer {
@@ -83,7 +69,7 @@ ZoneCopy::ZoneCopy(const Zone& plain, std::span<const std::unique_ptr<ZoneSigner
     Model alone;
     alone.zones.push_back(plain);
     const NameTable names = TableBuilder(alone, signers).build();
-    const auto nodes = in_order(names);
+    const auto nodes = names_in_order(names);
     if (nodes.empty()) return;
     const Node& apex = *nodes.front();
     const RrsetHeader* const soa = apex.find(rrtype::soa);
@@ -106,7 +92,5 @@ ZoneCopy::ZoneCopy(const Zone& plain, std::span<const std::unique_ptr<ZoneSigner
     all.end();
     octets_.shrink_to_fit();
 }
-
-Bytes ZoneCopy::soa() const { return soa_; }
 
 } // namespace fairway::dns

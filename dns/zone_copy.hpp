@@ -23,7 +23,7 @@ class ZoneCopy {
     std::size_t messages() const { return starts_.size() - 1; }
     /// With id 0 and the question for AXFR. The first begins, and the last ends, with the SOA record.
     Bytes message(std::size_t i) const { return {octets_.data() + starts_[i], starts_[i + 1] - starts_[i]}; }
-    Bytes soa() const; ///< a message with that record alone, for who has the newest version
+    Bytes soa() const { return soa_; } ///< a message with that record alone, for who has the newest version
     std::size_t records() const { return records_; }
 
   private:

@@ -44,16 +44,9 @@ std::vector<const RrsetHeader*> own_sets(const Node& node) {
     return sets;
 }
 
-NameOrder::NameOrder(const StaticPart& of) {
-    std::vector<std::pair<std::string, const Node*>> found;
-    found.reserve(of.names.names());
-    of.names.each([&](const Node& node) { found.emplace_back(key(&node), &node); });
-    std::ranges::sort(found);
-    names_.reserve(found.size());
-    for (const auto& [k, node] : found) {
-        names_.push_back(node);
+NameOrder::NameOrder(const StaticPart& of) : names_(names_in_order(of.names)) {
+    for (const Node* node : names_)
         if (node->is(Node::apex)) zones_.push_back(name_of(*node));
-    }
 }
 
 std::span<const Node* const> NameOrder::behind(const Name& top, const std::optional<Name>& after) const {
