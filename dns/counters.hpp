@@ -32,7 +32,7 @@ enum class TcpEnd : std::uint8_t {
 inline constexpr std::size_t tcp_ends = 6;
 
 /// What is counted. `Number` is a worker's Counter, or a plain number in a sum.
-template<class Number> struct Tally {
+template<class Number> struct CountFields {
     static constexpr std::size_t rcodes = 24; ///< up to BADCOOKIE (23)
 
     Number queries{}; ///< whatever arrived
@@ -45,7 +45,7 @@ template<class Number> struct Tally {
     Number connections{}, ended{};         ///< TCP: accepted, and no longer there
     std::array<Number, tcp_ends> closed{}; ///< TCP: by TcpEnd
 
-    template<class Other> Tally& operator+=(const Tally<Other>& o) {
+    template<class Other> CountFields& operator+=(const CountFields<Other>& o) {
         const auto add = [](auto& to, const auto& from) {
             for (std::size_t i = 0; i < to.size(); ++i) to[i] += from[i];
         };
@@ -65,10 +65,10 @@ template<class Number> struct Tally {
 };
 
 /// Sums at one moment, as metrics show them.
-using Counts = Tally<std::uint64_t>;
+using Counts = CountFields<std::uint64_t>;
 
 /// Aligned so that two workers never share a cache line.
-struct alignas(64) Counters : Tally<Counter> {
+struct alignas(64) Counters : CountFields<Counter> {
     void count(const Reply& reply) noexcept {
         if (reply.limited)
             (reply.size ? slipped : dropped)[static_cast<std::size_t>(reply.limited_as)].add(1);
