@@ -1,12 +1,16 @@
-#include "config/load/check_kinds.hpp"
 
 #include "config/load/idna.hpp"
 #include "config/load/kind_readers.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/rdata.hpp"
 #include "config/load/secret_file.hpp"
+#include "config/text.hpp"
+
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 namespace fairway::load {
@@ -58,9 +62,8 @@ bool read_comparison(const Node& n, std::string_view path, Comparison& out, Diag
 namespace {
 
 std::optional<int> status_code(std::string_view text) {
-    if (text.size() != 3 || text.find_first_not_of("0123456789") != text.npos) return std::nullopt;
-    const int code = (text[0] - '0') * 100 + (text[1] - '0') * 10 + (text[2] - '0');
-    return code >= 100 && code <= 599 ? std::optional(code) : std::nullopt;
+    const auto code = exact_integer<int>(text);
+    return text.size() == 3 && code && *code >= 100 && *code <= 599 ? code : std::nullopt;
 }
 
 /// "200", "200-299", or several with commas.
@@ -86,10 +89,7 @@ void read_statuses(const Mapping& m, HttpCheck& c) {
     if (!n) return;
     c.status.clear();
     c.names_status = true;
-    if (n->is_sequence() && n->items.empty())
-        return wrong(*n, *find_key("checks.*.status"), m.problems(),
-                     "a status code or a range such as 200-299");
-    if (!n->is_sequence()) return read_status(*n, c, m.problems());
+    if (!n->is_sequence() || n->items.empty()) return read_status(*n, c, m.problems());
     for (const Node& item : n->items) read_status(item, c, m.problems());
 }
 
@@ -111,6 +111,20 @@ void read_headers(const Mapping& m, HttpCheck& c) {
             m.problems().error(e.place, "`" + std::string(e.name) + "` cannot be sent as a header");
         c.headers.emplace_back(e.name, std::move(value));
     }
+}
+
+/// Why a PCRE2 pattern cannot be used, for people; empty: it can. It is compiled once to see that. What it
+/// matches is for probes/ to say.
+std::string pattern_error(const std::string& pattern) {
+    int error = 0;
+    PCRE2_SIZE at = 0;
+    pcre2_code* code =
+        pcre2_compile(reinterpret_cast<PCRE2_SPTR>(pattern.data()), pattern.size(), 0, &error, &at, nullptr);
+    pcre2_code_free(code);
+    if (code) return {};
+    std::array<unsigned char, 256> text{};
+    pcre2_get_error_message(error, text.data(), text.size());
+    return std::string(reinterpret_cast<const char*>(text.data())) + " at offset " + std::to_string(at);
 }
 
 void read_pattern(const Mapping& m, std::string& out) {

@@ -1,4 +1,4 @@
-#include "config/load/check_kinds.hpp"
+#include "config/load/kind_readers.hpp"
 
 #include <algorithm>
 #include <limits>

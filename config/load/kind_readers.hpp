@@ -1,11 +1,14 @@
 // What the readers of kinds of check share, and those that stand in files of their own. check_kinds.cpp puts
-// them together.
+// them together; what all kinds have is read in checks.cpp.
 #pragma once
 
 #include "config/load/binding.hpp"
 #include "config/load/secret_file.hpp"
 
 namespace fairway::load {
+
+/// False if the kind cannot be looked at. What is wrong with it is reported.
+bool read_kind(const Mapping& m, CheckKind& kind);
 
 /// `tls`, of kinds that speak TLS from the first byte.
 void read_tls(const Mapping& m, TlsSettings& tls);
@@ -28,14 +31,10 @@ ApiAccess read_api(const Mapping& m);
 ApiAccess read_api_login(const Mapping& m); ///< of products that ask who is there
 std::vector<FactRule> read_facts(const Mapping& m);
 
-// stateful_kinds_sql.cpp: databases that are logged in to
+// stateful_kinds_wire.cpp: databases and stores that are spoken to by a protocol of their own
 PostgresCheck read_postgres(const Mapping& m);
 MysqlCheck read_mysql(const Mapping& m);
-
-// stateful_kinds_text.cpp: stores that answer lines
 RedisCheck read_redis(const Mapping& m);
-
-// stateful_kinds_wire.cpp: stores that are spoken to by a binary protocol of their own
 CassandraCheck read_cassandra(const Mapping& m);
 KafkaCheck read_kafka(const Mapping& m);
 

@@ -2,8 +2,8 @@
 schema_lib = static_library('config_schema', 'schema.cpp', 'schema_name_server.cpp', 'schema_checks.cpp', 'schema_services.cpp', dependencies: config_dep)
 config_load_lib = static_library('config_load',
   'alerts.cpp', 'binding.cpp', 'check_kinds.cpp', 'checks.cpp', 'clients.cpp', 'countries.cpp', 'datacenters.cpp', 'document.cpp', 'dotted_names.cpp', 'endpoints.cpp', 'expression.cpp', 'families.cpp', 'files.cpp', 'generate.cpp', 'geoip.cpp', 'groups.cpp', 'idna.cpp', 'latency_map.cpp',
-  'load.cpp', 'mapping.cpp', 'name_server.cpp', 'node.cpp', 'pattern.cpp', 'policy.cpp', 'programs.cpp', 'rdata.cpp', 'record_text.cpp', 'review.cpp', 'rules.cpp', 'service_binding.cpp', 'services.cpp',
-  'settings.cpp', 'stateful_kinds_http.cpp', 'stateful_kinds_sql.cpp', 'stateful_kinds_text.cpp', 'stateful_kinds_wire.cpp', 'shedding.cpp', 'switching.cpp', 'time_zone.cpp', 'values.cpp', 'yaml.cpp', 'zone_builder.cpp', 'zone_file.cpp', 'zone_lines.cpp',
+  'load.cpp', 'mapping.cpp', 'name_server.cpp', 'node.cpp', 'policy.cpp', 'programs.cpp', 'rdata.cpp', 'record_text.cpp', 'review.cpp', 'rules.cpp', 'service_binding.cpp', 'services.cpp',
+  'settings.cpp', 'stateful_kinds_http.cpp', 'stateful_kinds_wire.cpp', 'shedding.cpp', 'switching.cpp', 'time_zone.cpp', 'values.cpp', 'yaml.cpp', 'zone_builder.cpp', 'zone_file.cpp', 'zone_lines.cpp',
   'whom.cpp', 'writing.cpp', 'zones.cpp', 'secret_file.cpp', 'text_file.cpp', 'user.cpp', 'web.cpp', 'cluster.cpp', 'key_file.cpp', 'zone_keys.cpp', 'transfer.cpp',
   'kubeconfig.cpp', 'kubernetes.cpp', 'joined.cpp', 'joined_services.cpp', 'answer_limits.cpp', 'check_conflicts.cpp',
   'section_hashes.cpp', 'source.cpp',

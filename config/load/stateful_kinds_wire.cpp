@@ -8,7 +8,23 @@ namespace fairway::load {
 
 namespace {
 
-/// Debian 12 carries neither server: nobody has seen these checks talk to one.
+void read_mode(const Mapping& t, SslMode& mode, std::string& ca) {
+    t.choose("mode", mode,
+             {{"off", SslMode::off},
+              {"prefer", SslMode::prefer},
+              {"require", SslMode::require},
+              {"verify-ca", SslMode::verify_ca},
+              {"verify-full", SslMode::verify_full}});
+    read_file(t, "ca", ca);
+}
+
+void refuse(const Mapping& t, std::string_view key, std::string_view kind) {
+    if (t.has(key))
+        not_supported(t.place_of(key), "checks.*.tls." + std::string(key) + " of " + std::string(kind),
+                      t.problems());
+}
+
+/// Debian 12 carries neither Cassandra nor Kafka: nobody has seen these checks talk to one.
 void say_untested(const Mapping& m, std::string_view kind) {
     m.problems().warning(m.place(), "checks of type " + std::string(kind) +
                                         " have not been tested against a real server. See them work and see "
@@ -40,6 +56,59 @@ bool is_topic(std::string_view name) {
 }
 
 } // namespace
+
+PostgresCheck read_postgres(const Mapping& m) {
+    PostgresCheck c;
+    c.user = "fairway";
+    c.dbname = "postgres";
+    m.read("user", c.user);
+    m.read("dbname", c.dbname);
+    read_secret_file(m, "password_file", c.password_file);
+    if (const Node* n = m.get("tls")) {
+        const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
+        read_mode(t, c.tls, c.ca_file);
+        for (std::string_view key : {"cert", "key"}) refuse(t, key, "postgres");
+    }
+    return c;
+}
+
+MysqlCheck read_mysql(const Mapping& m) {
+    MysqlCheck c;
+    c.user = "fairway";
+    m.read("user", c.user);
+    m.read("dbname", c.dbname);
+    read_secret_file(m, "password_file", c.password_file);
+    if (const Node* n = m.get("tls")) {
+        const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
+        read_mode(t, c.tls, c.ca_file);
+        read_file(t, "cert", c.cert_file);
+        read_secret_file(t, "key", c.key_file);
+        refuse(t, "expiry_warning", "mysql");
+        if (t.has("cert") != t.has("key"))
+            m.problems().error(t.place(), "`cert` and `key` of `tls` only make sense together");
+    }
+    return c;
+}
+
+RedisCheck read_redis(const Mapping& m) {
+    using Mode = RedisCheck::Mode;
+    RedisCheck c;
+    m.choose("mode", c.mode,
+             {{"server", Mode::server}, {"sentinel", Mode::sentinel}, {"cluster", Mode::cluster}});
+    m.read("group", c.group);
+    m.read("user", c.user);
+    read_secret_file(m, "password_file", c.password_file);
+    read_session(m, c);
+    if (c.mode == Mode::sentinel && !m.has("group"))
+        m.problems().error(m.place(),
+                           "`mode: sentinel` needs a `group`, which is Sentinel's name for the master");
+    if (c.mode != Mode::sentinel && m.has("group"))
+        m.problems().error(m.place_of("group"), "`group` only has a meaning with `mode: sentinel`");
+    if (c.group.find_first_of(" \t\r\n") != c.group.npos) m.refuse("group", "a name without spaces");
+    if (m.has("user") && !m.has("password_file"))
+        m.problems().error(m.place_of("user"), "a `user` needs a `password_file`");
+    return c;
+}
 
 CassandraCheck read_cassandra(const Mapping& m) {
     CassandraCheck c;
