@@ -5,6 +5,7 @@
 #include "config/load/dotted_names.hpp"
 #include "config/load/mapping.hpp"
 #include "config/model.hpp"
+#include "config/web_settings.hpp"
 
 #include <map>
 #include <set>
@@ -95,6 +96,16 @@ void read_alerts(const Node& n, Binding& b);     // alerts.cpp
 void read_kubernetes(const Node& n, Binding& b); // kubernetes.cpp
 void review_external_dns(const Binding& b);      // there
 void set_dns_defaults(DnsSettings& dns); // likewise: where there is no `dns`, or for what it leaves out
+
+/// What is wrong with `http` and `control` themselves is reported by read_settings(), and once is enough.
+WebSettings read_web(const Node& root, Diagnostics& problems); // settings.cpp
+
+// cluster.cpp
+void read_cluster(const Node& n, Binding& b); ///< after the node, the datacenters and the references
+/// `by_target` says how often a second one name server probes each target.
+void review_probes_of_cluster(const Binding& b, const std::map<std::string, double>& by_target);
+/// What a cluster means for a service.
+void review_cluster(const Binding& b, const Service& s, const Place& place);
 
 // Parts that several groups or services have.
 void read_ttl(const Node& n, std::string_view path, Ttl& out, Diagnostics& problems);

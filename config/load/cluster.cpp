@@ -1,5 +1,4 @@
 // cluster: the name servers that decide together, and which of them this one is.
-#include "config/load/cluster.hpp"
 
 #include "config/load/binding.hpp"
 #include "config/load/secret_file.hpp"

@@ -1,10 +1,9 @@
 #include "config/load/load.hpp"
 
+#include "config/load/binding.hpp"
 #include "config/load/document.hpp"
 #include "config/load/joined.hpp"
-#include "config/load/section_hashes.hpp"
 #include "config/load/source.hpp"
-#include "config/load/web.hpp"
 #include "config/load/writing.hpp"
 #include "config/system/text_file.hpp"
 

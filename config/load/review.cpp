@@ -1,5 +1,4 @@
 // What only the whole configuration shows: errors between groups, and the warnings of check-config.
-#include "config/load/cluster.hpp"
 #include "config/load/draft.hpp"
 #include "config/probe_spec.hpp"
 

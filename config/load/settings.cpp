@@ -1,6 +1,5 @@
 // node, http, control, state, probes, defaults, self_doubt, brake.
 #include "config/load/binding.hpp"
-#include "config/load/cluster.hpp"
 #include "config/load/secret_file.hpp"
 #include "config/load/text_file.hpp"
 
@@ -120,7 +119,27 @@ void read_brake(const Node& n, Binding& b) {
     m.read("within", b.model.brake.within);
 }
 
+void read_limits(const Mapping& m, WebLimits& out) {
+    m.read("connections", out.connections);
+    m.read("per_client", out.per_client);
+    m.read("streams", out.streams);
+    m.read("streams_per_client", out.streams_per_client);
+}
+
 } // namespace
+
+// http and control: what their clients may hold, and the names of the status page.
+WebSettings read_web(const Node& root, Diagnostics& problems) {
+    WebSettings web;
+    if (const Node* n = root.find("http"); n && n->is_mapping()) {
+        const Mapping http(*n, "http", problems);
+        http.read("hosts", web.hosts);
+        read_limits(http, web.readers);
+    }
+    if (const Node* n = root.find("control"); n && n->is_mapping())
+        read_limits(Mapping(*n, "control", problems), web.operators);
+    return web;
+}
 
 void read_ttl(const Node& n, std::string_view path, Ttl& out, Diagnostics& problems) {
     if (n.is_scalar()) {

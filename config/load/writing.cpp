@@ -1,6 +1,9 @@
 #include "config/load/writing.hpp"
 
+#include "config/fingerprint.hpp"
+
 #include <algorithm>
+#include <array>
 
 namespace fairway::load {
 
@@ -30,6 +33,22 @@ void write(const Node& n, const std::string& key, Written& out) {
         write(n.items[i], under("[" + std::to_string(i) + "]"), out);
 }
 
+constexpr std::array<std::string_view, 8> machine_sections{"node",  "dns", "http",   "control",
+                                                           "state", "log", "probes", "include"};
+constexpr std::array<std::string_view, 2> machine_keys_of_cluster{"listen", "tls"};
+constexpr std::array<std::string_view, 1> machine_keys_of_checks{"source"};
+
+std::uint64_t hash_of(const Node& node, std::span<const std::string_view> except) {
+    TextHash hash;
+    hash.add(node.text);
+    for (const Node& item : node.items) hash.add(hash_of(item, except));
+    std::uint64_t members = 0;
+    for (const Node::Member& m : node.members)
+        if (std::ranges::count(except, m.key.text) == 0)
+            members += TextHash().add(m.key.text).add(hash_of(m.value, except)).value();
+    return hash.add(members).value();
+}
+
 } // namespace
 
 Written written_in(const Node& root) {
@@ -37,6 +56,15 @@ Written written_in(const Node& root) {
     write(root, "", out);
     std::ranges::sort(out.lines);
     return out;
+}
+
+std::map<std::string, std::uint64_t> section_hashes(const Node& document) {
+    std::map<std::string, std::uint64_t> hashes;
+    for (const auto& [key, value] : document.members)
+        if (std::ranges::count(machine_sections, key.text) == 0)
+            hashes[key.text] = key.text == "cluster" ? hash_of(value, machine_keys_of_cluster)
+                                                     : hash_of(value, machine_keys_of_checks);
+    return hashes;
 }
 
 } // namespace fairway::load

@@ -2,10 +2,12 @@
 #include "config/load/binding.hpp"
 #include "config/load/idna.hpp"
 #include "config/load/key_file.hpp"
+#include "config/load/text_file.hpp"
 #include "config/load/transfer.hpp"
 #include "config/load/zone_builder.hpp"
 #include "config/load/zone_file.hpp"
-#include "config/load/zone_keys.hpp"
+
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <utility>
@@ -40,6 +42,39 @@ std::string elsewhere(std::string_view said, const Name& host) {
     if (said.find('.') == said.npos || said.ends_with('.')) return {};
     return "; if `" + std::string(said) + "` is meant, which is not " + host.to_string() + ", write `" +
            std::string(said) + ".` with a dot at its end";
+}
+
+/// The keys of a signed zone, from the file that the configuration names.
+struct ReadKeys {
+    std::vector<ZoneKey> keys;
+    std::string fault; ///< what is wrong with the file, at a start that goes on all the same; else empty
+};
+
+/// What is wrong is said without a word of what the file holds. It is an error, but at a start
+/// (Faults::leave_out) a warning: the other zones have to be served. Keys that can be used are used then.
+ReadKeys read_zone_keys(const Node& n, const std::string& path, Diagnostics& problems) {
+    ReadKeys read;
+    const auto wrong = [&](const Place& place, const std::string& why) {
+        if (problems.faults() == Diagnostics::Faults::refuse) return problems.error(place, why);
+        problems.warning(place, why);
+        if (read.fault.empty()) read.fault = why;
+    };
+    std::string why;
+    const auto text = secret_text(path, why);
+    if (!why.empty()) wrong(n.place(), "`" + path + "` cannot be read: " + why);
+    if (!text) return read;
+    KeyFile file = parse_key_file(*text);
+    if (!file.error.empty()) {
+        wrong({path, file.line}, file.error);
+        if (!read.fault.empty()) read.fault = "`" + path + "` is no key file: " + file.error;
+    }
+    struct stat status {};
+    if (stat(path.c_str(), &status) == 0 && status.st_mode & S_IRWXO)
+        wrong(n.place(), "`" + path +
+                             "` holds the keys of the zone, and everybody on this machine may use it. Run "
+                             "chmod o= on it");
+    read.keys = std::move(file.keys);
+    return read;
 }
 
 class ZoneBinder {
