@@ -41,8 +41,7 @@ void read_targets(const Mapping& m, std::string_view key, std::vector<AlertTarge
 
 } // namespace
 
-void read_alerts(const Node& n, Binding& b) {
-    const Mapping m(n, "alerts", b.problems);
+void read_alerts(const Mapping& m, Binding& b) {
     read_targets(m, "alertmanager", b.model.alerts.alertmanagers, b);
     read_targets(m, "webhooks", b.model.alerts.webhooks, b);
     m.read("repeat", b.model.alerts.repeat);

@@ -91,17 +91,17 @@ void split_families(Binding& b);                              // families.cpp: a
 bool read_service(const Name& name, const Node::Member& member, Binding& b); // services.cpp
 void review_services(Binding& b); // review.cpp: the part of review() that concerns single services
 
-void read_dns(const Node& n, Binding& b);        // name_server.cpp
-void read_alerts(const Node& n, Binding& b);     // alerts.cpp
-void read_kubernetes(const Node& n, Binding& b); // kubernetes.cpp
-void review_external_dns(const Binding& b);      // there
+void read_dns(const Mapping& m, Binding& b);        // name_server.cpp
+void read_alerts(const Mapping& m, Binding& b);     // alerts.cpp
+void read_kubernetes(const Mapping& m, Binding& b); // kubernetes.cpp
+void review_external_dns(const Binding& b);         // there
 void set_dns_defaults(DnsSettings& dns); // likewise: where there is no `dns`, or for what it leaves out
 
 /// What is wrong with `http` and `control` themselves is reported by read_settings(), and once is enough.
 WebSettings read_web(const Node& root, Diagnostics& problems); // settings.cpp
 
 // cluster.cpp
-void read_cluster(const Node& n, Binding& b); ///< after the node, the datacenters and the references
+void read_cluster(const Mapping& m, Binding& b); ///< after the node, the datacenters and the references
 /// `by_target` says how often a second one name server probes each target.
 void review_probes_of_cluster(const Binding& b, const std::map<std::string, double>& by_target);
 /// What a cluster means for a service.

@@ -16,19 +16,18 @@
 namespace fairway::load {
 
 void read_tls(const Mapping& m, TlsSettings& tls) {
-    const Node* n = m.get("tls");
-    if (!n) return;
-    const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
-    t.choose("mode", tls.verify,
-             {{"verify-full", TlsSettings::Verify::full},
-              {"verify-ca", TlsSettings::Verify::ca},
-              {"require", TlsSettings::Verify::none}});
-    read_file(t, "ca", tls.ca_file);
-    read_file(t, "cert", tls.cert_file);
-    read_secret_file(t, "key", tls.key_file);
-    t.read("expiry_warning", tls.expiry_warning);
-    if (t.has("cert") != t.has("key"))
-        m.problems().error(t.place(), "`cert` and `key` of `tls` only make sense together");
+    const auto t = m.section("tls", "mode");
+    if (!t) return;
+    t->choose("mode", tls.verify,
+              {{"verify-full", TlsSettings::Verify::full},
+               {"verify-ca", TlsSettings::Verify::ca},
+               {"require", TlsSettings::Verify::none}});
+    read_file(*t, "ca", tls.ca_file);
+    read_file(*t, "cert", tls.cert_file);
+    read_secret_file(*t, "key", tls.key_file);
+    t->read("expiry_warning", tls.expiry_warning);
+    if (t->has("cert") != t->has("key"))
+        m.problems().error(t->place(), "`cert` and `key` of `tls` only make sense together");
 }
 
 void read_asked_name(const Mapping& m, std::string_view key, std::string& out) {
@@ -101,10 +100,9 @@ bool token(std::string_view s) { // RFC 9110 section 5.6.2
 }
 
 void read_headers(const Mapping& m, HttpCheck& c) {
-    const Node* n = m.get("headers");
-    if (!n) return;
-    const Mapping headers(*n, "checks.*.headers", m.problems());
-    for (const auto& e : headers.entries()) {
+    const auto headers = m.section("headers");
+    if (!headers) return;
+    for (const auto& e : headers->entries()) {
         std::string value;
         if (!read_value(*e.value, *find_key("checks.*.headers.*"), value, m.problems())) continue;
         if (!token(e.name) || value.find_first_of("\r\n") != value.npos)
@@ -135,10 +133,9 @@ void read_pattern(const Mapping& m, std::string& out) {
 }
 
 void read_json(const Mapping& m, HttpCheck& c) {
-    const Node* n = m.get("json");
-    if (!n) return;
-    const Mapping pointers(*n, "checks.*.json", m.problems());
-    for (const auto& e : pointers.entries()) {
+    const auto pointers = m.section("json");
+    if (!pointers) return;
+    for (const auto& e : pointers->entries()) {
         Comparison is;
         if (!is_json_pointer(e.name))
             m.problems().error(e.place, "`" + std::string(e.name) + "` is no JSON pointer such as /status");

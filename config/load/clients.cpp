@@ -247,23 +247,22 @@ Asked asked_of_clients(const Binding& b) {
 void read_clients(const Mapping& file, Binding& b) {
     ClientMap map(b);
     map.lists();
-    if (const Node* n = file.get("clients")) {
-        const Mapping m(*n, "clients", b.problems);
-        if (const Node* networks = m.get("networks")) {
+    if (const auto m = file.section("clients")) {
+        if (const Node* networks = m->get("networks")) {
             const Mapping list(*networks, "clients.networks", b.problems);
             for (const auto& e : list.entries()) map.network(e);
         }
-        if (const Node* latency = m.get("latency")) {
+        if (const Node* latency = m->get("latency")) {
             if (latency->is_scalar()) map.latency(*latency);
             else wrong(*latency, *find_key("clients.latency"), b.problems);
         }
-        if (const Node* learned = m.get("learned")) {
+        if (const Node* learned = m->get("learned")) {
             const Mapping l(*learned, "clients.learned", b.problems);
             unsigned networks = 0;
             if (l.read("networks", networks)) b.model.learned.networks = networks;
             l.read("half_life", b.model.learned.half_life);
         }
-        if (const Node* geoip = m.get("geoip")) map.geoip(*geoip, asked_of_clients(b));
+        if (const Node* geoip = m->get("geoip")) map.geoip(*geoip, asked_of_clients(b));
     }
     map.compile(b.model.clients);
 }

@@ -161,18 +161,16 @@ void read_etcd(const Mapping& cluster, Binding& b) {
 
 } // namespace
 
-void read_cluster(const Node& n, Binding& b) {
-    const Mapping m(n, "cluster", b.problems);
+void read_cluster(const Mapping& m, Binding& b) {
     Cluster& c = b.model.cluster;
     m.read("name", c.name);
     m.read("listen", c.listen);
     using enum Cluster::NoQuorum;
     m.choose("no_quorum", c.no_quorum, {{"hold", hold}, {"act", act}});
-    if (const Node* t = m.get("tls")) {
-        const Mapping tls(*t, "cluster.tls", b.problems);
-        read_file(tls, "cert", c.cert_file);
-        read_file(tls, "ca", c.ca_file);
-        read_secret_file(tls, "key", c.key_file);
+    if (const auto tls = m.section("tls")) {
+        read_file(*tls, "cert", c.cert_file);
+        read_file(*tls, "ca", c.ca_file);
+        read_secret_file(*tls, "key", c.key_file);
     }
     read_etcd(m, b);
     read_nodes(m, c, b);

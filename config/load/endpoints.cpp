@@ -79,8 +79,7 @@ class TargetReader {
     TargetReader(Endpoint& endpoint, Draft& draft, Binding& binding) : e_(endpoint), d_(draft), b_(binding) {}
 
     void read(const Mapping& endpoint) {
-        if (const Node* n = endpoint.get("targets"))
-            named(Mapping(*n, "services.*.endpoints.*.targets", b_.problems));
+        if (const auto targets = endpoint.section("targets")) named(*targets);
         if (const Node* n = endpoint.get("stateful")) stateful(*n, endpoint.place_of("stateful"));
     }
 

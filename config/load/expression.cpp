@@ -95,8 +95,7 @@ class ExpressionReader {
         if (!m.has(list)) return b_.problems.error(m.place_of(kind), "`at_least` needs `of`"), std::nullopt;
         const bool right = operands(*m.get(list), list, e);
         if (kind == "at_least" && m.read("at_least", e.count) && right && e.count > e.operands.size())
-            wrong(*m.get("at_least"), *find_key("services.*.application.at_least"), b_.problems,
-                  "at most the " + std::to_string(e.operands.size()) + " of `of`");
+            m.refuse("at_least", "at most the " + std::to_string(e.operands.size()) + " of `of`");
         return right ? std::optional(e) : std::nullopt;
     }
 

@@ -213,10 +213,9 @@ void read_group(const Mapping::Entry& entry, Binding& b) {
 } // namespace
 
 void read_groups(const Mapping& file, Binding& b) {
-    const Node* n = file.get("groups");
-    if (!n) return;
-    const Mapping m(*n, "groups", b.problems);
-    for (const auto& entry : m.entries()) read_group(entry, b);
+    const auto m = file.section("groups");
+    if (!m) return;
+    for (const auto& entry : m->entries()) read_group(entry, b);
 }
 
 } // namespace fairway::load

@@ -45,8 +45,7 @@ KubernetesCluster read_cluster(const Node& n, std::string name, Binding& b) {
 
 } // namespace
 
-void read_kubernetes(const Node& n, Binding& b) {
-    const Mapping m(n, "kubernetes", b.problems);
+void read_kubernetes(const Mapping& m, Binding& b) {
     for (const auto& entry : m.entries())
         if (entry.name != "services" && b.datacenter(entry.name, entry.place)) // those rules: joined.cpp
             b.model.kubernetes.push_back(read_cluster(*entry.value, std::string(entry.name), b));
@@ -72,14 +71,12 @@ void read_object(const Mapping& endpoint, std::string_view datacenter, Endpoint&
     const Node* n = endpoint.get("kubernetes");
     if (!n) return;
     e.object = n->is_scalar() ? KubernetesObject::parse(n->text) : std::nullopt;
-    if (!e.object)
-        return wrong(*n, *find_key("services.*.endpoints.*.kubernetes"), b.problems,
-                     "service/NAMESPACE/NAME, ingress/NAMESPACE/NAME or gateway/NAMESPACE/NAME");
-    e.object->cluster = datacenter;
-    const bool record = e.object->kind == KubernetesObject::Kind::record;
-    if (record && n->place().file != e.object->to_string()) // a record joins (joined.cpp); nobody writes it
-        return wrong(*n, *find_key("services.*.endpoints.*.kubernetes"), b.problems,
-                     "service/NAMESPACE/NAME, ingress/NAMESPACE/NAME or gateway/NAMESPACE/NAME");
+    if (e.object) e.object->cluster = datacenter;
+    const bool record = e.object && e.object->kind == KubernetesObject::Kind::record;
+    // A record joins (joined.cpp); nobody writes it.
+    if (!e.object || (record && n->place().file != e.object->to_string()))
+        return endpoint.refuse("kubernetes",
+                               "service/NAMESPACE/NAME, ingress/NAMESPACE/NAME or gateway/NAMESPACE/NAME");
     const auto cluster = std::ranges::find(b.model.kubernetes, datacenter, &KubernetesCluster::name);
     if (cluster == b.model.kubernetes.end() || (!cluster->watched && !record))
         b.problems.error(n->place(), "`kubernetes` has no cluster in " + std::string(datacenter) +

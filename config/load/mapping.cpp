@@ -104,6 +104,19 @@ const Node* Mapping::get(std::string_view name) const {
     return nullptr;
 }
 
+std::optional<Mapping> Mapping::section(std::string_view name, std::string_view scalar_key) const {
+    const Node* n = get(name);
+    if (!n) return std::nullopt;
+    return Mapping(*n, key(name).path, problems_, scalar_key);
+}
+
+std::span<const Node> Mapping::items(std::string_view name) const {
+    const Node* n = get(name);
+    if (!n) return {};
+    if (!n->is_sequence()) wrong(*n, key(name), problems_);
+    return n->items;
+}
+
 Place Mapping::place_of(std::string_view name) const {
     for (const Entry& e : entries_)
         if (e.name == name) return e.place;

@@ -68,6 +68,11 @@ class Mapping {
         return n && read_value(*n, key(name), out, problems_);
     }
 
+    /// The mapping at a key, if that is present. A scalar stands for {scalar_key: scalar}.
+    std::optional<Mapping> section(std::string_view name, std::string_view scalar_key = {}) const;
+    /// The items of the list at a key. There are none if it is absent, or no list, which is reported.
+    std::span<const Node> items(std::string_view name) const;
+
     /// Reports that the value of a key that is present must be `what`.
     void refuse(std::string_view name, std::string_view what) const {
         wrong(*get(name), key(name), problems_, what);

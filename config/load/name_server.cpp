@@ -63,8 +63,7 @@ void read_secrets(const Node& n, const std::string& path, Binding& b) {
                                         std::to_string(secrets.size()));
 }
 
-void read_cookies(const Node& n, Binding& b) {
-    const Mapping m(n, "dns.cookies", b.problems);
+void read_cookies(const Mapping& m, Binding& b) {
     b.model.dns.cookies.secrets.clear();
     bool enabled = true;
     std::string path;
@@ -79,15 +78,13 @@ void read_text(const Mapping& m, std::string_view name, std::string& out) {
     if (m.read(name, out) && out.size() > max_text) m.refuse(name, "a text of at most 255 bytes");
 }
 
-void read_chaos(const Node& n, Binding& b) {
-    const Mapping m(n, "dns.chaos", b.problems);
+void read_chaos(const Mapping& m, Binding& b) {
     read_text(m, "version", b.model.dns.chaos.version);
     read_text(m, "identity", b.model.dns.chaos.identity);
 }
 
-void read_rate_limit(const Node& n, Binding& b) {
+void read_rate_limit(const Mapping& m, Binding& b) {
     using Class = RateLimitSettings::Class;
-    const Mapping m(n, "dns.rate_limit", b.problems, "responses_per_second");
     RateLimitSettings& limit = b.model.dns.rate_limit;
     unsigned rate = 0;
     m.read("responses_per_second", rate);
@@ -106,8 +103,7 @@ void read_rate_limit(const Node& n, Binding& b) {
     m.read("exempt", limit.exempt);
 }
 
-void read_tcp(const Node& n, Binding& b) {
-    const Mapping m(n, "dns.tcp", b.problems);
+void read_tcp(const Mapping& m, Binding& b) {
     TcpSettings& tcp = b.model.dns.tcp;
     m.read("connections", tcp.connections);
     m.read("per_client", tcp.per_client);
@@ -117,18 +113,17 @@ void read_tcp(const Node& n, Binding& b) {
 
 } // namespace
 
-void read_dns(const Node& n, Binding& b) {
-    const Mapping m(n, "dns", b.problems);
+void read_dns(const Mapping& m, Binding& b) {
     if (m.read("listen", b.model.dns.listen) && b.model.dns.listen.empty())
         m.refuse("listen", "at least one address");
     m.read("spin", b.model.dns.spin);
     m.read("nsid", b.model.dns.nsid);
     const Node* threads = m.get("threads");
     if (threads && !(threads->is_scalar() && threads->text == "auto")) m.read("threads", b.model.dns.threads);
-    if (const Node* cookies = m.get("cookies")) read_cookies(*cookies, b);
-    if (const Node* chaos = m.get("chaos")) read_chaos(*chaos, b);
-    if (const Node* limit = m.get("rate_limit")) read_rate_limit(*limit, b);
-    if (const Node* tcp = m.get("tcp")) read_tcp(*tcp, b);
+    if (const auto cookies = m.section("cookies")) read_cookies(*cookies, b);
+    if (const auto chaos = m.section("chaos")) read_chaos(*chaos, b);
+    if (const auto limit = m.section("rate_limit", "responses_per_second")) read_rate_limit(*limit, b);
+    if (const auto tcp = m.section("tcp")) read_tcp(*tcp, b);
     m.read("proxy_from", b.model.dns.tcp.proxy_from);
 }
 

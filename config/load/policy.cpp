@@ -63,12 +63,11 @@ ActivePassive read_active_passive(const Mapping& m, bool in_branch, const Draft&
 
 Latency read_latency(const Mapping& m, Binding& b) {
     Latency p;
-    if (const Node* n = m.get("margin")) {
-        const Mapping margin(*n, "services.*.policy.margin", b.problems, "absolute");
+    if (const auto margin = m.section("margin", "absolute")) {
         p.margin_absolute = 0s; // what is not said of a margin that is said is nothing
         p.margin_relative = 0;
-        margin.read("absolute", p.margin_absolute);
-        margin.read("relative", p.margin_relative);
+        margin->read("absolute", p.margin_absolute);
+        margin->read("relative", p.margin_relative);
     }
     return p;
 }

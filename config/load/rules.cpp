@@ -62,21 +62,17 @@ void read_window(const Node& n, Binding& b) {
 } // namespace
 
 void read_rules(const Mapping& file, Binding& b) {
-    const Node* n = file.get("rules");
-    if (!n) return;
-    const Mapping m(*n, "rules", b.problems);
-    m.read("min_datacenters", b.model.rules.min_datacenters);
+    const auto m = file.section("rules");
+    if (!m) return;
+    m->read("min_datacenters", b.model.rules.min_datacenters);
     const std::size_t all = b.model.datacenters.size();
     if (b.model.rules.min_datacenters > all && all > 0)
-        b.problems.warning(m.place_of("min_datacenters"),
+        b.problems.warning(m->place_of("min_datacenters"),
                            "`min_datacenters` is " + std::to_string(b.model.rules.min_datacenters) +
                                ", and there are only " + std::to_string(all) +
                                " datacenters. So only the first site that fails leaves the answers");
-    m.read("switch_at_most_every", b.model.rules.switch_at_most_every);
-    const Node* list = m.get("hold_windows");
-    if (!list) return;
-    if (!list->is_sequence()) return wrong(*list, *find_key("rules.hold_windows"), b.problems);
-    for (const Node& item : list->items) read_window(item, b);
+    m->read("switch_at_most_every", b.model.rules.switch_at_most_every);
+    for (const Node& item : m->items("hold_windows")) read_window(item, b);
 }
 
 } // namespace fairway::load

@@ -73,10 +73,7 @@ void read_min_healthy(const Mapping& m, Service& s, Binding& b) {
 }
 
 void read_tags(const Mapping& m, Service& s, Binding& b) {
-    const Node* list = m.get("tags");
-    if (!list) return;
-    if (!list->is_sequence()) return wrong(*list, *find_key("services.*.tags"), b.problems);
-    for (const Node& item : list->items) {
+    for (const Node& item : m.items("tags")) {
         if (!item.is_scalar() || item.text.empty()) wrong(item, *find_key("services.*.tags.[]"), b.problems);
         else if (std::find(s.tags.begin(), s.tags.end(), item.text) != s.tags.end())
             b.problems.error(item.place(), "the tag `" + item.text + "` is given twice");
@@ -109,17 +106,15 @@ bool read_service(const Name& name, const Node::Member& member, Binding& b) {
     m.choose("families", families,
              {{"same_site", Families::same_site}, {"independent", Families::independent}});
     if (families == Families::independent) d.notes.families = m.get("families")->place();
-    if (const Node* n = m.get("ramp")) {
-        const Mapping ramp(*n, "services.*.ramp", b.problems);
-        ramp.read("steps", s.ramp.steps);
-        ramp.read("hold", s.ramp.hold);
+    if (const auto ramp = m.section("ramp")) {
+        ramp->read("steps", s.ramp.steps);
+        ramp->read("hold", s.ramp.hold);
         if (!std::is_sorted(s.ramp.steps.begin(), s.ramp.steps.end()))
-            b.problems.error(ramp.place_of("steps"), "each step of `ramp` must be more than the one before");
+            b.problems.error(ramp->place_of("steps"), "each step of `ramp` must be more than the one before");
     }
-    if (const Node* n = m.get("objectives")) {
-        const Mapping objectives(*n, "services.*.objectives", b.problems);
-        objectives.read("rto", s.objectives.rto);
-        objectives.read("rpo", s.objectives.rpo);
+    if (const auto objectives = m.section("objectives")) {
+        objectives->read("rto", s.objectives.rto);
+        objectives->read("rpo", s.objectives.rpo);
     }
     read_tier(m, "application", s.application, d, b);
     read_tier(m, "stateful", s.stateful, d, b);

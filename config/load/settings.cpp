@@ -14,8 +14,7 @@ std::string host_name() {
     return gethostname(name, sizeof name - 1) == 0 && name[0] ? name : "fairway";
 }
 
-void read_node(const Node& n, Binding& b) {
-    const Mapping m(n, "node", b.problems);
+void read_node(const Mapping& m, Binding& b) {
     if (m.read("name", b.model.node.name)) b.node_name = m.get("name")->place();
     m.choose("role", b.node_witness, {{"full", false}, {"witness", true}});
     if (m.has("role")) b.node_role = m.get("role")->place();
@@ -26,9 +25,7 @@ void read_node(const Node& n, Binding& b) {
     b.model.node.datacenter = b.datacenter(datacenter, b.node_datacenter);
 }
 
-void read_http(const Node& n, Binding& b) {
-    Mapping(n, "http", b.problems).read("listen", b.model.http.listen);
-}
+void read_http(const Mapping& m, Binding& b) { m.read("listen", b.model.http.listen); }
 
 /// Whoever reads the tokens may command: they are not for everybody.
 void read_tokens(const Mapping& m, std::string& out) {
@@ -43,10 +40,9 @@ void read_tokens(const Mapping& m, std::string& out) {
 void read_remote_control(const Mapping& m, Binding& b) {
     ControlSettings& c = b.model.control;
     m.read("listen", c.listen);
-    if (const Node* n = m.get("tls")) {
-        const Mapping tls(*n, "control.tls", b.problems);
-        read_file(tls, "cert", c.cert_file);
-        read_secret_file(tls, "key", c.key_file);
+    if (const auto tls = m.section("tls")) {
+        read_file(*tls, "cert", c.cert_file);
+        read_secret_file(*tls, "key", c.key_file);
     }
     read_tokens(m, c.tokens_file);
     if (!m.has("listen")) return;
@@ -56,38 +52,31 @@ void read_remote_control(const Mapping& m, Binding& b) {
             "remote control (`control.listen`) needs `tls: {cert: FILE, key: FILE}` and `tokens: FILE`");
 }
 
-void read_control(const Node& n, Binding& b) {
-    const Mapping m(n, "control", b.problems);
+void read_control(const Mapping& m, Binding& b) {
     read_remote_control(m, b);
     if (!m.read("socket", b.model.control.socket)) return;
     constexpr std::size_t longest = 107; // sockaddr_un::sun_path with its final zero
     if (b.model.control.socket.size() > longest) m.refuse("socket", "a path of at most 107 bytes");
 }
 
-void read_state(const Node& n, Binding& b) {
-    const Mapping m(n, "state", b.problems);
+void read_state(const Mapping& m, Binding& b) {
     m.read("directory", b.model.state.directory);
-    const Node* journal = m.get("journal");
-    if (!journal) return;
-    const Mapping j(*journal, "state.journal", b.problems);
-    j.read("keep", b.model.state.journal_keep);
-    j.read("megabytes", b.model.state.journal_megabytes);
+    const auto j = m.section("journal");
+    if (!j) return;
+    j->read("keep", b.model.state.journal_keep);
+    j->read("megabytes", b.model.state.journal_megabytes);
 }
 
-void read_log(const Node& n, Binding& b) {
+void read_log(const Mapping& m, Binding& b) {
     using enum LogSettings::Format;
-    Mapping(n, "log", b.problems).choose("format", b.model.log.format, {{"logfmt", logfmt}, {"json", json}});
+    m.choose("format", b.model.log.format, {{"logfmt", logfmt}, {"json", json}});
 }
 
-void read_probes(const Node& n, Binding& b) {
-    Mapping(n, "probes", b.problems).read("threads", b.model.probes.threads);
-}
+void read_probes(const Mapping& m, Binding& b) { m.read("threads", b.model.probes.threads); }
 
-void read_defaults(const Node& n, Binding& b) {
-    const Mapping m(n, "defaults", b.problems);
+void read_defaults(const Mapping& m, Binding& b) {
     if (const Node* ttl = m.get("ttl")) read_ttl(*ttl, "defaults.ttl", b.default_ttl, b.problems);
-    if (const Node* check = m.get("check"))
-        read_timing(Mapping(*check, "defaults.check", b.problems), b.default_timing);
+    if (const auto check = m.section("check")) read_timing(*check, b.default_timing);
 }
 
 /// "tcp://ADDRESS:PORT", or "icmp://ADDRESS", which is kept as port 0.
@@ -105,16 +94,11 @@ void read_reference(const Node& n, Binding& b) {
     wrong(n, key, b.problems, "tcp://ADDRESS:PORT or icmp://ADDRESS");
 }
 
-void read_self_doubt(const Node& n, Binding& b) {
-    const Mapping m(n, "self_doubt", b.problems);
-    const Node* list = m.get("references");
-    if (!list) return;
-    if (!list->is_sequence()) return wrong(*list, *find_key("self_doubt.references"), b.problems);
-    for (const Node& r : list->items) read_reference(r, b);
+void read_self_doubt(const Mapping& m, Binding& b) {
+    for (const Node& r : m.items("references")) read_reference(r, b);
 }
 
-void read_brake(const Node& n, Binding& b) {
-    const Mapping m(n, "brake", b.problems);
+void read_brake(const Mapping& m, Binding& b) {
     m.read("max_share", b.model.brake.max_share);
     m.read("within", b.model.brake.within);
 }
@@ -172,7 +156,7 @@ void read_settings(const Mapping& file, Binding& b) {
     b.model.node.name = host_name();
     set_dns_defaults(b.model.dns);
     b.model.http.listen = {*SocketAddress::parse("127.0.0.1:9553")};
-    using Reader = void (*)(const Node&, Binding&);
+    using Reader = void (*)(const Mapping&, Binding&);
     const std::pair<std::string_view, Reader> readers[] = {{"node", read_node},
                                                            {"dns", read_dns},
                                                            {"http", read_http},
@@ -187,7 +171,7 @@ void read_settings(const Mapping& file, Binding& b) {
                                                            {"cluster", read_cluster},
                                                            {"kubernetes", read_kubernetes}};
     for (const auto& [name, reader] : readers)
-        if (const Node* n = file.get(name)) reader(*n, b);
+        if (const auto m = file.section(name)) reader(*m, b);
 }
 
 } // namespace fairway::load

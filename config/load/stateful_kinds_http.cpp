@@ -19,13 +19,12 @@ void read_plain(const Mapping& facts, std::string_view key, Fact fact, std::vect
 }
 
 void read_role(const Mapping& facts, std::vector<FactRule>& out) {
-    const Node* n = facts.get("role");
-    if (!n) return;
-    const Mapping m(*n, "checks.*.facts.role", facts.problems(), "at");
+    const auto m = facts.section("role", "at");
+    if (!m) return;
     FactRule rule{.fact = Fact::role, .primary = {"primary"}, .standby = {"standby"}};
-    m.read("primary", rule.primary);
-    m.read("standby", rule.standby);
-    if (read_pointer(m, "at", rule)) out.push_back(std::move(rule));
+    m->read("primary", rule.primary);
+    m->read("standby", rule.standby);
+    if (read_pointer(*m, "at", rule)) out.push_back(std::move(rule));
 }
 
 void read_flag(const Mapping& facts, std::string_view key, Fact fact, std::vector<FactRule>& out) {
@@ -39,32 +38,30 @@ void read_flag(const Mapping& facts, std::string_view key, Fact fact, std::vecto
 }
 
 void read_lag(const Mapping& facts, std::vector<FactRule>& out) {
-    const Node* n = facts.get("lag");
-    if (!n) return;
-    const Mapping m(*n, "checks.*.facts.lag", facts.problems(), "at");
+    const auto m = facts.section("lag", "at");
+    if (!m) return;
     FactRule rule{.fact = Fact::lag};
     Duration unit = 1s;
-    m.read("unit", unit);
+    m->read("unit", unit);
     rule.unit = std::chrono::duration<double>(unit).count();
-    if (read_pointer(m, "at", rule)) out.push_back(std::move(rule));
+    if (read_pointer(*m, "at", rule)) out.push_back(std::move(rule));
 }
 
 } // namespace
 
 std::vector<FactRule> read_facts(const Mapping& m) {
     std::vector<FactRule> out;
-    const Node* n = m.get("facts");
-    if (!n) return out;
-    const Mapping facts(*n, "checks.*.facts", m.problems());
-    read_role(facts, out);
-    read_flag(facts, "quorum", Fact::quorum, out);
-    read_flag(facts, "read_only", Fact::read_only, out);
-    read_lag(facts, out);
-    read_plain(facts, "epoch", Fact::epoch, out);
-    read_plain(facts, "position", Fact::position, out);
-    read_plain(facts, "system", Fact::system, out);
-    read_plain(facts, "weight", Fact::weight, out);
-    read_plain(facts, "load", Fact::load, out);
+    const auto facts = m.section("facts");
+    if (!facts) return out;
+    read_role(*facts, out);
+    read_flag(*facts, "quorum", Fact::quorum, out);
+    read_flag(*facts, "read_only", Fact::read_only, out);
+    read_lag(*facts, out);
+    read_plain(*facts, "epoch", Fact::epoch, out);
+    read_plain(*facts, "position", Fact::position, out);
+    read_plain(*facts, "system", Fact::system, out);
+    read_plain(*facts, "weight", Fact::weight, out);
+    read_plain(*facts, "load", Fact::load, out);
     return out;
 }
 

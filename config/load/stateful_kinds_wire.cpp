@@ -64,10 +64,9 @@ PostgresCheck read_postgres(const Mapping& m) {
     m.read("user", c.user);
     m.read("dbname", c.dbname);
     read_secret_file(m, "password_file", c.password_file);
-    if (const Node* n = m.get("tls")) {
-        const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
-        read_mode(t, c.tls, c.ca_file);
-        for (std::string_view key : {"cert", "key"}) refuse(t, key, "postgres");
+    if (const auto t = m.section("tls", "mode")) {
+        read_mode(*t, c.tls, c.ca_file);
+        for (std::string_view key : {"cert", "key"}) refuse(*t, key, "postgres");
     }
     return c;
 }
@@ -78,14 +77,13 @@ MysqlCheck read_mysql(const Mapping& m) {
     m.read("user", c.user);
     m.read("dbname", c.dbname);
     read_secret_file(m, "password_file", c.password_file);
-    if (const Node* n = m.get("tls")) {
-        const Mapping t(*n, "checks.*.tls", m.problems(), "mode");
-        read_mode(t, c.tls, c.ca_file);
-        read_file(t, "cert", c.cert_file);
-        read_secret_file(t, "key", c.key_file);
-        refuse(t, "expiry_warning", "mysql");
-        if (t.has("cert") != t.has("key"))
-            m.problems().error(t.place(), "`cert` and `key` of `tls` only make sense together");
+    if (const auto t = m.section("tls", "mode")) {
+        read_mode(*t, c.tls, c.ca_file);
+        read_file(*t, "cert", c.cert_file);
+        read_secret_file(*t, "key", c.key_file);
+        refuse(*t, "expiry_warning", "mysql");
+        if (t->has("cert") != t->has("key"))
+            m.problems().error(t->place(), "`cert` and `key` of `tls` only make sense together");
     }
     return c;
 }

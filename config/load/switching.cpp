@@ -30,15 +30,15 @@ void read_lost_share(const Mapping& m, Service& s) {
 void read_failover(const Mapping& service, Draft& d, Binding& b) {
     Service& s = d.service;
     s.failover = s.stateful ? Service::Failover::approval : Service::Failover::automatic;
-    const Node* n = service.get("failover");
-    if (!n) return;
-    const Mapping m(*n, "services.*.failover", b.problems, "mode");
-    m.choose("mode", s.failover,
-             {{"automatic", Service::Failover::automatic}, {"approval", Service::Failover::approval}});
+    const auto m = service.section("failover", "mode");
+    if (!m) return;
+    m->choose("mode", s.failover,
+              {{"automatic", Service::Failover::automatic}, {"approval", Service::Failover::approval}});
     if (!d.notes.usable) return;
-    read_lost_share(m, s);
+    read_lost_share(*m, s);
     if (!has_order(s))
-        no_effect(m, "mode", "only active_passive fails over; other policies leave and return by themselves");
+        no_effect(*m, "mode",
+                  "only active_passive fails over; other policies leave and return by themselves");
 }
 
 void read_failback(const Mapping& service, Draft& d, Binding& b) {

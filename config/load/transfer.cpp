@@ -163,9 +163,7 @@ void read_secondaries(const Mapping& m, TransferSettings& out) {
         const auto address = IpAddress::parse(text);
         const auto with_port = address ? SocketAddress{*address, dns_port} : SocketAddress::parse(text);
         if (with_port) out.secondaries.push_back(*with_port);
-        else
-            wrong(*m.get("secondaries"), *find_key("zones.*.transfer.secondaries"), m.problems(),
-                  "a list of addresses, with a port where that is not 53");
+        else m.refuse("secondaries", "a list of addresses, with a port where that is not 53");
     }
 }
 

@@ -168,10 +168,7 @@ class ZoneBinder {
     }
 
     void records() {
-        const Node* n = m_.get("records");
-        if (!n) return;
-        if (!n->is_sequence()) return wrong(*n, *find_key("zones.*.records"), b_.problems);
-        for (const Node& item : n->items) {
+        for (const Node& item : m_.items("records")) {
             if (item.is_scalar()) read_record_line(item.text, item.file, item.line, item.column, zone_);
             else
                 wrong(item, *find_key("zones.*.records.[]"), b_.problems,
@@ -204,11 +201,7 @@ class ZoneBinder {
                                   "the zone has no SOA. Give `nameservers`, or a SOA record in its file");
             return;
         }
-        static const Node nothing = [] {
-            Node empty;
-            empty.kind = Node::Kind::mapping;
-            return empty;
-        }();
+        const Node nothing; // an empty mapping
         make_soa(Mapping(n ? *n : nothing, "zones.*.soa", b_.problems), smallest_ttl);
     }
 
