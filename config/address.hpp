@@ -42,6 +42,7 @@ struct Prefix {
 
     static std::optional<Prefix> parse(std::string_view text); ///< "203.0.113.0/24"; host bits set is an error
     bool contains(const IpAddress& a) const;
+    bool encloses(const Prefix& inner) const { return length <= inner.length && contains(inner.address); }
     std::string to_string() const;
     auto operator<=>(const Prefix&) const = default;
 };

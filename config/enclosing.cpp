@@ -4,19 +4,13 @@
 
 namespace fairway {
 
-namespace {
-bool holds(const Prefix& outer, const Prefix& inner) {
-    return outer.length <= inner.length && outer.contains(inner.address);
-}
-} // namespace
-
 const Clients::Network* Enclosing::of(const Prefix& prefix) {
     for (; next_ < networks_.size() && networks_[next_].prefix <= prefix; ++next_) {
-        while (!open_.empty() && !holds(open_.back()->prefix, networks_[next_].prefix)) open_.pop_back();
+        while (!open_.empty() && !open_.back()->prefix.encloses(networks_[next_].prefix)) open_.pop_back();
         open_.push_back(&networks_[next_]);
     }
     // What is passed stays passed: prefixes come in ascending order.
-    while (!open_.empty() && !holds(open_.back()->prefix, prefix)) open_.pop_back();
+    while (!open_.empty() && !open_.back()->prefix.encloses(prefix)) open_.pop_back();
     return open_.empty() ? nullptr : open_.back();
 }
 

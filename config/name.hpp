@@ -3,10 +3,12 @@
 
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace fairway {
 
@@ -40,6 +42,16 @@ class Name {
     explicit Name(std::string wire) : wire_(std::move(wire)) {}
     std::string wire_;
 };
+
+/// The longest of `zones` that holds `name`; null if none does. `name_of` gives the name of a zone.
+template<class Zone, class NameOf = std::identity>
+const Zone* closest_zone(const Name& name, const std::vector<Zone>& zones, NameOf name_of = {}) {
+    const Zone* best = nullptr;
+    for (const Zone& z : zones)
+        if (const Name& apex = std::invoke(name_of, z); name.is_under(apex))
+            if (!best || apex.labels() > std::invoke(name_of, *best).labels()) best = &z;
+    return best;
+}
 
 /// Takes one octet of presentation form off the front, an escape resolved; nothing if the escape is none.
 std::optional<std::uint8_t> take_octet(std::string_view& text);

@@ -45,6 +45,13 @@ inline std::string_view as_chars(std::span<const std::uint8_t> octets) {
     return {reinterpret_cast<const char*>(octets.data()), octets.size()};
 }
 
+/// Takes `c` off the front of the text. Returns false if it does not begin with it.
+inline bool take_prefix(std::string_view& text, char c) {
+    if (!text.starts_with(c)) return false;
+    text.remove_prefix(1);
+    return true;
+}
+
 /// Takes an integer off the front of the text. Returns false if there is none that fits into `out`.
 template<class T> bool take_integer(std::string_view& text, T& out, int base = 10) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out, base);

@@ -149,27 +149,18 @@ class Converted {
     std::map<Name, Addresses> services_;          ///< that have records
 };
 
-/// The longest that holds the name.
-std::size_t zone_of(const Model& model, const Name& name, const Name* but = nullptr) {
-    std::size_t best = model.zones.size();
-    for (std::size_t z = 0; z < model.zones.size(); ++z) {
-        const Name& zone = model.zones[z].name;
-        if (!name.is_under(zone) || (but && zone == *but)) continue;
-        if (best == model.zones.size() || zone.labels() > model.zones[best].name.labels()) best = z;
-    }
-    return best;
-}
-
 } // namespace
 
 Zone plain_zone(const Model& model, std::size_t zone) {
-    Converted out(model.zones[zone]);
+    const Zone& own = model.zones[zone];
+    const auto holds = [&](const Name& name) {
+        return name.is_under(own.name) && closest_zone(name, model.zones, &Zone::name) == &own;
+    };
+    Converted out(own);
     for (const Service& s : model.services)
-        if (s.name.is_under(model.zones[zone].name) && zone_of(model, s.name) == zone) out.add(s);
+        if (holds(s.name)) out.add(s);
     for (const Zone& inner : model.zones)
-        if (inner.name != model.zones[zone].name && inner.name.is_under(model.zones[zone].name) &&
-            zone_of(model, inner.name, &inner.name) == zone)
-            out.delegate(inner);
+        if (inner.name != own.name && holds(inner.name.parent())) out.delegate(inner);
     return out.take();
 }
 

@@ -33,18 +33,13 @@ std::uint16_t Binding::list_of(std::vector<Prefix> networks) {
 }
 
 std::optional<std::size_t> Binding::zone_of(const Name& name) const {
-    std::optional<std::size_t> best;
-    for (std::size_t i = 0; i < model.zones.size(); ++i)
-        if (name.is_under(model.zones[i].name) &&
-            (!best || model.zones[i].name.labels() > model.zones[*best].name.labels()))
-            best = i;
-    return best;
+    const Zone* zone = closest_zone(name, model.zones, &Zone::name);
+    if (!zone) return std::nullopt;
+    return static_cast<std::size_t>(zone - model.zones.data());
 }
 
 std::optional<Name> Binding::name_in_zone(const Node& n, const Name& service) {
-    const Name* zone = nullptr;
-    for (const Name& z : zone_names)
-        if (service.is_under(z) && (!zone || z.labels() > zone->labels())) zone = &z;
+    const Name* zone = closest_zone(service, zone_names);
     const Name origin = zone ? *zone : Name();
     std::string why;
     auto name = parse_name(n.text, why, &origin);

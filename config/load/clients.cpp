@@ -16,10 +16,6 @@ namespace {
 
 constexpr unsigned most_map_errors = 20; // of one file: it is not a latency map, then
 
-bool encloses(const Prefix& outer, const Prefix& inner) {
-    return outer.length <= inner.length && outer.contains(inner.address);
-}
-
 class ClientMap {
   public:
     explicit ClientMap(Binding& b) : b_(b) {}
@@ -171,7 +167,7 @@ template<class Iterator> struct Layer {
     std::vector<Iterator> around{};
 
     void step(const Prefix& to) {
-        while (!around.empty() && !encloses(around.back()->first, to)) around.pop_back();
+        while (!around.empty() && !around.back()->first.encloses(to)) around.pop_back();
         if (next != end && next->first == to) around.push_back(next++);
     }
 };
@@ -183,7 +179,7 @@ void ClientMap::compile(Clients& out) {
     std::map<std::string, ClientClassIndex> indices{{fingerprint(ClientClass{}), 0}};
     std::vector<decltype(classes_)::const_iterator> outer;
     for (auto own = classes_.begin(); own != classes_.end(); ++own) {
-        while (!outer.empty() && !encloses(outer.back()->first, own->first)) outer.pop_back();
+        while (!outer.empty() && !outer.back()->first.encloses(own->first)) outer.pop_back();
         if (!outer.empty()) inherit(own->second, outer.back()->second);
         outer.push_back(own);
     }
@@ -209,7 +205,7 @@ void ClientMap::compile(Clients& out) {
         if (fresh && out.classes.size() > std::numeric_limits<ClientClassIndex>::max())
             return b_.problems.error({}, "`clients` has more than 65535 different kinds of network");
         if (fresh) out.classes.push_back(std::move(known));
-        while (!around.empty() && !encloses(around.back().prefix, prefix)) around.pop_back();
+        while (!around.empty() && !around.back().prefix.encloses(prefix)) around.pop_back();
         const ClientClassIndex outside = around.empty() ? ClientClassIndex{0} : around.back().client_class;
         if (outside == it->second && !classes_.contains(prefix)) continue; // a database says nothing new here
         around.push_back({prefix, it->second});

@@ -88,34 +88,20 @@ class Assembly {
         return out;
     }
 
-    void merge(Node& into, Node from) {
-        for (Node::Member& m : from.members) {
-            if (m.key.text == "include") continue;
-            auto same = find(into, m.key.text);
-            if (same == into.members.end()) into.members.push_back(std::move(m));
-            else if (same->value.is_mapping() && m.value.is_mapping())
-                merge_section(same->value, std::move(m.value));
-            else twice(m.key, same->key);
-        }
-    }
-
-    void merge_section(Node& into, Node from) {
+    /// At the `top` level, sections that both have are merged key by key.
+    void merge(Node& into, Node from, bool top = true) {
         if (!from.members.empty()) into.kind = Node::Kind::mapping;
         for (Node::Member& m : from.members) {
-            auto same = find(into, m.key.text);
+            if (top && m.key.text == "include") continue;
+            const auto same = std::ranges::find_if(
+                into.members, [&](const Node::Member& had) { return had.key.text == m.key.text; });
             if (same == into.members.end()) into.members.push_back(std::move(m));
-            else twice(m.key, same->key);
+            else if (top && same->value.is_mapping() && m.value.is_mapping())
+                merge(same->value, std::move(m.value), false);
+            else
+                problems_.error(m.key.place(), "`" + m.key.text + "` is given twice. The first is at " +
+                                                   same->key.place().to_string());
         }
-    }
-
-    static std::vector<Node::Member>::iterator find(Node& mapping, std::string_view key) {
-        return std::find_if(mapping.members.begin(), mapping.members.end(),
-                            [&](const Node::Member& m) { return m.key.text == key; });
-    }
-
-    void twice(const Node& second, const Node& first) {
-        problems_.error(second.place(),
-                        "`" + second.text + "` is given twice. The first is at " + first.place().to_string());
     }
 
     Diagnostics& problems_;

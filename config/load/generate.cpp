@@ -10,12 +10,6 @@ namespace {
 
 constexpr std::size_t widest = 255; // a name is no longer
 
-bool take(std::string_view& text, char c) {
-    if (!text.starts_with(c)) return false;
-    text.remove_prefix(1);
-    return true;
-}
-
 std::string in_base(std::uint32_t number, int base, bool capitals) {
     char digits[16];
     const auto end = std::to_chars(digits, digits + sizeof digits, number, base).ptr;
@@ -46,14 +40,14 @@ struct Form {
 std::optional<Form> take_form(std::string_view& text) {
     Form f;
     if (!take_integer(text, f.offset)) return std::nullopt;
-    if (take(text, ',') && (!take_integer(text, f.width) || f.width > widest)) return std::nullopt;
-    if (take(text, ',')) {
+    if (take_prefix(text, ',') && (!take_integer(text, f.width) || f.width > widest)) return std::nullopt;
+    if (take_prefix(text, ',')) {
         if (text.empty() || std::string_view("doxXnN").find(text.front()) == std::string_view::npos)
             return std::nullopt;
         f.base = text.front();
         text.remove_prefix(1);
     }
-    return take(text, '}') ? std::optional(f) : std::nullopt;
+    return take_prefix(text, '}') ? std::optional(f) : std::nullopt;
 }
 
 std::optional<std::string> written(std::uint32_t number, const Form& f) {
@@ -72,8 +66,9 @@ std::optional<std::string> written(std::uint32_t number, const Form& f) {
 
 std::optional<GeneratedRange> parse_range(std::string_view text) {
     GeneratedRange r;
-    if (!take_integer(text, r.first) || !take(text, '-') || !take_integer(text, r.last)) return std::nullopt;
-    if (take(text, '/') && !take_integer(text, r.step)) return std::nullopt;
+    if (!take_integer(text, r.first) || !take_prefix(text, '-') || !take_integer(text, r.last))
+        return std::nullopt;
+    if (take_prefix(text, '/') && !take_integer(text, r.step)) return std::nullopt;
     return text.empty() && r.step > 0 && r.first <= r.last ? std::optional(r) : std::nullopt;
 }
 
@@ -88,10 +83,10 @@ std::optional<std::string> generated(std::string_view text, std::uint32_t number
             text.remove_prefix(1);
         } else if (c != '$') {
             out += c;
-        } else if (take(text, '$')) { // BIND's older way to write a dollar sign
+        } else if (take_prefix(text, '$')) { // BIND's older way to write a dollar sign
             out += '$';
         } else {
-            const auto form = take(text, '{') ? take_form(text) : std::optional(Form{});
+            const auto form = take_prefix(text, '{') ? take_form(text) : std::optional(Form{});
             const auto word = form ? written(number, *form) : std::nullopt;
             if (!word) return std::nullopt;
             out += *word;

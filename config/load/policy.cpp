@@ -184,15 +184,11 @@ Policy read_one(const Node& n, const Node* endpoints, bool in_branch, Draft& d, 
 }
 
 /// Looks a policy and all its branches over.
-bool any_policy(const Policy& p, const std::function<bool(const Policy&)>& so) {
-    if (so(p)) return true;
+template<class... P> bool has_policy(const Policy& p) {
+    if ((std::holds_alternative<P>(p) || ...)) return true;
     auto* geo = std::get_if<Geo>(&p);
-    return geo && std::any_of(geo->branches.begin(), geo->branches.end(),
-                              [&](const Branch& branch) { return any_policy(branch.policy, so); });
-}
-
-template<class... P> bool has_policy(const Service& s) {
-    return any_policy(s.policy, [](const Policy& p) { return (std::holds_alternative<P>(p) || ...); });
+    return geo &&
+           std::ranges::any_of(geo->branches, [](const Branch& b) { return has_policy<P...>(b.policy); });
 }
 
 /// Of a whole policy: what one branch leaves out another may name.
@@ -212,7 +208,7 @@ void warn_of_left_out(const Node& policy, const Draft& d, Binding& b) {
 /// An answer of many addresses cannot hold a CNAME.
 void check_names(const Draft& d, Binding& b) {
     const auto& endpoints = d.service.endpoints;
-    for (std::size_t i = 0; i < endpoints.size() && has_policy<All>(d.service); ++i)
+    for (std::size_t i = 0; i < endpoints.size() && has_policy<All>(d.service.policy); ++i)
         if (endpoints[i].cname)
             b.problems.error(d.notes.endpoints[i], "the policy all answers addresses, and this is a `cname`");
 }
@@ -224,7 +220,7 @@ void check_weights(const Draft& d, Binding& b) {
     if (std::all_of(endpoints.begin(), endpoints.end(), [](const Endpoint& e) { return e.weight == 0; }))
         return b.problems.error(d.notes.endpoints.front(),
                                 "every endpoint has weight 0, so nothing could be answered");
-    for (std::size_t i = 0; !has_policy<Weighted, Sticky>(d.service) && i < endpoints.size(); ++i)
+    for (std::size_t i = 0; !has_policy<Weighted, Sticky>(d.service.policy) && i < endpoints.size(); ++i)
         if (endpoints[i].weight > 1)
             b.problems.warning(d.notes.endpoints[i], "`weight` has no effect under this policy");
 }

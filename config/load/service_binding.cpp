@@ -3,9 +3,9 @@
 #include "config/address.hpp"
 #include "config/encoding.hpp"
 #include "config/load/idna.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 namespace fairway::load {
@@ -18,13 +18,6 @@ constexpr unsigned invalid_key = 65535; // RFC 9460 section 14.3.2
 
 using Value = std::string; // octets
 
-std::optional<unsigned> number_up_to(std::string_view text, unsigned most) {
-    unsigned n = 0;
-    const auto [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), n);
-    if (wrong != std::errc{} || end != text.data() + text.size() || n > most) return std::nullopt;
-    return n;
-}
-
 void append16(Value& to, std::size_t n) {
     to += static_cast<char>(n >> 8);
     to += static_cast<char>(n);
@@ -34,29 +27,19 @@ std::optional<unsigned> key_of(std::string_view word) {
     for (unsigned k = 0; k < std::size(parameter_names); ++k)
         if (word == parameter_names[k]) return k;
     if (!word.starts_with("key") || (word.size() > 4 && word[3] == '0')) return std::nullopt;
-    return number_up_to(word.substr(3), invalid_key - 1);
+    const auto key = exact_integer<unsigned>(word.substr(3));
+    return key && *key < invalid_key ? key : std::nullopt;
 }
 
 /// Takes octets up to a blank outside quotes, escapes resolved (RFC 1035 section 5.1), off the front.
 std::optional<Value> take_value(std::string_view& text) {
     Value out;
     bool quoted = false;
-    std::size_t i = 0;
-    for (; i < text.size() && (quoted || text[i] != ' '); ++i) {
-        if (text[i] == '"') {
-            quoted = !quoted;
-        } else if (text[i] != '\\') {
-            out += text[i];
-        } else if (i + 3 < text.size() && number_up_to(text.substr(i + 1, 3), 255)) {
-            out += static_cast<char>(*number_up_to(text.substr(i + 1, 3), 255));
-            i += 3;
-        } else if (++i == text.size() || (text[i] >= '0' && text[i] <= '9')) {
-            return std::nullopt;
-        } else {
-            out += text[i];
-        }
+    while (!text.empty() && (quoted || text.front() != ' ')) {
+        if (take_prefix(text, '"')) quoted = !quoted;
+        else if (const auto octet = take_octet(text)) out += static_cast<char>(*octet);
+        else return std::nullopt;
     }
-    text.remove_prefix(i);
     return out;
 }
 
@@ -112,7 +95,7 @@ std::optional<Value> wire_value(unsigned key, const Value& value) {
     case alpn: return protocols(value);
     case no_default_alpn: return value.empty() ? std::optional(value) : std::nullopt;
     case port:
-        if (const auto n = number_up_to(value, 65535)) {
+        if (const auto n = exact_integer<std::uint16_t>(value)) {
             Value out;
             append16(out, *n);
             return out;
@@ -143,10 +126,7 @@ class Parameters {
         const auto key = key_of(word);
         if (!key) return fail(error, word, "there is no such parameter");
         std::optional<Value> value(Value{});
-        if (text.starts_with('=')) {
-            text.remove_prefix(1);
-            value = take_value(text);
-        }
+        if (take_prefix(text, '=')) value = take_value(text);
         const bool generic = word.starts_with("key"); // appendix A.2: octets as they are
         if (value && !generic) value = wire_value(*key, *value);
         if (!value || value->size() > 65535) return fail(error, word, "its value is missing or wrong");
@@ -188,7 +168,7 @@ std::optional<std::vector<std::uint8_t>> parse_service_binding(std::string_view 
                                                                std::string& error) {
     std::string_view rest = take_blanks(data);
     const std::string_view word = take_until(rest, " ");
-    const auto priority = number_up_to(word, 65535);
+    const auto priority = exact_integer<std::uint16_t>(word);
     if (!priority) {
         error = '`' + std::string(word) + "` is not a priority up to 65535";
         return std::nullopt;

@@ -3,8 +3,6 @@
 #include "config/system/text_file.hpp"
 #include "config/text.hpp"
 
-#include <fstream>
-#include <iterator>
 #include <string_view>
 
 namespace fairway::load {
@@ -119,11 +117,7 @@ class Footer {
         return on + d.time;
     }
 
-    bool eat(char c) {
-        if (!text_.starts_with(c)) return false;
-        text_.remove_prefix(1);
-        return true;
-    }
+    bool eat(char c) { return take_prefix(text_, c); }
     bool name() {
         const bool quoted = text_.starts_with('<');
         const std::size_t end = quoted ? text_.find('>') : text_.find_first_of("+-0123456789,");
@@ -158,15 +152,6 @@ class Footer {
     std::string_view text_;
 };
 
-std::string whole(const std::filesystem::path& file) {
-    if (!unreadable(file.string()).empty()) return {};
-    std::ifstream in(file, std::ios::binary);
-    std::string data(largest_file + 1, '\0');
-    in.read(data.data(), static_cast<std::streamsize>(data.size()));
-    data.resize(static_cast<std::size_t>(in.gcount()));
-    return data;
-}
-
 bool parse(std::string_view data, TimeZone& zone) {
     Bytes in(data);
     Header h;
@@ -195,7 +180,8 @@ std::shared_ptr<const TimeZone> read_time_zone(const std::string& name, std::str
         why = "there is no time zone `" + name + "` in " + directory.string();
         return nullptr;
     }
-    const std::string data = whole(file);
+    std::string ignored;
+    const std::string data = read_octets(file.string(), Kinds::regular, ignored).value_or("");
     auto zone = std::make_shared<TimeZone>();
     zone->name = name;
     if (data.size() <= largest_file && parse(data, *zone)) return zone;

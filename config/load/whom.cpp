@@ -37,8 +37,7 @@ bool networks_cover(const Whom& earlier, const Whom& later, const Clients& clien
     const auto& outer = clients.lists[*earlier.networks];
     const auto& inner = clients.lists[*later.networks];
     return !inner.empty() && std::all_of(inner.begin(), inner.end(), [&](const Prefix& p) {
-        return std::any_of(outer.begin(), outer.end(),
-                           [&](const Prefix& o) { return o.length <= p.length && o.contains(p.address); });
+        return std::any_of(outer.begin(), outer.end(), [&](const Prefix& o) { return o.encloses(p); });
     });
 }
 

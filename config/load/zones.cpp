@@ -280,13 +280,6 @@ std::vector<Named> zone_names(const Node& n, Binding& b) {
     return out;
 }
 
-const Named* zone_of(const Name& service, const std::vector<Named>& zones) {
-    const Named* best = nullptr;
-    for (const Named& z : zones)
-        if (service.is_under(z.name) && (!best || z.name.labels() > best->name.labels())) best = &z;
-    return best;
-}
-
 } // namespace
 
 void note_zone_names(const Mapping& file, Binding& b) {
@@ -304,7 +297,7 @@ void read_zones(const Mapping& file, Binding& b) {
     std::map<const Named*, Duration> smallest;
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
         const Service& s = b.model.services[i];
-        const Named* zone = zone_of(s.name, zones);
+        const Named* zone = closest_zone(s.name, zones, &Named::name);
         if (!zone) {
             b.problems.error(b.services[i].name, s.name.to_string() + " lies in none of the zones");
             continue;
@@ -314,7 +307,7 @@ void read_zones(const Mapping& file, Binding& b) {
         if (!fresh) it->second = std::min(it->second, s.ttl.min);
     }
     for (const Service& s : b.patterns) {
-        Duration& ttl = smallest.emplace(zone_of(s.name, zones), s.ttl.min).first->second;
+        Duration& ttl = smallest.emplace(closest_zone(s.name, zones, &Named::name), s.ttl.min).first->second;
         ttl = std::min(ttl, s.ttl.min);
     }
     for (const Named& z : zones) {
