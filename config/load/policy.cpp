@@ -61,7 +61,7 @@ ActivePassive read_active_passive(const Mapping& m, bool in_branch, const Draft&
     return p;
 }
 
-Latency read_latency(const Mapping& m, Binding& b) {
+Latency read_latency(const Mapping& m) {
     Latency p;
     if (const auto margin = m.section("margin", "absolute")) {
         p.margin_absolute = 0s; // what is not said of a margin that is said is nothing
@@ -175,7 +175,7 @@ Policy read_one(const Node& n, const Node* endpoints, bool in_branch, Draft& d, 
         auto weights = read_weights(m, endpoints, d, b);
         return sticks ? Policy(Sticky{std::move(weights)}) : Policy(Weighted{std::move(weights)});
     }
-    case Kind::latency: return read_latency(m, b);
+    case Kind::latency: return read_latency(m);
     case Kind::geo: return read_geo(m, endpoints, d, b);
     case Kind::all: return All{};
     case Kind::round_robin: break;

@@ -27,7 +27,7 @@ void read_lost_share(const Mapping& m, Service& s) {
                            "`lost_share` cannot be spread: with a `stateful` tier one site is active");
 }
 
-void read_failover(const Mapping& service, Draft& d, Binding& b) {
+void read_failover(const Mapping& service, Draft& d) {
     Service& s = d.service;
     s.failover = s.stateful ? Service::Failover::approval : Service::Failover::automatic;
     const auto m = service.section("failover", "mode");
@@ -142,7 +142,7 @@ void read_hooks(const Mapping& service, Draft& d, Binding& b) {
 } // namespace
 
 void read_switching(const Mapping& service, Draft& d, Binding& b) {
-    read_failover(service, d, b);
+    read_failover(service, d);
     read_failback(service, d, b);
     read_on_all_down(service, d, b);
     read_no_primary(service, d);

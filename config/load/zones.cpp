@@ -201,7 +201,7 @@ class ZoneBinder {
                                   "the zone has no SOA. Give `nameservers`, or a SOA record in its file");
             return;
         }
-        const Node nothing; // an empty mapping
+        const Node nothing{}; // an empty mapping
         make_soa(Mapping(n ? *n : nothing, "zones.*.soa", b_.problems), smallest_ttl);
     }
 
