@@ -3,66 +3,24 @@
 #include "config/system/text_file.hpp"
 #include "daemon/client/destination.hpp"
 #include "probes/async/race.hpp"
+#include "probes/glue/curl.hpp"
 #include "probes/glue/stream.hpp"
 
 #include <curl/curl.h>
-
-#include <unordered_map>
 
 namespace fairway::client {
 
 using Finished = Completion<CURLcode>;
 
-/// A multi handle of libcurl, and thus a set of connections, driven by the loop.
-class Session::Pool {
+/// The connections of a session. The private pointer of each transfer is its `Finished`.
+class Session::Pool : public probes::CurlMulti {
   public:
-    explicit Pool(Loop& loop) : loop_(loop) {
-        curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &Pool::on_socket);
-        curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
-        curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &Pool::on_timer);
-        curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
-    }
-    ~Pool() { curl_multi_cleanup(multi_); }
-    Pool(const Pool&) = delete;
-    Pool& operator=(const Pool&) = delete;
-
-    CURLM* multi() const { return multi_; }
+    explicit Pool(Loop& loop) : CurlMulti(loop, &finish) {}
 
   private:
-    static int on_socket(CURL*, curl_socket_t socket, int what, void* self, void*) noexcept {
-        auto* pool = static_cast<Pool*>(self);
-        pool->watches_.erase(socket);
-        if (what == CURL_POLL_REMOVE || what == CURL_POLL_NONE) return 0;
-        const unsigned events = (what & CURL_POLL_IN ? Loop::readable : Loop::none) |
-                                (what & CURL_POLL_OUT ? Loop::writable : Loop::none);
-        pool->watches_[socket] = pool->loop_.watch(socket, events, [pool, socket](unsigned seen) {
-            pool->advance(socket, (seen & Loop::readable ? CURL_CSELECT_IN : 0) |
-                                      (seen & Loop::writable ? CURL_CSELECT_OUT : 0));
-        });
-        return 0;
+    static void finish(void* finished, int code) {
+        static_cast<Finished*>(finished)->setter()(static_cast<CURLcode>(code));
     }
-
-    static int on_timer(CURLM*, long ms, void* self) noexcept {
-        auto* pool = static_cast<Pool*>(self);
-        const auto expire = [pool] { pool->advance(CURL_SOCKET_TIMEOUT, 0); };
-        pool->timer_ = ms < 0 ? nullptr : pool->loop_.after(ms * 1ms, expire);
-        return 0;
-    }
-
-    void advance(curl_socket_t socket, int events) {
-        int count = 0;
-        curl_multi_socket_action(multi_, socket, events, &count);
-        while (const CURLMsg* message = curl_multi_info_read(multi_, &count)) {
-            void* finished = nullptr;
-            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &finished);
-            static_cast<Finished*>(finished)->setter()(message->data.result);
-        }
-    }
-
-    Loop& loop_;
-    CURLM* multi_ = curl_multi_init();
-    std::unordered_map<curl_socket_t, Loop::HandlePtr> watches_;
-    Loop::HandlePtr timer_;
 };
 
 /// One attempt of a request. Destroying it before it has finished closes its connection.

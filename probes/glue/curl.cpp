@@ -1,5 +1,6 @@
 #include "probes/glue/curl.hpp"
 
+#include "config/text.hpp"
 #include "probes/async/wait.hpp"
 #include "probes/glue/stream.hpp"
 
@@ -37,23 +38,16 @@ using Share = std::shared_ptr<CURLSH>;
 struct Curl::Impl {
     std::unordered_set<curl_socket_t> torn_down; // sockets that had been reset when curl closed them
     Loop& loop;
-    CURLM* multi;
     struct Sessions {
         Share share;
         Instant since; ///< its first, full handshake at the earliest
         std::optional<WallTime> chain_ends; ///< of the last full handshake
     };
     std::unordered_map<std::string, Sessions> sessions; // by whom they are with
-    std::unordered_map<curl_socket_t, Loop::HandlePtr> watches;
-    Loop::HandlePtr timer;
+    CurlMulti connections; // last: closing them uses the other members
 
     Impl(Loop& l, std::size_t kept);
-    ~Impl();
     Sessions* sessions_with(const HttpRequest& r); ///< null: without TLS. Valid until the next call
-    void act(curl_socket_t s, int events);
-    void watch(curl_socket_t s, int what);
-    void set_timer(long ms);
-    void collect();
 };
 
 namespace {
@@ -83,7 +77,7 @@ struct Transfer {
 
     Transfer(Curl::Impl& curl, const HttpRequest& r, Descriptor s, Reason& sil)
         : impl(curl),
-          multi(curl.multi),
+          multi(curl.connections.multi()),
           request(r),
           socket(std::move(s)),
           silence(sil),
@@ -240,9 +234,7 @@ void Transfer::keep(std::string_view header) {
     const std::size_t colon = header.find(':');
     if (header.starts_with("HTTP/")) answer.encoding.clear(); // an answer 1xx came before
     if (colon == header.npos) return;
-    std::string name(header.substr(0, colon));
-    std::transform(name.begin(), name.end(), name.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    const std::string name = lower_case(header.substr(0, colon));
     const bool encoding = name == "content-encoding";
     const bool wanted = std::find(request.keep.begin(), request.keep.end(), name) != request.keep.end();
     if (!encoding && !wanted) return;
@@ -370,32 +362,16 @@ Reason Transfer::broken(CURLcode code) const {
     return says("alert") ? Reason::tls_failure : Reason::closed;
 }
 
-// ---- curl's callbacks of the multi handle: sockets and time, by way of the loop
-
-int on_socket(CURL*, curl_socket_t s, int what, void* self, void*) noexcept {
-    static_cast<Curl::Impl*>(self)->watch(s, what);
-    return 0;
-}
-
-int on_timer(CURLM*, long ms, void* self) noexcept {
-    static_cast<Curl::Impl*>(self)->set_timer(ms);
-    return 0;
-}
+void end_transfer(void* transfer, int code) { static_cast<Transfer*>(transfer)->end(static_cast<CURLcode>(code)); }
 
 } // namespace
 
-Curl::Impl::Impl(Loop& l, std::size_t kept) : loop(l) {
-    multi = curl_multi_init();
+Curl::Impl::Impl(Loop& l, std::size_t kept) : loop(l), connections(l, &end_transfer) {
+    CURLM* multi = connections.multi();
     if (!multi) throw std::runtime_error("libcurl does not start");
-    curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, &on_socket);
-    curl_multi_setopt(multi, CURLMOPT_SOCKETDATA, static_cast<void*>(this));
-    curl_multi_setopt(multi, CURLMOPT_TIMERFUNCTION, &on_timer);
-    curl_multi_setopt(multi, CURLMOPT_TIMERDATA, static_cast<void*>(this));
     curl_multi_setopt(multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING); // so that a timeout closes its connection
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, static_cast<long>(kept)); // else four times the busy ones
 }
-
-Curl::Impl::~Impl() { curl_multi_cleanup(multi); }
 
 /// A memory of sessions for each target: one shared by all would hold eight.
 Curl::Impl::Sessions* Curl::Impl::sessions_with(const HttpRequest& r) {
@@ -413,36 +389,50 @@ Curl::Impl::Sessions* Curl::Impl::sessions_with(const HttpRequest& r) {
     return &s;
 }
 
-void Curl::Impl::act(curl_socket_t s, int events) {
-    int running = 0;
-    curl_multi_socket_action(multi, s, events, &running);
-    collect();
+// ---- curl's callbacks of the multi handle: sockets and time, by way of the loop
+
+CurlMulti::CurlMulti(Loop& loop, OnEnd on_end) : loop_(loop), on_end_(on_end), multi_(curl_multi_init()) {
+    const curl_socket_callback on_socket = [](CURL*, curl_socket_t s, int what, void* self, void*) noexcept {
+        static_cast<CurlMulti*>(self)->watch(s, what);
+        return 0;
+    };
+    const curl_multi_timer_callback on_timer = [](CURLM*, long ms, void* self) noexcept {
+        static_cast<CurlMulti*>(self)->set_timer(ms);
+        return 0;
+    };
+    curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, on_socket);
+    curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, static_cast<void*>(this));
+    curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, on_timer);
+    curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, static_cast<void*>(this));
 }
 
-void Curl::Impl::watch(curl_socket_t s, int what) {
-    watches.erase(s); // before curl closes it, and before it is watched anew
+CurlMulti::~CurlMulti() { curl_multi_cleanup(multi_); }
+
+void CurlMulti::watch(curl_socket_t s, int what) {
+    watches_.erase(s); // before curl closes it, and before it is watched anew
     if (what == CURL_POLL_REMOVE || what == CURL_POLL_NONE) return;
     const unsigned events = (what & CURL_POLL_IN ? Loop::readable : Loop::none) |
                             (what & CURL_POLL_OUT ? Loop::writable : Loop::none);
-    watches[s] = loop.watch(s, events, [this, s](unsigned seen) {
+    watches_[s] = loop_.watch(s, events, [this, s](unsigned seen) {
         act(s,
             (seen & Loop::readable ? CURL_CSELECT_IN : 0) | (seen & Loop::writable ? CURL_CSELECT_OUT : 0));
     });
 }
 
-void Curl::Impl::set_timer(long ms) {
-    timer.reset();
+void CurlMulti::set_timer(long ms) {
+    timer_.reset();
     if (ms < 0) return;
-    timer = loop.after(std::chrono::milliseconds(ms), [this] { act(CURL_SOCKET_TIMEOUT, 0); });
+    timer_ = loop_.after(std::chrono::milliseconds(ms), [this] { act(CURL_SOCKET_TIMEOUT, 0); });
 }
 
-void Curl::Impl::collect() {
-    int left = 0;
-    while (const CURLMsg* m = curl_multi_info_read(multi, &left)) {
+void CurlMulti::act(curl_socket_t s, int events) {
+    int running = 0, left = 0;
+    curl_multi_socket_action(multi_, s, events, &running);
+    while (const CURLMsg* m = curl_multi_info_read(multi_, &left)) {
         if (m->msg != CURLMSG_DONE) continue;
         char* transfer = nullptr;
         curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &transfer);
-        reinterpret_cast<Transfer*>(transfer)->end(m->data.result);
+        on_end_(transfer, m->data.result);
     }
 }
 
@@ -460,7 +450,7 @@ Task<std::optional<HttpAnswer>> attempt(Curl::Impl& curl, const HttpRequest& req
                                         Reason& silence) {
     const bool kept = !connected;
     Transfer transfer(curl, request, std::move(connected), silence);
-    if (curl_multi_add_handle(curl.multi, transfer.easy) != CURLM_OK) throw std::bad_alloc();
+    if (curl_multi_add_handle(transfer.multi, transfer.easy) != CURLM_OK) throw std::bad_alloc();
     const CURLcode code = co_await transfer.done;
     std::optional<HttpAnswer> answer;
     if (kept && code == CURLE_COULDNT_CONNECT) co_return answer;

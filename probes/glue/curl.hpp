@@ -11,8 +11,34 @@
 
 #include <map>
 #include <memory>
+#include <unordered_map>
 
 namespace fairway::probes {
+
+/// A multi handle of libcurl, and thus a set of connections, driven by the loop.
+class CurlMulti {
+  public:
+    /// Receives the CURLOPT_PRIVATE pointer and the CURLcode of each transfer that ends.
+    using OnEnd = void (*)(void* transfer, int code);
+
+    CurlMulti(Loop& loop, OnEnd on_end);
+    ~CurlMulti();
+    CurlMulti(const CurlMulti&) = delete;
+    CurlMulti& operator=(const CurlMulti&) = delete;
+
+    void* multi() const { return multi_; } ///< a CURLM*; null if libcurl could not create one
+
+  private:
+    void watch(int s, int what);
+    void set_timer(long ms);
+    void act(int s, int events);
+
+    Loop& loop_;
+    const OnEnd on_end_;
+    void* const multi_;
+    std::unordered_map<int, Loop::HandlePtr> watches_;
+    Loop::HandlePtr timer_;
+};
 
 class Curl {
   public:
