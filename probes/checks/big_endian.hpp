@@ -1,7 +1,8 @@
 // Numbers with the highest octet first, as cassandra and kafka write them, and texts with a length in front.
-// Nothing here trusts a length.
+// mysql, mongodb and the frames of cassandra have the lowest octet first. Nothing here trusts a length.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -9,9 +10,9 @@
 namespace fairway::probes {
 
 /// Takes values from the front of a text. What is not there is 0 or empty, and then so is all that follows.
-class BigEndian {
+template<std::endian order> class OctetReader {
   public:
-    explicit BigEndian(std::string_view text) : text_(text) {}
+    explicit OctetReader(std::string_view text) : text_(text) {}
 
     std::string_view octets(std::size_t n) {
         if (broken_ || n > text_.size()) return broken_ = true, std::string_view();
@@ -19,9 +20,16 @@ class BigEndian {
         text_.remove_prefix(n);
         return taken;
     }
+    /// A negative length is null.
+    std::string_view nullable(std::int32_t size) {
+        return octets(size < 0 ? 0 : static_cast<std::size_t>(size));
+    }
     std::uint64_t number(std::size_t size) {
+        const std::string_view taken = octets(size);
         std::uint64_t value = 0;
-        for (const char c : octets(size)) value = value << 8 | static_cast<unsigned char>(c);
+        for (std::size_t i = 0; i < taken.size(); ++i)
+            value =
+                value << 8 | static_cast<unsigned char>(taken[order == std::endian::big ? i : size - 1 - i]);
         return value;
     }
     std::int16_t int16() { return static_cast<std::int16_t>(number(2)); }
@@ -34,17 +42,24 @@ class BigEndian {
     }
     void refuse() { broken_ = true; } ///< what was taken cannot be meant
     bool broken() const { return broken_; }
-    std::size_t left() const { return broken_ ? 0 : text_.size(); }
+    std::string_view rest() const { return broken_ ? std::string_view() : text_; } ///< is not taken
 
   private:
     std::string_view text_;
     bool broken_ = false;
 };
+using BigEndian = OctetReader<std::endian::big>;
+using LittleEndian = OctetReader<std::endian::little>;
 
 inline std::string big_endian(std::uint64_t value, std::size_t size) {
     std::string out(size, '\0');
     for (std::size_t i = size; i > 0; --i, value >>= 8) out[i - 1] = static_cast<char>(value & 0xff);
     return out;
+}
+
+inline std::string little_endian(std::uint64_t value, std::size_t size) {
+    const std::string reversed = big_endian(value, size);
+    return {reversed.rbegin(), reversed.rend()};
 }
 
 /// With its length in front, in so many octets.

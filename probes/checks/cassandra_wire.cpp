@@ -51,25 +51,9 @@ std::uint32_t crc32(std::string_view text) {
     return ~crc;
 }
 
-// Of the framing alone: the lowest octet first.
-std::uint32_t low_first(std::string_view text) {
-    std::uint32_t value = 0;
-    for (std::size_t i = text.size(); i > 0; --i)
-        value = value << 8 | static_cast<unsigned char>(text[i - 1]);
-    return value;
-}
-std::string low_first(std::uint32_t value, std::size_t size) {
-    std::string out;
-    for (std::size_t i = 0; i < size; ++i, value >>= 8) out += static_cast<char>(value & 0xff);
-    return out;
-}
-
 // Section 3.
 std::string_view text_in(BigEndian& b) { return b.octets(b.number(2)); }
-std::string_view bytes_in(BigEndian& b) {
-    const std::int32_t size = b.int32();
-    return size < 0 ? std::string_view() : b.octets(static_cast<std::size_t>(size));
-}
+std::string_view bytes_in(BigEndian& b) { return b.nullable(b.int32()); }
 
 /// Section 4: a tracing id, warnings and a payload may stand in front of a message.
 std::optional<std::string> message_in(unsigned flags, std::string_view body) {
@@ -80,7 +64,7 @@ std::optional<std::string> message_in(unsigned flags, std::string_view body) {
     if (flags & 0x04)
         for (std::size_t n = b.count(b.number(2)); n > 0 && !b.broken(); --n) text_in(b), bytes_in(b);
     if (b.broken()) return std::nullopt;
-    return std::string(b.octets(b.left()));
+    return std::string(b.rest());
 }
 
 } // namespace
@@ -99,8 +83,8 @@ std::string cql_framed(std::string_view envelope) {
         const std::string_view part = envelope.substr(0, most_in_frame);
         envelope.remove_prefix(part.size());
         const std::uint32_t head = static_cast<std::uint32_t>(part.size()) | whole;
-        out += low_first(head, 3) + low_first(crc24(head, 3), 3);
-        out.append(part).append(low_first(crc32(part), frame_tail));
+        out += little_endian(head, 3) + little_endian(crc24(head, 3), 3);
+        out.append(part).append(little_endian(crc32(part), frame_tail));
     }
     return out;
 }
@@ -120,16 +104,16 @@ void CqlReader::expect_frames() {
 /// A message may lie in several frames, and several in one: the payloads are one stream (section 1).
 void CqlReader::unwrap() {
     while (fault_.empty() && raw_.size() >= frame_head) {
-        const std::string_view came = raw_;
-        const std::uint32_t head = low_first(came.substr(0, 3));
-        if (crc24(head, 3) != low_first(came.substr(3, 3))) {
+        LittleEndian frame(raw_);
+        const auto head = static_cast<std::uint32_t>(frame.number(3));
+        if (crc24(head, 3) != frame.number(3)) {
             fault_ = "a frame's head does not match its CRC-24";
             return;
         }
         const std::size_t size = head & most_in_frame;
-        if (came.size() < frame_head + size + frame_tail) return;
-        const std::string_view payload = came.substr(frame_head, size);
-        if (crc32(payload) != low_first(came.substr(frame_head + size, frame_tail))) {
+        if (raw_.size() < frame_head + size + frame_tail) return;
+        const std::string_view payload = frame.octets(size);
+        if (crc32(payload) != frame.number(frame_tail)) {
             fault_ = "a frame does not match its CRC-32";
             return;
         }

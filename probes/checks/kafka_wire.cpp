@@ -18,14 +18,7 @@ constexpr bool flexible(KafkaApi api) { return api == KafkaApi::describe_quorum;
 std::string text(std::string_view s) { return counted(s, 2); }
 
 /// A length of -1 is null.
-std::string_view string_in(BigEndian& b) {
-    const std::int16_t size = b.int16();
-    return size < 0 ? std::string_view() : b.octets(static_cast<std::size_t>(size));
-}
-std::string_view octets_in(BigEndian& b) {
-    const std::int32_t size = b.int32();
-    return size < 0 ? std::string_view() : b.octets(static_cast<std::size_t>(size));
-}
+std::string_view string_in(BigEndian& b) { return b.nullable(b.int16()); }
 std::size_t count_in(BigEndian& b) {
     const std::int32_t said = b.int32();
     return said < 0 ? 0 : b.count(static_cast<std::uint64_t>(said));
@@ -120,7 +113,7 @@ std::optional<std::string_view> kafka_body(KafkaApi api, std::int32_t id, std::s
     BigEndian b(answer);
     const bool ours = b.int32() == id;
     if (flexible(api)) pass_tags(b);
-    return ours && !b.broken() ? std::optional(b.octets(b.left())) : std::nullopt;
+    return ours && !b.broken() ? std::optional(b.rest()) : std::nullopt;
 }
 
 std::optional<std::int16_t> KafkaOffer::version(KafkaApi api) const {
@@ -159,7 +152,7 @@ std::optional<KafkaLogin> kafka_login_in(std::string_view body) {
     KafkaLogin l;
     l.error = b.int16();
     l.message = string_in(b);
-    l.token = octets_in(b);
+    l.token = b.nullable(b.int32());
     return whole(b, std::move(l));
 }
 

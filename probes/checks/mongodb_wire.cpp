@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstring>
 
 namespace fairway::probes {
 
@@ -18,9 +17,7 @@ constexpr std::size_t before_document = 21;          // the header, the flags an
 constexpr std::size_t max_message_size = 48'000'000; // maxMessageSizeBytes
 
 std::uint32_t uint32_at(std::string_view message, std::size_t offset) {
-    std::uint32_t n = 0;
-    std::memcpy(&n, message.data() + offset, sizeof n);
-    return BSON_UINT32_FROM_LE(n);
+    return static_cast<std::uint32_t>(LittleEndian(message.substr(offset)).number(4));
 }
 
 /// Checks what bson_validate() of libbson 1.23 does not. That recurses without a limit, also into the scope

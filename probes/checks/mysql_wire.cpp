@@ -1,5 +1,6 @@
 #include "probes/checks/mysql_wire.hpp"
 
+#include "probes/checks/big_endian.hpp"
 #include "probes/glue/digest.hpp"
 
 namespace fairway::probes {
@@ -19,49 +20,18 @@ enum Capability : std::uint32_t {
 };
 constexpr std::uint32_t needed = protocol_41 | secure_connection | plugin_auth;
 
-/// Takes values from a payload; what is not there is nothing, and then so is all that follows.
-class Taker {
-  public:
-    explicit Taker(std::string_view text) : text_(text) {}
-    std::optional<std::string_view> octets(std::size_t n) {
-        if (broken_ || text_.size() < n) return broken_ = true, std::nullopt;
-        const std::string_view taken = text_.substr(0, n);
-        text_.remove_prefix(n);
-        return taken;
-    }
-    std::uint64_t number(std::size_t n) { // least octet first
-        const auto taken = octets(n).value_or(std::string_view());
-        std::uint64_t value = 0;
-        for (std::size_t i = taken.size(); i > 0; --i)
-            value = value << 8 | static_cast<unsigned char>(taken[i - 1]);
-        return value;
-    }
-    std::string_view until_zero() {
-        const std::size_t end = text_.find('\0');
-        if (end == text_.npos) return octets(text_.size()).value_or(std::string_view());
-        const auto taken = octets(end).value_or(std::string_view());
-        octets(1);
-        return taken;
-    }
-    /// A text with its length in front; nothing for NULL, too.
-    std::optional<std::string_view> counted() {
-        const std::uint64_t first = number(1);
-        if (broken_ || first == 0xfb || first == 0xff) return std::nullopt;
-        return octets(first < 0xfb ? first : number(first == 0xfc ? 2 : first == 0xfd ? 3 : 8));
-    }
-    bool is_null() const { return !text_.empty() && static_cast<unsigned char>(text_.front()) == 0xfb; }
-    bool broken() const { return broken_; }
-    bool over() const { return text_.empty(); }
+std::string_view until_zero(LittleEndian& t) {
+    const std::size_t end = t.rest().find('\0');
+    return end == std::string_view::npos ? t.octets(t.rest().size()) : t.octets(end + 1).substr(0, end);
+}
 
-  private:
-    std::string_view text_;
-    bool broken_ = false;
-};
-
-std::string octets(std::uint64_t n, int count) {
-    std::string s;
-    for (int i = 0; i < count; ++i) s += static_cast<char>((n >> (8 * i)) & 0xff);
-    return s;
+/// A text with its length in front; nothing for NULL, too.
+std::optional<std::string> counted_in(LittleEndian& t) {
+    const std::uint64_t first = t.number(1);
+    if (first == 0xfb || first == 0xff) return std::nullopt;
+    const std::uint64_t size = first < 0xfb ? first : t.number(first == 0xfc ? 2 : first == 0xfd ? 3 : 8);
+    const std::string_view taken = t.octets(size);
+    return t.broken() ? std::nullopt : std::optional(std::string(taken));
 }
 
 /// Capabilities, the largest packet, the character set and 23 zeros: both the request for TLS and a login
@@ -69,7 +39,7 @@ std::string octets(std::uint64_t n, int count) {
 std::string preamble(bool tls, bool dbname) {
     const std::uint32_t flags =
         needed | long_password | (tls ? offers_tls : 0U) | (dbname ? connect_with_db : 0U);
-    return octets(flags, 4) + octets(MysqlPackets::longest, 4) + static_cast<char>(utf8mb4) +
+    return little_endian(flags, 4) + little_endian(MysqlPackets::longest, 4) + static_cast<char>(utf8mb4) +
            std::string(23, '\0');
 }
 
@@ -83,7 +53,7 @@ std::string mixed(const std::string& a, const std::string& b) {
 
 std::optional<MysqlPacket> MysqlPackets::next() {
     if (buffer_.size() < head_size - 1) return std::nullopt;
-    const std::size_t size = Taker(buffer_).number(head_size - 1); // the fourth is the packet's number
+    const std::size_t size = LittleEndian(buffer_).number(head_size - 1); // the fourth is the packet's number
     if (size > longest) return oversize_ = true, std::nullopt;
     if (buffer_.size() < head_size + size) return std::nullopt;
     MysqlPacket p{static_cast<std::uint8_t>(buffer_[3]), buffer_.substr(head_size, size)};
@@ -92,32 +62,32 @@ std::optional<MysqlPacket> MysqlPackets::next() {
 }
 
 std::string framed(std::string_view payload, std::uint8_t number) {
-    return octets(payload.size(), 3) + static_cast<char>(number) + std::string(payload);
+    return little_endian(payload.size(), 3) + static_cast<char>(number) + std::string(payload);
 }
 
 std::optional<MysqlGreeting> greeting_in(std::string_view payload) {
-    Taker t(payload);
+    LittleEndian t(payload);
     if (t.number(1) != 10) return std::nullopt; // the protocol's version since 1998
-    t.until_zero();                             // the server's version
+    until_zero(t);                              // the server's version
     t.octets(4);                                // the session's number
     MysqlGreeting g;
-    g.nonce = t.octets(8).value_or("");
+    g.nonce = t.octets(8);
     t.octets(1);
     std::uint64_t flags = t.number(2);
     t.octets(3); // character set, status
     flags |= t.number(2) << 16;
     t.octets(1 + 10); // the nonce's length, which is always the same; nothing
-    g.nonce += t.octets(nonce_size - 8).value_or("");
+    g.nonce += t.octets(nonce_size - 8);
     if (t.broken()) return std::nullopt;
     t.octets(1);
-    g.plugin = t.until_zero();
+    g.plugin = until_zero(t);
     g.tls = (flags & offers_tls) != 0;
     g.speaks = (flags & needed) == needed;
     return g;
 }
 
 std::optional<MysqlError> error_in(std::string_view payload) {
-    Taker t(payload);
+    LittleEndian t(payload);
     if (t.number(1) != 0xff) return std::nullopt;
     MysqlError e;
     e.code = static_cast<unsigned>(t.number(2));
@@ -158,22 +128,21 @@ std::optional<std::string> proof_of(std::string_view plugin, std::string_view pa
 }
 
 std::optional<std::string> column_in(std::string_view payload) {
-    Taker t(payload);
-    for (int i = 0; i < 4; ++i) t.counted(); // catalog, schema, table, table before it was renamed
-    const auto name = t.counted();
-    return name ? std::optional(std::string(*name)) : std::nullopt;
+    LittleEndian t(payload);
+    for (int i = 0; i < 4; ++i) counted_in(t); // catalog, schema, table, table before it was renamed
+    return counted_in(t);
 }
 
 std::optional<std::vector<std::optional<std::string>>> row_in(std::string_view payload, std::size_t columns) {
-    Taker t(payload);
+    LittleEndian t(payload);
     std::vector<std::optional<std::string>> row;
     for (std::size_t i = 0; i < columns; ++i) {
-        const bool null = t.is_null();
-        const auto value = t.counted();
+        const bool null = t.rest().starts_with('\xfb');
+        auto value = counted_in(t);
         if (t.broken() || (!value && !null)) return std::nullopt;
-        row.push_back(value ? std::optional(std::string(*value)) : std::nullopt);
+        row.push_back(std::move(value));
     }
-    return t.over() ? std::optional(std::move(row)) : std::nullopt;
+    return t.rest().empty() ? std::optional(std::move(row)) : std::nullopt;
 }
 
 } // namespace fairway::probes
