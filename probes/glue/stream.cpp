@@ -152,6 +152,7 @@ Stream::~Stream() = default;
 /// What the last call meant, if it was no success and nothing to wait for.
 Heard Stream::failure(int result) const {
     const int saved = errno;
+    if (!tls_) return {reason_of_errno(saved, to_), std::strerror(saved), {}};
     const int error = SSL_get_error(tls_->get(), result);
     Heard h;
     if (error == SSL_ERROR_SYSCALL && saved != 0) {
@@ -172,14 +173,15 @@ Heard Stream::failure(int result) const {
     return h;
 }
 
-namespace {
-
-/// What a call that has not succeeded waits for; none: nothing.
-unsigned wanted(const SSL* ssl, int result) {
-    const int error = SSL_get_error(ssl, result);
+/// What a call that has not succeeded waits for; none: nothing. Without TLS that can only be `direction`.
+unsigned Stream::wanted(int result, Loop::Events direction) const {
+    if (!tls_) return errno == EAGAIN ? direction : Loop::none;
+    const int error = SSL_get_error(tls_->get(), result);
     if (error == SSL_ERROR_WANT_READ) return Loop::readable;
     return error == SSL_ERROR_WANT_WRITE ? Loop::writable : Loop::none;
 }
+
+namespace {
 
 void expect_name(SSL* ssl, const std::string& name) {
     const auto ip = IpAddress::parse(name);
@@ -223,7 +225,7 @@ Task<Heard> Stream::start_tls(TlsClient& client, const TlsSettings& settings, st
         errno = 0;
         const int n = SSL_connect(ssl);
         if (n == 1) break;
-        const unsigned events = wanted(ssl, n);
+        const unsigned events = wanted(n, Loop::none);
         if (events == Loop::none) co_return failure(n);
         co_await Ready(*loop_, socket_.fd(), events);
     }
@@ -243,15 +245,8 @@ Task<Heard> Stream::write(std::string text) {
             done += static_cast<std::size_t>(n);
             continue;
         }
-        const unsigned events = tls_              ? wanted(tls_->get(), n)
-                                : errno == EAGAIN ? unsigned{Loop::writable}
-                                                  : 0U;
-        if (events == Loop::none) {
-            if (tls_) co_return failure(n);
-            heard.reason = reason_of_errno(errno, to_);
-            heard.detail = std::strerror(errno);
-            co_return heard;
-        }
+        const unsigned events = wanted(n, Loop::writable);
+        if (events == Loop::none) co_return failure(n);
         co_await Ready(*loop_, socket_.fd(), events);
     }
     co_return heard;
@@ -271,15 +266,8 @@ Task<Heard> Stream::read() {
         }
         const bool said_goodbye = tls_ && SSL_get_error(tls_->get(), n) == SSL_ERROR_ZERO_RETURN;
         if (said_goodbye || (!tls_ && n == 0)) co_return heard;
-        const unsigned events = tls_              ? wanted(tls_->get(), n)
-                                : errno == EAGAIN ? unsigned{Loop::readable}
-                                                  : 0U;
-        if (events == Loop::none) {
-            if (tls_) co_return failure(n);
-            heard.reason = reason_of_errno(errno, to_);
-            heard.detail = std::strerror(errno);
-            co_return heard;
-        }
+        const unsigned events = wanted(n, Loop::readable);
+        if (events == Loop::none) co_return failure(n);
         co_await Ready(*loop_, socket_.fd(), events);
     }
 }

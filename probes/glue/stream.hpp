@@ -65,6 +65,7 @@ class Stream {
 
   private:
     Heard failure(int result) const;
+    unsigned wanted(int result, Loop::Events direction) const;
     Loop* loop_;
     Descriptor socket_;
     SocketAddress to_;
