@@ -1,11 +1,10 @@
 #include "probes/checks/api.hpp"
 
 #include "config/encoding.hpp"
+#include "config/text.hpp"
 #include "probes/checks/answers.hpp"
 #include "probes/checks/password.hpp"
 #include "probes/checks/tools.hpp"
-
-#include <charconv>
 
 namespace fairway::probes {
 
@@ -54,11 +53,7 @@ ApiAnswer answer_of(const HttpAnswer& http, const std::string& path, Welcome wel
 } // namespace
 
 std::optional<std::uint64_t> ApiAnswer::number(const std::string& pointer) const {
-    const std::string digits = text(pointer);
-    std::uint64_t n = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
-    const bool whole = error == std::errc() && end == digits.data() + digits.size();
-    return whole ? std::optional(n) : std::nullopt;
+    return exact_integer<std::uint64_t>(text(pointer));
 }
 
 std::string ApiAnswer::text(const std::string& pointer) const { return json->text_at(pointer).value_or(""); }

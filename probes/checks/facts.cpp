@@ -1,7 +1,8 @@
 #include "probes/checks/facts.hpp"
 
+#include "config/text.hpp"
+
 #include <algorithm>
-#include <charconv>
 
 namespace fairway::probes {
 
@@ -11,10 +12,8 @@ bool read_flag(const std::string& text, std::optional<bool>& out) {
 }
 
 bool read_count(const std::string& text, std::optional<std::uint64_t>& out) {
-    std::uint64_t n = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    out = n;
-    return error == std::errc() && end == text.data() + text.size();
+    out = exact_integer<std::uint64_t>(text);
+    return out.has_value();
 }
 
 bool read_lag(const std::string& text, double unit, std::optional<Duration>& out) {

@@ -6,12 +6,12 @@
 #include "config/counted.hpp"
 #include "config/encoding.hpp"
 #include "config/json/value.hpp"
+#include "config/text.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/tools.hpp"
 
 #include <array>
-#include <charconv>
 
 namespace fairway::probes {
 
@@ -40,9 +40,10 @@ std::optional<Server> parse(std::string_view url) {
     s.port = s.scheme == "https" ? 443 : 80;
     const std::size_t port = authority.find(':', bracketed ? end : 0);
     if (port == authority.npos) return s;
-    const std::string_view digits = authority.substr(port + 1);
-    const auto [last, error] = std::from_chars(digits.data(), digits.data() + digits.size(), s.port);
-    return error == std::errc() && last == digits.data() + digits.size() ? std::optional(s) : std::nullopt;
+    const auto given = exact_integer<std::uint16_t>(authority.substr(port + 1));
+    if (!given) return std::nullopt;
+    s.port = *given;
+    return s;
 }
 
 std::string replaced(std::string text, std::string_view word, const std::string& by) {

@@ -4,6 +4,7 @@
 // PING goes first: INFO answers while a server loads its data, has lost its master or cannot write any more;
 // PING is refused then, as clients are. INFO still names the role.
 #include "config/fingerprint.hpp"
+#include "config/text.hpp"
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
 #include "probes/checks/opening.hpp"
@@ -72,12 +73,7 @@ std::string_view field(std::string_view info, std::string_view name) {
     return {};
 }
 
-std::optional<std::uint64_t> number(std::string_view text) {
-    std::uint64_t n = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-    return n;
-}
+std::optional<std::uint64_t> number(std::string_view text) { return exact_integer<std::uint64_t>(text); }
 
 std::optional<Duration> seconds(std::string_view text) {
     constexpr std::uint64_t century = 3'200'000'000;

@@ -1,6 +1,6 @@
 #include "probes/checks/resp.hpp"
 
-#include <charconv>
+#include "config/text.hpp"
 
 namespace fairway::probes {
 
@@ -11,10 +11,8 @@ constexpr long most_items = 1024; // of a list
 
 /// A count as it stands after $ and *; -1 is "nothing".
 std::optional<long> count(std::string_view digits) {
-    long n = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
-    if (error != std::errc() || end != digits.data() + digits.size() || n < -1) return std::nullopt;
-    return n;
+    const auto n = exact_integer<long>(digits);
+    return n && *n >= -1 ? n : std::nullopt;
 }
 
 } // namespace

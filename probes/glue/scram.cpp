@@ -1,6 +1,7 @@
 #include "probes/glue/scram.hpp"
 
 #include "config/encoding.hpp"
+#include "config/text.hpp"
 #include "probes/glue/digest.hpp"
 
 #include <openssl/evp.h>
@@ -8,7 +9,6 @@
 #include <openssl/rand.h>
 
 #include <array>
-#include <charconv>
 #include <map>
 
 namespace fairway::probes {
@@ -91,10 +91,8 @@ std::string Scram::first() const { return no_channel_binding + bare_; }
 std::optional<std::string> Scram::proof(std::string_view server_first) {
     const std::string_view nonce = attribute(server_first, 'r'), count = attribute(server_first, 'i');
     const std::optional<std::string> salt = base64_decode(attribute(server_first, 's'));
-    int iterations = 0;
-    const auto [end, error] = std::from_chars(count.data(), count.data() + count.size(), iterations);
-    const bool number = error == std::errc() && end == count.data() + count.size();
-    if (!salt || !number || iterations < 1 || iterations > most_iterations) return std::nullopt;
+    const int iterations = exact_integer<int>(count).value_or(0);
+    if (!salt || iterations < 1 || iterations > most_iterations) return std::nullopt;
     if (!nonce.starts_with(nonce_) || nonce.size() == nonce_.size()) return std::nullopt;
 
     const std::string& key = kept_key(hash_, password_, *salt, iterations);

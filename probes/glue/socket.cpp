@@ -1,11 +1,11 @@
 #include "probes/glue/socket.hpp"
 
+#include "config/text.hpp"
 #include "probes/async/race.hpp"
 #include "probes/async/wait.hpp"
 
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -73,10 +73,6 @@ Connection prepared(const SocketAddress& to, int type, const std::optional<IpAdd
     return c;
 }
 
-} // namespace
-
-namespace {
-
 Task<Connection> connect_directly(Loop& loop, SocketAddress to, std::optional<IpAddress> from) {
     Connection c = prepared(to, SOCK_STREAM, from);
     if (c.error != 0) co_return c;
@@ -109,9 +105,7 @@ Task<std::string> read_head(Loop& loop, int fd) {
 /// The status of an HTTP answer; 0 if it is none.
 int status_of(const std::string& head) {
     const bool http = head.starts_with("HTTP/1.") && head.size() > 12 && head[8] == ' ';
-    int status = 0;
-    const auto [end, error] = std::from_chars(head.data() + 9, head.data() + 12, status);
-    return http && error == std::errc() && end == head.data() + 12 ? status : 0;
+    return http ? exact_integer<int>(head.substr(9, 3)).value_or(0) : 0;
 }
 
 /// 5xx: the proxy is well, and nobody answers it (squid says 503, tinyproxy 500). All else it refuses by
@@ -142,10 +136,6 @@ Task<Connection> connect_by_proxy(Loop& loop, SocketAddress to, SocketAddress pr
     if (status < 200 || status > 299 || !head.ends_with("\r\n\r\n")) refused_by_proxy(c, proxy, status);
     co_return c;
 }
-
-} // namespace
-
-namespace {
 
 /// Version 1 of the PROXY protocol (haproxy.org, proxy-protocol.txt, section 2.1), which all that know
 /// version 2 know, too. Both ends are our own, as HAProxy has it in its checks.
