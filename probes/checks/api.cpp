@@ -75,12 +75,6 @@ Task<ApiAnswer> ask(const ApiAccess& api, const Look& at, std::string path, std:
     co_return answer;
 }
 
-Finding because(Reason reason, std::string detail, Facts facts) {
-    Finding f = because(reason, std::move(detail));
-    f.facts = std::move(facts);
-    return f;
-}
-
 Finding degraded(Reason reason, std::string detail, Facts facts) {
     Finding f = pass(std::move(detail), std::move(facts));
     f.outcome = Outcome::degraded;

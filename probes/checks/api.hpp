@@ -34,9 +34,6 @@ inline bool ok_or_503(int status) { return status == 200 || status == 503; } ///
 Task<ApiAnswer> ask(const ApiAccess& api, const Look& at, std::string path, std::string body, Welcome welcome,
                     Reason& silence, std::optional<std::string> token = std::nullopt);
 
-/// Not passing, and yet with something to say of itself.
-Finding because(Reason reason, std::string detail, Facts facts);
-
 /// Works, and has lost something that is worth less traffic: the reason says what.
 Finding degraded(Reason reason, std::string detail, Facts facts);
 

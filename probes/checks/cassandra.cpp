@@ -144,9 +144,7 @@ Task<Finding> look(const CassandraCheck& check, Look at) {
     Task<Finding> talking = converse(session, check);
     Finding found = co_await talking;
     if (found.outcome != Outcome::pass) co_return found;
-    found = beside_certificate(std::move(found), session.certificate_ends(), check.tls_settings, at.loop());
-    session.leave();
-    co_return found;
+    co_return session.leave(std::move(found));
 }
 
 } // namespace fairway::probes

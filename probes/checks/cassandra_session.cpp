@@ -3,7 +3,6 @@
 #include "probes/checks/answers.hpp"
 #include "probes/checks/big_endian.hpp"
 #include "probes/checks/opening.hpp"
-#include "probes/checks/tools.hpp"
 
 #include <utility>
 
@@ -111,6 +110,8 @@ Task<CassandraAnswer> CassandraSession::exchange(CqlOpcode opcode, std::string b
     }
 }
 
-void CassandraSession::leave() { at_.tools.closing.spawn(Stream::close(std::move(*stream_))); }
+Finding CassandraSession::leave(Finding found) {
+    return conclude(std::move(found), std::move(*stream_), check_.tls_settings, at_);
+}
 
 } // namespace fairway::probes

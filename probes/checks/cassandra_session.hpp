@@ -25,8 +25,7 @@ class CassandraSession {
 
     Task<CassandraAnswer> open();
     Task<CassandraAnswer> ask(std::string query, CqlConsistency consistency); ///< only once open
-    std::optional<WallTime> certificate_ends() const { return stream_->certificate_ends(); }
-    void leave(); ///< in order, waited for by at.tools.closing
+    Finding leave(Finding found);                                             ///< as conclude()
 
   private:
     Task<CassandraAnswer> connect();

@@ -33,8 +33,9 @@ Finding pass(std::string detail, Facts facts) {
     return {Outcome::pass, Reason::ok, printable(detail), std::move(facts)};
 }
 
-Finding because(Reason reason, std::string detail) {
-    return {is_own_fault(reason) ? Outcome::unknown : Outcome::fail, reason, printable(detail), {}};
+Finding because(Reason reason, std::string detail, Facts facts) {
+    return {is_own_fault(reason) ? Outcome::unknown : Outcome::fail, reason, printable(detail),
+            std::move(facts)};
 }
 
 Finding about_us(Reason reason, std::string detail) {

@@ -29,7 +29,8 @@ struct Finding {
 Finding pass(std::string detail = {}, Facts facts = {});
 
 /// Not passing: `fail` by evidence and silence, `unknown` where the reason is a fault of our own (rule 1).
-Finding because(Reason reason, std::string detail);
+/// The target may yet have `facts` to say of itself.
+Finding because(Reason reason, std::string detail, Facts facts = {});
 bool is_own_fault(Reason r);
 /// The target answered, and its answer is about our account, host, connection or trust: `unknown` (L1a).
 Finding about_us(Reason reason, std::string detail);

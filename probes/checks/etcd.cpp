@@ -16,8 +16,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable etcd_answers;
-
 namespace {
 
 // etcd, api/v3rpc/rpctypes/error.go has the errors; server/etcdserver/api/v3rpc/maintenance.go, Status() and

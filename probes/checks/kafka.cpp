@@ -272,10 +272,7 @@ Task<Finding> look(const KafkaCheck& check, Look at) {
             continue; // at once, and without them
         }
         if (found->outcome != Outcome::pass) co_return std::move(*found);
-        Finding passed =
-            beside_certificate(std::move(*found), session.certificate_ends(), check.tls_settings, at.loop());
-        session.leave();
-        co_return passed;
+        co_return session.leave(std::move(*found));
     }
 }
 

@@ -2,7 +2,6 @@
 
 #include "probes/checks/answers.hpp"
 #include "probes/checks/opening.hpp"
-#include "probes/checks/tools.hpp"
 #include "probes/glue/scram.hpp"
 
 #include <utility>
@@ -142,6 +141,8 @@ Task<KafkaAnswer> KafkaSession::ask(KafkaApi api, std::string body) {
     }
 }
 
-void KafkaSession::leave() { at_.tools.closing.spawn(Stream::close(std::move(*stream_))); }
+Finding KafkaSession::leave(Finding found) {
+    return conclude(std::move(found), std::move(*stream_), check_.tls_settings, at_);
+}
 
 } // namespace fairway::probes

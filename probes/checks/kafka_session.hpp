@@ -27,8 +27,7 @@ class KafkaSession {
     bool offers(KafkaApi api) const { return offer_.version(api).has_value(); }
     std::int16_t version(KafkaApi api) const { return offer_.version(api).value_or(0); }
     Task<KafkaAnswer> ask(KafkaApi api, std::string body); ///< only once open
-    std::optional<WallTime> certificate_ends() const { return stream_->certificate_ends(); }
-    void leave(); ///< in order, waited for by at.tools.closing
+    Finding leave(Finding found);                          ///< as conclude()
 
   private:
     Task<KafkaAnswer> log_in();

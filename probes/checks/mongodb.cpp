@@ -7,13 +7,10 @@
 #include "probes/checks/api.hpp"
 #include "probes/checks/mongodb_wire.hpp"
 #include "probes/checks/opening.hpp"
-#include "probes/checks/tools.hpp"
 
 #include <array>
 
 namespace fairway::probes {
-
-extern const AnswerTable mongodb_answers;
 
 namespace {
 
@@ -139,9 +136,7 @@ Task<Finding> look(const MongodbCheck& check, Look at) {
     }
     if (answer.problem) co_return std::move(*answer.problem);
     Finding found = judge(*answer.hello);
-    found = beside_certificate(std::move(found), stream.certificate_ends(), check.tls_settings, at.loop());
-    at.tools.closing.spawn(Stream::close(std::move(stream)));
-    co_return found;
+    co_return conclude(std::move(found), std::move(stream), check.tls_settings, at);
 }
 
 } // namespace fairway::probes

@@ -14,8 +14,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable nats_answers;
-
 namespace {
 
 // nats-server, server/monitor.go: healthz() has the errors, Jsz() what is disabled. Without parameters it

@@ -39,4 +39,10 @@ Task<Heard> say(Stream& stream, Look at, std::string request) {
     co_return written;
 }
 
+Finding conclude(Finding found, Stream stream, const TlsSettings& tls, Look at) {
+    found = beside_certificate(std::move(found), stream.certificate_ends(), tls, at.loop());
+    at.tools.closing.spawn(Stream::close(std::move(stream)));
+    return found;
+}
+
 } // namespace fairway::probes

@@ -22,4 +22,7 @@ Task<Opened> open_stream(Look at, const TlsSettings* tls, std::string name);
 /// Writes `request`; then at.silence is timeout_first_byte.
 Task<Heard> say(Stream& stream, Look at, std::string request);
 
+/// Ends a probe: adds the certificate's expiry to `found`, and has at.tools.closing close the stream in order.
+Finding conclude(Finding found, Stream stream, const TlsSettings& tls, Look at);
+
 } // namespace fairway::probes

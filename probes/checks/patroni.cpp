@@ -11,8 +11,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable patroni_answers;
-
 namespace {
 
 // The states of PostgreSQL as Patroni names them (patroni/postgresql/misc.py, PostgresqlState; before 4.1 the

@@ -10,8 +10,6 @@
 
 namespace fairway::probes {
 
-extern const AnswerTable rabbitmq_answers;
-
 namespace {
 
 // The health checks under /api/health/checks/, each of which is 503 where it is not well.

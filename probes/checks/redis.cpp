@@ -10,15 +10,12 @@
 #include "probes/checks/opening.hpp"
 #include "probes/checks/password.hpp"
 #include "probes/checks/resp.hpp"
-#include "probes/checks/tools.hpp"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 
 namespace fairway::probes {
-
-extern const AnswerTable redis_answers;
 
 namespace {
 
@@ -334,9 +331,7 @@ Task<Finding> look(const RedisCheck& check, Look at) {
     if (!replies.whole) co_return std::move(replies.problem);
 
     Finding found = judge(check, std::move(replies.all), at, !password->empty());
-    found = beside_certificate(std::move(found), stream.certificate_ends(), check.tls_settings, at.loop());
-    at.tools.closing.spawn(Stream::close(std::move(stream)));
-    co_return found;
+    co_return conclude(std::move(found), std::move(stream), check.tls_settings, at);
 }
 
 } // namespace fairway::probes

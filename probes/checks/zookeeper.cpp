@@ -4,7 +4,6 @@
 #include "probes/checks/answers.hpp"
 #include "probes/checks/api.hpp"
 #include "probes/checks/opening.hpp"
-#include "probes/checks/tools.hpp"
 
 #include <array>
 
@@ -105,9 +104,7 @@ Task<Finding> look(const ZookeeperCheck& check, Look at) {
         if (came.size() > longest_reply) co_return by_connection(Reason::oversize_body, "more than 16 KiB");
     }
     Finding found = judge_server(came);
-    found = beside_certificate(std::move(found), stream.certificate_ends(), check.tls_settings, at.loop());
-    at.tools.closing.spawn(Stream::close(std::move(stream)));
-    co_return found;
+    co_return conclude(std::move(found), std::move(stream), check.tls_settings, at);
 }
 
 } // namespace fairway::probes
