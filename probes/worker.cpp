@@ -261,17 +261,13 @@ Task<Finding> ProbeWorker::ProbeThread::look_at(Member& m, Reason& silence) {
     if (open_ + tools_.closing.size() >= max_open_)
         co_return because(Reason::local_limit, "too many looks at once");
     const Counted counted(open_);
-    if (const auto* ip = std::get_if<IpAddress>(&m.spec.target)) {
-        Task<Finding> looking = look_at_address(m, m.address = {*ip, m.spec.port}, silence);
+    if (const auto* ip = std::get_if<IpAddress>(&m.spec.target); ip || of_whole_site(m.spec)) {
+        m.address = ip ? SocketAddress{*ip, m.spec.port} : SocketAddress{};
+        Task<Finding> looking = look_at_address(m, m.address, silence);
         Finding found = co_await looking;
         co_return found;
     }
     const std::string& name = std::get<std::string>(m.spec.target);
-    if (of_whole_site(m.spec)) {
-        Task<Finding> looking = look_at_address(m, m.address = {}, silence);
-        Finding found = co_await looking;
-        co_return found;
-    }
     silence = Reason::resolve_failure;
     const Instant begun = loop_.now().mono;
     Task<Resolution> resolving = tools_.book.find(name);
