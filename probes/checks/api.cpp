@@ -12,18 +12,11 @@ namespace {
 
 constexpr std::size_t answer_limit = 1024 * 1024; // bytes: the nodes of a large cluster, described at length
 
-/// The name in the URL is what is sent as SNI and verified; nothing resolves it.
-std::string url_of(const ApiAccess& api, const Look& at, const std::string& path) {
-    const auto* target = std::get_if<std::string>(&at.spec.target);
-    std::string name = !api.sni.empty() ? api.sni : target ? *target : at.address.ip.to_string();
-    if (name.find(':') != std::string::npos) name = "[" + name + "]";
-    return (api.tls ? "https://" : "http://") + name + ":" + std::to_string(at.address.port) + path;
-}
-
 HttpRequest request_of(const ApiAccess& api, const Look& at, const std::string& path, std::string body,
                        Welcome welcome) {
     HttpRequest r;
-    r.url = url_of(api, at, path);
+    const auto* target = std::get_if<std::string>(&at.spec.target);
+    r.url = at.url(api.tls, api.sni.empty() && target ? *target : api.sni, path);
     r.method = body.empty() ? "GET" : "POST";
     r.headers = {"Connection: close", "Accept: application/json"};
     if (!body.empty()) r.headers.emplace_back("Content-Type: application/json");

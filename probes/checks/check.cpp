@@ -70,6 +70,12 @@ Route Look::route() const { return {source(), spec.check->proxy, spec.check->pro
 
 std::optional<IpAddress> Look::source() const { return source_for(address.ip, spec.check->source); }
 
+std::string Look::url(bool tls, std::string name, const std::string& path) const {
+    if (name.empty()) name = address.ip.to_string();
+    if (name.find(':') != std::string::npos) name = "[" + name + "]";
+    return (tls ? "https://" : "http://") + name + ":" + std::to_string(address.port) + path;
+}
+
 Task<void> hold_connection(Look at) {
     return hold_open(at.loop(), at.address, at.route(), at.spec.check->timing.timeout);
 }

@@ -58,6 +58,8 @@ struct Look {
     Loop& loop() const;
     std::optional<IpAddress> source() const; ///< where to come from
     Route route() const;                     ///< the same, and through which proxy
+    /// The name in the URL is what is sent as SNI and verified; nothing resolves it. Empty: the address.
+    std::string url(bool tls, std::string name, const std::string& path) const;
 };
 
 Task<Finding> look(const HttpCheck& check, Look at);

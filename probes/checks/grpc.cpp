@@ -37,16 +37,9 @@ std::optional<unsigned> status_in(std::string_view body) {
     return static_cast<unsigned char>(body[1]);
 }
 
-std::string url_of(const GrpcCheck& check, const Look& at) {
-    std::string name = at.spec.sni.empty() ? at.address.ip.to_string() : at.spec.sni;
-    if (name.find(':') != std::string::npos) name = "[" + name + "]";
-    return (check.tls ? "https://" : "http://") + name + ":" + std::to_string(at.address.port) +
-           "/grpc.health.v1.Health/Check";
-}
-
 HttpRequest request_of(const GrpcCheck& check, const Look& at) {
     HttpRequest r;
-    r.url = url_of(check, at);
+    r.url = at.url(check.tls, at.spec.sni, "/grpc.health.v1.Health/Check");
     r.method = "POST";
     if (!at.spec.host.empty()) r.headers.push_back("Host: " + at.spec.host);
     for (const char* h : {"Content-Type: application/grpc", "TE: trailers", "Accept:", "Expect:"})

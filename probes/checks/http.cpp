@@ -26,13 +26,6 @@ Reason judge(const HttpCheck& check, int status) {
     return status >= 300 && status <= 399 && status != 304 ? Reason::redirect : Reason::wrong_status;
 }
 
-/// The name in the URL is what curl sends as SNI and verifies; it is never resolved.
-std::string url_of(const HttpCheck& check, const Look& at) {
-    std::string name = at.spec.sni.empty() ? at.address.ip.to_string() : at.spec.sni;
-    if (name.find(':') != std::string::npos) name = "[" + name + "]";
-    return (check.tls ? "https://" : "http://") + name + ":" + std::to_string(at.address.port) + check.path;
-}
-
 /// The value of a configured header; null: there is none. `name` is in lower case.
 const std::string* header_of(const HttpCheck& check, std::string_view name) {
     for (const auto& [given, value] : check.headers)
@@ -69,8 +62,7 @@ std::optional<std::string> here(const HttpCheck& check, const Look& at, const Ht
     if (const std::string* host = header_of(check, "host")) names.push_back(*host);
     if (const auto* target = std::get_if<std::string>(&at.spec.target)) names.push_back(*target);
     const auto path = path_at_target(answer.location, check.tls, names, at.address.port);
-    const std::string url = url_of(check, at);
-    return path ? std::optional(url.substr(0, url.size() - check.path.size()) + *path) : std::nullopt;
+    return path ? std::optional(at.url(check.tls, at.spec.sni, *path)) : std::nullopt;
 }
 
 /// Only who looks into a body has to understand it. What cannot be decoded is looked at as it came: some
@@ -163,7 +155,7 @@ Finding judge_answer(const HttpCheck& check, const HttpAnswer& answer, unsigned 
 } // namespace
 
 Task<Finding> look(const HttpCheck& check, Look at) {
-    std::string url = url_of(check, at);
+    std::string url = at.url(check.tls, at.spec.sni, check.path);
     for (unsigned followed = 0;; ++followed) {
         Task<HttpAnswer> asking = at.tools.ask(request_of(check, at, std::move(url)), at.silence);
         HttpAnswer answer = co_await asking;
