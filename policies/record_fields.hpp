@@ -6,7 +6,6 @@
 #pragma once
 
 #include "policies/records.hpp"
-#include "policies/service/right.hpp"
 
 namespace fairway::policies::field {
 

@@ -44,6 +44,16 @@ struct SharedDocument {
     bool replaces(const SharedDocument& other) const { return tag != other.tag || order > other.order; }
 };
 
+/// What the shared store says of the hooks on one database: who runs one, or ran the latest.
+struct RunbookRecord {
+    std::string node;
+    std::string process; ///< another one after each start of the node
+    std::string switch_id, step;
+    std::uint64_t token = 0; ///< grows with each hook, whoever runs it
+    Duration limit{};        ///< of the hook
+    bool runs = false;       ///< its end is not known
+};
+
 struct RecordSet {
     std::vector<Override> overrides; ///< set or ended
     std::vector<SharedLatch> latches;
