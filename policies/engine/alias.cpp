@@ -267,7 +267,7 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
 /// The same services, endpoints and checks; other addresses, and so other members.
 void Engine::State::rebind(Now now) {
     model = with_addresses(configured, aliases);
-    bind_members(std::move(members));
+    bind_members();
     convene(now);
     for (ServiceIndex s : std::exchange(realiased, {})) mark(s);
 }

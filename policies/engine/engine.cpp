@@ -49,7 +49,7 @@ bool Effects::empty() const {
 
 Engine::Engine(ModelPtr model, const Restored& restored, Now now) : state_(std::make_unique<State>()) {
     state_->started = now.mono;
-    state_->adopt(std::move(model), restored, now, {}, {}, nullptr);
+    state_->adopt(std::move(model), restored, now, {}, nullptr);
     state_->restore(restored, now);
     state_->adopt_drill(now);
 }

@@ -90,7 +90,8 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
 
 } // namespace
 
-void Engine::State::bind_members(std::vector<MemberState> old_members) {
+void Engine::State::bind_members() {
+    std::vector<MemberState> old_members = std::exchange(members, {});
     auto bound = std::make_shared<Binding>(bind(*model));
     auto tells = std::make_shared<std::vector<Member>>();
     std::unordered_map<std::string, MemberState*> known;
@@ -108,32 +109,21 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
         return next < 0;
     };
 
-    members.clear();
     members.reserve(bound->probes.size());
     tells->reserve(bound->probes.size());
     for (ProbeSpec& spec : bound->probes) {
-        MemberState m{.spec = spec, .datacenter = model->find_datacenter(spec.datacenter)};
+        MemberState m;
         if (auto it = known.find(spec.key()); it != known.end()) {
-            m.id = it->second->id;
-            m.health = std::move(it->second->health);
-            m.lag = it->second->lag;
-            m.load = it->second->load;
-            m.load_at = it->second->load_at;
-            m.lags = std::move(it->second->lags);
-            m.unlinked = it->second->unlinked;
-            m.position = it->second->position;
-            m.advanced = it->second->advanced;
-            m.fallen = it->second->fallen;
-            m.fell_from = it->second->fell_from;
-            m.synchronous = it->second->synchronous;
-            m.follows_epoch = it->second->follows_epoch;
-            m.replication = std::move(it->second->replication);
+            m = std::move(*it->second);
+            m.services.clear(); // depend() lists them again
         } else {
             m.id = next_id(slot_of);
             m.health.address_proved = proved.contains(place_in(spec.key()));
             const auto role = roles.find(place_in(spec.key()));
             if (role != roles.end() && reports_of(spec.check->kind).role) m.health.claim = role->second;
         }
+        m.spec = spec;
+        m.datacenter = model->find_datacenter(spec.datacenter);
         members.push_back(std::move(m));
         tells->push_back({members.back().id, std::move(spec)});
     }
@@ -157,11 +147,11 @@ void Engine::State::bind_members(std::vector<MemberState> old_members) {
 }
 
 void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
-                          std::vector<MemberState> old_members, const std::vector<ServiceState>& old_services,
-                          const Model* old_model, bool reload) {
+                          const std::vector<ServiceState>& old_services, const Model* old_model,
+                          bool reload) {
     configured = std::move(next);
     adopt_aliases(restored, now);
-    bind_members(std::move(old_members));
+    bind_members();
     forget_tracks();
     convene(now);
     review_names();

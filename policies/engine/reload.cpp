@@ -180,7 +180,7 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
 void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now) {
     const ModelPtr old = model;
     const auto old_services = std::move(services);
-    adopt(std::move(next), {}, now, std::move(members), old_services, old.get(), reload);
+    adopt(std::move(next), {}, now, old_services, old.get(), reload);
     RecordSync(*this, out, now).join_cluster();
     out.aliases = !aliases.empty();
     for (const MemberState& m : members) // what is looked at in another way from now on has its old role

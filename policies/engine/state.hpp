@@ -91,11 +91,11 @@ struct Engine::State {
     Instant clock_proved{};               ///< from then on what the wall clock says of an absence is believed
 
     // ---- making (make.cpp, reload.cpp)
-    void adopt(ModelPtr next, const Restored& restored, Now now, std::vector<MemberState> old_members,
-               const std::vector<ServiceState>& old_services, const Model* old_model, bool reload = true);
+    void adopt(ModelPtr next, const Restored& restored, Now now, const std::vector<ServiceState>& old_services,
+               const Model* old_model, bool reload = true);
     void take_over(ModelPtr next, bool reload, Effects& out, Now now);
     void restore(const Restored& restored, Now now);
-    void bind_members(std::vector<MemberState> old_members); ///< to `model`; what is known keeps its history
+    void bind_members(); ///< to `model`; what is known keeps its history
 
     // ---- stepping (engine.cpp)
     void take(const Observation& seen, Effects& out, Now now);
