@@ -12,6 +12,21 @@
 
 namespace fairway::policies {
 
+std::string override_text(const Override& o) {
+    return "the " + std::string(to_string(o.kind)) + " of " + o.scope.to_string();
+}
+
+void log_override(const Override& o, Change change, std::string reason, Effects& out, Now now,
+                  Severity severity) {
+    out.transitions.push_back({.change = change,
+                               .severity = severity,
+                               .service = o.scope.service,
+                               .datacenter = o.scope.datacenter,
+                               .subject = o.id,
+                               .reason = std::move(reason),
+                               .decided = now.mono});
+}
+
 bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const EndpointState& state = s.endpoints[e];
     if (c.service.follows_primary() || state.excluded || state.share == 0) return false;
@@ -149,6 +164,21 @@ std::optional<std::string> faulty(const SetOverride& o, Scope& scope, const Mode
     return std::nullopt;
 }
 
+/// What a thing under maintenance may do without calling anybody. Whole services, primaries and switches are
+/// not in it: an outage is one whatever caused it.
+bool expected(Change c) {
+    switch (c) {
+    case Change::member_down:
+    case Change::member_held:
+    case Change::endpoint_unfit:
+    case Change::endpoint_braked:
+    case Change::endpoint_suppressed:
+    case Change::endpoint_degraded:
+    case Change::alias_failing: return true;
+    default: return false;
+    }
+}
+
 } // namespace
 
 /// What the other nodes of a cluster make of it: those that are heard do the same at once.
@@ -193,13 +223,7 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     out.overrides = true;
     result.message =
         done_to(o.scope, o.kind) + " until " + when(o.expires, now.wall) + replaced + others_do(o);
-    out.transitions.push_back({.change = Change::override_set,
-                               .severity = Severity::info,
-                               .service = o.scope.service,
-                               .datacenter = o.scope.datacenter,
-                               .subject = o.id,
-                               .reason = deed(o, o.scope.to_string(), now.wall),
-                               .decided = now.mono});
+    log_override(o, Change::override_set, deed(o, o.scope.to_string(), now.wall), out, now);
     if (o.kind == Override::Kind::freeze) review_freezes(out, now);
     mark(o.scope);
     return result;
@@ -244,17 +268,8 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
                 losses.push_back({model->services[s].title(), ""});
         if (!losses.empty()) return refusal(losses);
     }
-    CommandResult result{.accepted = true,
-                         .message = "the " + std::string(to_string(it->kind)) + " of " + scope.to_string() +
-                                    " has ended"};
-    out.transitions.push_back({.change = Change::override_ended,
-                               .severity = Severity::info,
-                               .service = scope.service,
-                               .datacenter = scope.datacenter,
-                               .subject = it->id,
-                               .reason = who + " has ended the " + std::string(to_string(it->kind)) + " of " +
-                                         scope.to_string() + ".",
-                               .decided = now.mono});
+    CommandResult result{.accepted = true, .message = override_text(*it) + " has ended"};
+    log_override(*it, Change::override_ended, who + " has ended " + override_text(*it) + ".", out, now);
     RecordSync(*this, out, now).share_end(*it, who);
     overrides.erase(it);
     out.overrides = true;
@@ -272,21 +287,17 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
         return o.expires <= now.wall ||
                (played && drill->report.begun + (drill->report.until - drill->report.since) <= now.mono);
     };
-    for (const Override& o : overrides)
-        if (o.expires <= now.wall && o.kind != Override::Kind::drill)
-            out.transitions.push_back({.change = Change::override_expired,
-                                       .severity = Severity::warning,
-                                       .service = o.scope.service,
-                                       .datacenter = o.scope.datacenter,
-                                       .subject = o.id,
-                                       .reason = "the " + std::string(to_string(o.kind)) + " of " +
-                                                 o.scope.to_string() + " has expired",
-                                       .decided = now.mono});
-    for (const Override& o : overrides) // Without a record a node with another clock would bring it back.
-        if (expired(o) && !o.unsure) RecordSync(*this, out, now).share_end(o);
     bool thaws = false;
-    for (const Override& o : overrides)
-        if (expired(o)) mark(o.scope), thaws |= o.kind == Override::Kind::freeze;
+    for (const Override& o : overrides) {
+        if (!expired(o)) continue;
+        if (o.kind != Override::Kind::drill)
+            log_override(o, Change::override_expired, override_text(o) + " has expired", out, now,
+                         Severity::warning);
+        // Without a record a node with another clock would bring it back.
+        if (!o.unsure) RecordSync(*this, out, now).share_end(o);
+        mark(o.scope);
+        thaws |= o.kind == Override::Kind::freeze;
+    }
     if (std::erase_if(overrides, expired) == 0) return;
     out.overrides = true;
     RecordSync(*this, out, now).review_rests();
@@ -317,6 +328,19 @@ void Engine::State::review_freezes(Effects& out, Now now) {
             }
         }
         out.services.push_back(stored(s, *model, now));
+    }
+}
+
+/// Maintenance quiets: what happens to something that is being worked on is told, and nobody is called.
+void Engine::State::quiet_maintenance(Effects& out, Now now) const {
+    for (Transition& t : out.transitions) {
+        if (t.severity == Severity::info || t.datacenter.empty() || !expected(t.change)) continue;
+        const auto index = model->find_titled(t.service);
+        const Place place = index ? place_of(*model, model->services[*index], t.service, t.datacenter)
+                                  : Place{"", t.datacenter, {}};
+        if (!maintained(overrides, place, now.wall)) continue;
+        t.severity = Severity::info;
+        t.reason = "Under maintenance: " + as_sentence(t.reason);
     }
 }
 

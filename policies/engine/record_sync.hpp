@@ -47,8 +47,6 @@ class RecordSync {
     void take_overrides(std::span<const Override> theirs, bool whole);
     bool take_override(const Override& o);
     bool drop_unsure(std::span<const Override> theirs);
-    void log_override(const Override& o, Change change, const std::string& predicate,
-                      Severity severity = Severity::info);
     bool frozen_here(ServiceIndex s) const;
     void thaw_for(const Override& o);
     void thaw_once(ServiceIndex moved, EndpointIndex to);

@@ -36,19 +36,12 @@ void rename(Rejoin& r, const Renamed& names) { rename(r.datacenter, names), rena
 void Engine::State::rename_overrides(const Renamed& names, Effects& out, Now now) {
     for (Override& o : said_before) rename(o, names);
     for (Override& o : overrides) {
-        const Scope before = o.scope;
+        const Override before = o;
         rename(o, names);
-        if (o.scope == before) continue;
+        if (o.scope == before.scope) continue;
         out.overrides = true;
-        out.transitions.push_back({.change = Change::override_set,
-                                   .severity = Severity::info,
-                                   .service = o.scope.service,
-                                   .datacenter = o.scope.datacenter,
-                                   .subject = o.id,
-                                   .reason = "the " + std::string(to_string(o.kind)) + " of " +
-                                             before.to_string() + " goes on: the configuration calls it " +
-                                             o.scope.datacenter + " now",
-                                   .decided = now.mono});
+        const std::string renaming = " goes on: the configuration calls it " + o.scope.datacenter + " now";
+        log_override(o, Change::override_set, override_text(before) + renaming, out, now);
     }
 }
 

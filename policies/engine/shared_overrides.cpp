@@ -86,19 +86,6 @@ void RecordSync::add_overrides(const State& engine, RecordSet& all) {
         if (is_shared(o)) all.overrides.push_back(o);
 }
 
-/// Logs a change of an override. `predicate` completes "the drain of east".
-void RecordSync::log_override(const Override& o, Change change, const std::string& predicate,
-                              Severity severity) {
-    out_.transitions.push_back(
-        {.change = change,
-         .severity = severity,
-         .service = o.scope.service,
-         .datacenter = o.scope.datacenter,
-         .subject = o.id,
-         .reason = "the " + std::string(to_string(o.kind)) + " of " + o.scope.to_string() + predicate,
-         .decided = now_.mono});
-}
-
 /// True: what is in force is another.
 bool RecordSync::take_override(const Override& o) {
     const auto same = [&](const Override& other) { return other.instance == o.instance; };
@@ -118,7 +105,7 @@ bool RecordSync::take_override(const Override& o) {
             return true;
         }
         overrides_.erase(mine);
-        log_override(o, Change::override_ended, ended_there);
+        log_override(o, Change::override_ended, override_text(o) + ended_there, out_, now_);
         return true;
     }
     if (past != engine_.ended.end()) { // it was away when this one ended
@@ -160,8 +147,9 @@ bool RecordSync::take_override(const Override& o) {
     }
     overrides_.push_back(o);
     log_override(o, Change::override_set,
-                 " was set on another name server by " + o.operator_name + ": " + o.reason + ", until " +
-                     fairway::to_string(o.expires));
+                 override_text(o) + " was set on another name server by " + o.operator_name + ": " +
+                     o.reason + ", until " + fairway::to_string(o.expires),
+                 out_, now_);
     return true;
 }
 
@@ -173,7 +161,9 @@ bool RecordSync::drop_unsure(std::span<const Override> theirs) {
                std::ranges::find(theirs, o.instance, &Override::instance) == theirs.end();
     };
     for (const Override& o : overrides_)
-        if (unknown(o)) log_override(o, Change::override_ended, " has ended while this name server was away");
+        if (unknown(o))
+            log_override(o, Change::override_ended,
+                         override_text(o) + " has ended while this name server was away", out_, now_);
     return std::erase_if(overrides_, unknown) > 0;
 }
 
@@ -251,10 +241,10 @@ void RecordSync::review_rests() {
         if (!o.rests || before) continue;
         engine_.mark(o.scope);
         log_override(o, Change::override_set,
-                     " by " + o.operator_name +
+                     override_text(o) + " by " + o.operator_name +
                          " rests: another one was set at the same time, and both together would leave a "
                          "service no site",
-                     Severity::critical);
+                     out_, now_, Severity::critical);
     }
 }
 

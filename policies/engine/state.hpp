@@ -223,7 +223,7 @@ struct Engine::State {
     std::string held_by_another(const Scope& scope, Now now) const;
     void expire_overrides(Effects& out, Now now);
     void review_freezes(Effects& out, Now now); ///< freezes and thaws the services that overrides say
-    void quiet_maintenance(Effects& out, Now now) const; ///< maintenance.cpp
+    void quiet_maintenance(Effects& out, Now now) const;
 
     // ---- operators: switches (switch.cpp)
     CommandResult run(const Failover& f, const std::string& who, Effects& out, Now now);
@@ -266,6 +266,9 @@ bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIn
 /// Moves all moments of a switch to a wall clock that is so far ahead.
 void shift(Switch& s, WallTime::duration by);
 
+std::string override_text(const Override& o); ///< "the drain of datacenter east"
+void log_override(const Override& o, Change change, std::string reason, Effects& out, Now now,
+                  Severity severity = Severity::info);
 CommandResult refused(std::string why);
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w); ///< that waits for approval
 MemberRecord record_of(const MemberState& m, Now now);
