@@ -44,7 +44,7 @@ std::string refuses(const ServiceState& s, const ServiceContext& c, const std::s
     const std::string name = c.service.title();
     if (!answers_in(c.service, c.model, datacenter) || s.frozen || !s.served) return {};
     if (s.running) return name + ": a switch is under way.";
-    const auto here = [&](EndpointIndex e) { return c.model.datacenter_of(c.service, e).name == datacenter; };
+    const auto here = [&](EndpointIndex e) { return c.datacenter(e) == datacenter; };
     if (c.service.follows_primary()) {
         if (!with_hooks || !s.followed || !here(s.followed->endpoint)) return {}; // its answer stays
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)

@@ -148,6 +148,11 @@ void Engine::State::mark(const Scope& scope) {
     for (const ServiceIndex s : in_scope(scope)) mark(s);
 }
 
+void Engine::State::update(const ServiceState& s, Effects& out, Now now) {
+    out.services.push_back(stored(s, *model, now));
+    mark(s.index);
+}
+
 void Engine::State::stir(const MemberState& m, Now now) {
     for (const ServiceIndex s : m.services) {
         const auto group = model->services[s].group;

@@ -97,7 +97,7 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     }
     s.served = true;
     s.keeps_plan = s.thawed = false;
-    update(s);
+    engine_.update(s, out_, now_);
 }
 
 } // namespace fairway::policies

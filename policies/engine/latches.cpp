@@ -43,7 +43,7 @@ void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch) {
     s.backers &= ~only(from);
     if (latch.provisional) take_provisional_place(from, s, latch);
     if (!latch.refutes || !s.provisional || std::exchange(s.provisional->refuted, true)) return;
-    update(s);
+    engine_.update(s, out_, now_);
 }
 
 /// The higher number counts; of two sites with the same number the one that comes first in the order.
@@ -120,7 +120,7 @@ void RecordSync::follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to)
         s.awaiting_failback = s.opening.unsure = false;
         if (s.moves > 0 && !s.provisional) thaw_once(s.index, to);
     }
-    update(s);
+    engine_.update(s, out_, now_);
 }
 
 } // namespace fairway::policies

@@ -67,12 +67,11 @@ std::string move_first(const ServiceState& s, const ServiceContext& c,
                        const std::function<bool(EndpointIndex)>& covered) {
     const std::string title = c.service.title();
     const std::string text = "the primary database of " + title + " is in " +
-                             c.model.datacenter_of(c.service, s.followed->endpoint).name +
+                             c.datacenter(s.followed->endpoint) +
                              ". Without this site DNS answers with an error (SERVFAIL)";
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
         if (!covered(e) && can_take_over(s, c, e))
-            return text + ". Move it first: fairwayctl switch " + title + " --to " +
-                   c.model.datacenter_of(c.service, e).name;
+            return text + ". Move it first: fairwayctl switch " + title + " --to " + c.datacenter(e);
     return text + ". No other site can take over";
 }
 
@@ -111,7 +110,7 @@ bool rests_on(const ServiceState& s, const ServiceContext& c, const Override& fo
     const std::string name = c.service.title();
     bool before = false, after = false;
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
-        const Place place = place_of(c.model, c.service, name, c.model.datacenter_of(c.service, e).name);
+        const Place place = place_of(c.model, c.service, name, c.datacenter(e));
         const bool usable = usable_here(s.endpoints[e]);
         const bool by_force = ruling(c.overrides, place, c.now.wall) == &forced;
         const Override* next = by_force ? ruling(left, place, c.now.wall) : nullptr;

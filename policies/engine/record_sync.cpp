@@ -41,9 +41,4 @@ void RecordSync::take_documents(const RecordSet& records, std::string_view prefi
                 (this->*take_one)(*s, document);
 }
 
-void RecordSync::update(const ServiceState& s) {
-    out_.services.push_back(stored(s, model_, now_));
-    engine_.mark(s.index);
-}
-
 } // namespace fairway::policies

@@ -40,7 +40,6 @@ class RecordSync {
     using TakeDocument = void (RecordSync::*)(ServiceIndex, const SharedDocument&);
     void take_documents(const RecordSet& records, std::string_view prefix, TakeDocument take_one);
     ServiceContext context(ServiceIndex s) const { return engine_.context(s, now_); }
-    void update(const ServiceState& s); ///< stores the service and schedules its turn
 
     // ---- shared_overrides.cpp
     static void add_overrides(const State& engine, RecordSet& all);

@@ -111,6 +111,7 @@ struct Engine::State {
     void mark(const MemberState& m);
     void mark(const Scope& scope);
     void mark_all();
+    void update(const ServiceState& s, Effects& out, Now now); ///< stores the service and schedules its turn
     void stir(const MemberState& m, Now now); ///< as mark(), but a large group may finish its pause first
     void set_due(ServiceIndex s, Instant due);
     void after_turn(ServiceIndex s, Effects& out, Now now);

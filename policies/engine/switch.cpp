@@ -37,8 +37,15 @@ std::string without_positions(const Switch& w, const ServiceContext& c) {
            " has caught up. Only max_lag and the hooks protect the last writes.";
 }
 
-void note_abort(ServiceState& s, std::string why, Now now) {
-    SwitchEnd end = end_of(*s.running, std::move(why), now.wall);
+/// An operator gives the running switch up: logs it, and records its end.
+void note_abort(ServiceState& s, const ServiceContext& c, const std::string& why, Effects& out) {
+    out.transitions.push_back({.change = Change::switch_obsolete,
+                               .service = c.service.title(),
+                               .datacenter = s.running->to,
+                               .subject = s.running->id,
+                               .reason = why,
+                               .decided = c.now.mono});
+    SwitchEnd end = end_of(*s.running, why, c.now.wall);
     end.aborted = true;
     note_end(s, std::move(end));
 }
@@ -59,8 +66,8 @@ static std::string standby_unknown(const ServiceState& s, const ServiceContext& 
         for (MemberSlot slot : b.members)
             if (const MemberState& m = c.members[slot];
                 well && (m.health.last.about_us() || m.health.last.inconclusive()))
-                return "it is not known whether the database in " +
-                       c.model.datacenter_of(c.service, to).name + " can take over: " + refusal_text(m);
+                return "it is not known whether the database in " + c.datacenter(to) +
+                       " can take over: " + refusal_text(m);
     return {};
 }
 
@@ -80,7 +87,7 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
                                                         EndpointIndex to, Now now, bool accept_unknown) {
     const ServiceState& s = services[index];
     ServiceContext c = context(index, now);
-    const std::string& dc = model->datacenter_of(c.service, to).name;
+    const std::string& dc = c.datacenter(to);
     if (s.running && (s.running->step != SwitchStep::awaiting_approval || s.running->to == dc))
         return "switch " + s.running->id + " is under way (" + std::string(to_string(s.running->step)) +
                "). Approve it, or wait for its end";
@@ -93,7 +100,7 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     if (const auto window = planned ? hold_window(model->rules, now.wall, Held::commanded) : std::nullopt)
         return window->text() + ". Until then nothing planned moves. fairwayctl failover moves all the same";
     bool follow = c.service.follows_primary();
-    auto seat = follow ? (s.followed ? std::optional(s.followed->endpoint) : std::nullopt) : s.active;
+    const auto seat = policies::seat(s, c);
     if (seat == to) return c.service.title() + " is in " + dc + " already";
     if (s.endpoints[to].excluded) return with_capital(dc) + " is out: " + unfit_reason(s, c, to);
     if (s.endpoints[to].group_verdict != Readiness::ready)
@@ -128,12 +135,9 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
                               Now now) {
     const ServiceState& s = services[index];
     ServiceContext c = context(index, now);
-    auto seat = c.service.follows_primary()
-                    ? (s.followed ? std::optional(s.followed->endpoint) : std::nullopt)
-                    : s.active;
-    Switch draft = new_switch(
-        c.service, cause, switch_epoch(s, c), seat ? model->datacenter_of(c.service, *seat).name : "",
-        model->datacenter_of(c.service, to).name, std::string(to_string(cause)) + " by " + who, "", now);
+    const auto seat = policies::seat(s, c);
+    Switch draft = new_switch(c.service, cause, switch_epoch(s, c), seat ? c.datacenter(*seat) : "",
+                              c.datacenter(to), std::string(to_string(cause)) + " by " + who, "", now);
     draft.operator_name = who;
     note_origin(draft, s, c);
     // The primary may be down only because another planned switch has fenced it.
@@ -152,7 +156,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     if (auto why = cannot_switch(index, cause, to, now, accepted.unknown)) return refused(*why);
     ServiceState& s = services[index];
     ServiceContext c = context(index, now);
-    const std::string& dc = model->datacenter_of(c.service, to).name;
+    const std::string& dc = c.datacenter(to);
     Switch draft = drafted(index, cause, to, who, now);
     const auto claims = claims_of(s, c);
     // How far behind the standby is belongs to what is not known.
@@ -162,17 +166,10 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     draft.approved = accepted.unknown;
     draft.shown_lag = lag_of(c, to);
     const std::string caveat = without_positions(draft, c);
-    if (s.running)
-        out.transitions.push_back({.change = Change::switch_obsolete,
-                                   .service = c.service.title(),
-                                   .datacenter = s.running->to,
-                                   .subject = s.running->id,
-                                   .reason = who + " has started another switch.",
-                                   .decided = now.mono});
-    if (s.running) note_abort(s, out.transitions.back().reason, now);
+    if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.hook_running = false;
     s.running = std::move(draft);
-    out.services.push_back(stored(s, *model, now));
+    update(s, out, now);
     out.transitions.push_back({.change = Change::switch_started,
                                .severity = Severity::info,
                                .service = c.service.title(),
@@ -182,7 +179,6 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
                                .to = dc,
                                .reason = s.running->reason,
                                .decided = now.mono});
-    mark(index);
     for (const ServiceIndex other : sharing_database(s, c)) mark(other); // what waits there is overtaken
     return {.accepted = true,
             .message = "switch " + s.running->id + " has started" + (caveat.empty() ? "" : ". " + caveat),
@@ -243,7 +239,7 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
     for (const SiteClaim& k : claims_of(s, context(index, now))) s.endpoints[k.endpoint].promoted |= k.fresh;
     follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
     RecordSync(*this, out, now).share_claim(s);
-    out.services.push_back(stored(s, *model, now));
+    update(s, out, now);
     out.transitions.push_back({.change = Change::primary_followed,
                                .severity = Severity::warning,
                                .service = model->services[index].title(),
@@ -251,7 +247,6 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
                                .to = dc,
                                .reason = who + " has said that the database in " + dc + " is the right one.",
                                .decided = now.mono});
-    mark(index);
 }
 
 void Engine::State::follow_accepted(ServiceState& s, Followed claim, Now now) {
@@ -322,8 +317,7 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
                                    a.accept_two_primaries, a.accept_unknown);
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
         out.hooks.insert(out.hooks.end(), step.hooks.begin(), step.hooks.end());
-        out.services.push_back(stored(s, *model, now));
-        mark(s.index);
+        update(s, out, now);
         return {.accepted = true,
                 .message = "switch " + a.switch_id + " goes on. To watch it: fairwayctl status"};
     }
@@ -407,22 +401,14 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         RunbookStep step =
             roll_back(*s.running, who + " has given the switch up", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
-        out.services.push_back(stored(s, *model, now));
-        mark(*index);
+        update(s, out, now);
         return {.accepted = true,
                 .message =
                     "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};
     }
-    out.transitions.push_back({.change = Change::switch_obsolete,
-                               .service = model->services[*index].title(),
-                               .datacenter = s.running->to,
-                               .subject = id,
-                               .reason = who + " has given the switch up.",
-                               .decided = now.mono});
-    note_abort(s, out.transitions.back().reason, now);
+    note_abort(s, c, who + " has given the switch up.", out);
     s.running.reset();
-    out.services.push_back(stored(s, *model, now));
-    mark(*index);
+    update(s, out, now);
     return {.accepted = true,
             .message = "switch " + id + " is given up. " +
                        (untouched ? "Nothing was changed" : "Undo by hand what its hooks did")};

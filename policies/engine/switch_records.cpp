@@ -48,7 +48,7 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
     const auto elsewhere = votes_.switches.find(title);
     if (elsewhere != votes_.switches.end() && ended_by(elsewhere->second.is, s))
         votes_.switches.erase(elsewhere);
-    update(s);
+    engine_.update(s, out_, now_);
 }
 
 std::optional<SharedDocument> RecordSync::progress_document(const ServiceState& s, const Model& model) {
