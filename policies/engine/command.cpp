@@ -99,7 +99,7 @@ Engine::Commanded Engine::command(const Command& command, Now now) {
         (set && set->kind == Override::Kind::drill) || (end && end->kind == Override::Kind::drill);
     std::unique_ptr<State> in_drill; // a command that is refused ends none, and is judged by what is real
     Effects before;
-    if (auto& drill = state_->drill; drill && !drill->over && !of_drills && !asks) {
+    if (state_->drilling() && !of_drills && !asks) {
         in_drill = std::make_unique<State>(*state_);
         before = done.effects;
         state_->end_drill(done.effects, command.operator_name + " has given a command", Severity::info, now);

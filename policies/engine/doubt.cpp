@@ -56,15 +56,13 @@ void Engine::State::judge_silence(Effects& out, Now now) {
         if (!settle && waits_for_others(b, world, out, now)) continue;
         if (world.doubt && !votes.acts()) return enter_doubt(world, out, now);
         m.health.works.condemn(now.mono);
-        if (votes) {
-            cast(b.slot, out, now); // it is told when it is agreed on
-            out.members.push_back(record_of(m, now));
-            continue;
+        if (votes) cast(b.slot, out, now); // it is told when it is agreed on
+        else {
+            out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning,
+                                                        "the check fails: " + m.health.recent_failures.back(), now));
+            mark(m);
         }
-        out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning,
-                                                    "the check fails: " + m.health.recent_failures.back(), now));
         out.members.push_back(record_of(m, now));
-        mark(m);
     }
     std::erase_if(about_to_fall,
                   [&](const AboutToFall& b) { return members[b.slot].health.works.verdict == Readiness::unready; });

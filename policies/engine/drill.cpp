@@ -9,6 +9,10 @@
 
 namespace fairway::policies {
 
+namespace {
+
+/// What the look would have seen were its target lost: silence, which takes as long as the check has
+/// patience; of what is only heard of a site (push, prometheus) nothing.
 Observation as_lost(const Observation& truth, const Check& check) {
     const bool hearsay =
         std::holds_alternative<PushCheck>(check.kind) || std::holds_alternative<PrometheusCheck>(check.kind);
@@ -21,8 +25,6 @@ Observation as_lost(const Observation& truth, const Check& check) {
     lost.ended = std::max(lost.ended, truth.ended);
     return lost;
 }
-
-namespace {
 
 bool answers_in(const Service& service, const Model& model, const std::string& datacenter) {
     return std::ranges::any_of(service.endpoints,
@@ -69,7 +71,7 @@ CommandResult Engine::State::start_drill(const SetOverride& set, const std::stri
         return refused("a drill practises the loss of one datacenter. Name that, and nothing else");
     if (!model->find_datacenter(dc)) return refused("there is no datacenter " + dc);
     if (set.lasts <= 0s || set.lasts > 24h) return refused("a drill may last 24 hours at most");
-    if (drill && !drill->over) return refused("a drill of " + drill->report.datacenter + " is under way");
+    if (drilling()) return refused("a drill of " + drill->report.datacenter + " is under way");
     if (doubt.active) return refused("nearly everything is silent now, so this is no time for a drill");
     CommandResult result{.accepted = true};
     for (const ServiceState& s : services)
@@ -135,7 +137,6 @@ void Engine::State::end_drill(Effects& out, const std::string& why, Severity sev
         if (o.kind == Override::Kind::drill) RecordSync(*this, out, now).share_end(o, who);
     std::erase_if(overrides, [](auto& o) { return o.kind == Override::Kind::drill; });
     out.overrides = true;
-    drill->report.running = false;
     drill->report.ended = why;
     drill->report.until = now.wall;
     for (MemberState& m : members) {
@@ -146,7 +147,7 @@ void Engine::State::end_drill(Effects& out, const std::string& why, Severity sev
         record.decided = m.health.works.verdict != Readiness::undecided;
         out.members.push_back(std::move(record));
     }
-    drill->over = true;
+    drill->report.running = false;
     drill->truth.clear();
     recount_all(out, now);
     std::erase_if(
@@ -185,7 +186,7 @@ std::string Engine::State::guard_of_drill(const Effects& out) const {
 }
 
 void Engine::State::review_drill(Effects& out, Now now) {
-    if (!drill || drill->over) return;
+    if (!drilling()) return;
     if (auto why = guard_of_drill(out); !why.empty()) {
         mark_drill(out);
         end_drill(out, why, Severity::warning, now);
@@ -216,12 +217,12 @@ void Engine::State::mark_drill(Effects& out) {
 }
 
 bool Engine::State::played_lost(const MemberState& m) const {
-    if (!drill || drill->over || m.spec.datacenter != drill->report.datacenter) return false;
+    if (!drilling() || m.spec.datacenter != drill->report.datacenter) return false;
     return std::ranges::any_of(m.services,
                                [&](ServiceIndex s) { return !drill->spared.contains(model->services[s].name); });
 }
 
-bool Engine::in_drill() const { return state_->drill && !state_->drill->over; }
+bool Engine::in_drill() const { return state_->drilling(); }
 
 std::optional<Observation> Engine::lost_in_drill(const Observation& truth) const {
     const State& st = *state_;

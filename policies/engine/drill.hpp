@@ -19,11 +19,6 @@ struct DrillState {
     std::map<MemberId, MemberHealth> truth; ///< what the site's members really are
     std::set<std::string> down_before;      ///< services that had nothing fit when it began
     std::set<Name> spared;                  ///< services that have joined since: nobody checked that they can bear it
-    bool over = false;
 };
-
-/// What the look would have seen were its target lost: silence, which takes as long as the check has
-/// patience; of what is only heard of a site (push, prometheus) nothing.
-Observation as_lost(const Observation& truth, const Check& check);
 
 } // namespace fairway::policies

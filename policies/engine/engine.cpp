@@ -117,7 +117,7 @@ Transition member_transition(const MemberState& m, Change change, Severity sever
 }
 
 ServiceContext Engine::State::context(ServiceIndex s, Now now) const {
-    const DrillReport* played = drill && !drill->over ? &drill->report : nullptr;
+    const DrillReport* played = drilling() ? &drill->report : nullptr;
     return {*model,
             model->services[s],
             binding->services[s],
@@ -430,7 +430,7 @@ Effects Engine::store(bool writes, Now now) {
 Instant Engine::next_due() const {
     Instant due = std::min({state_->doubt_due(), state_->alias_due(), state_->contact_due});
     if (!state_->dues.empty()) due = std::min(due, state_->dues.begin()->first);
-    if (const auto& d = state_->drill; d && !d->over)
+    if (const auto& d = state_->drill; state_->drilling())
         due = std::min(due, d->report.begun + (d->report.until - d->report.since));
     return due;
 }

@@ -240,7 +240,7 @@ std::string Engine::State::held_by_another(const Scope& scope, Now now) const {
 CommandResult Engine::State::run(const EndOverride& end, const std::string& who, Effects& out, Now now) {
     using enum Override::Kind;
     if (end.kind == Override::Kind::drill) {
-        if (!this->drill || this->drill->over) return refused("no drill is under way");
+        if (!drilling()) return refused("no drill is under way");
         end_drill(out, who + " has ended it", Severity::info, now, who);
         return {.accepted = true, .message = out.transitions.back().reason};
     }
@@ -282,7 +282,7 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
     // A drill ends when next_due() said it would: wall times are whole milliseconds, and may be one short
     // then.
     const auto expired = [&](const Override& o) {
-        const bool played = o.kind == Override::Kind::drill && drill && !drill->over;
+        const bool played = o.kind == Override::Kind::drill && drilling();
         return o.expires <= now.wall ||
                (played && drill->report.begun + (drill->report.until - drill->report.since) <= now.mono);
     };
@@ -301,7 +301,7 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
     out.overrides = true;
     RecordSync(*this, out, now).review_rests();
     const bool drilled = std::ranges::count(overrides, Override::Kind::drill, &Override::kind) > 0;
-    if (drill && !drill->over && !drilled) end_drill(out, "its time is up", Severity::info, now);
+    if (drilling() && !drilled) end_drill(out, "its time is up", Severity::info, now);
     if (thaws) review_freezes(out, now);
 }
 

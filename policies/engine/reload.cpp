@@ -187,7 +187,7 @@ void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now)
         if (m.health.claim.known && m.health.last.begun == Instant{})
             out.members.push_back(record_of(m, now));
     for (const Service& s : model->services)
-        if (drill && !drill->over && !old->find_service(s.name)) drill->spared.insert(s.name);
+        if (drilling() && !old->find_service(s.name)) drill->spared.insert(s.name);
     review_doubt(out, now);
     out.append(settle(now));
     tell_reloaded(out, *old, old_services, *model, services, reload, now);
@@ -198,8 +198,7 @@ void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now)
 Effects Engine::reload(ModelPtr model, Now now) {
     auto& st = *state_;
     Effects out;
-    if (st.drill && !st.drill->over)
-        st.end_drill(out, "the configuration was read again", Severity::info, now);
+    if (st.drilling()) st.end_drill(out, "the configuration was read again", Severity::info, now);
     const Renamed names = renamed(*st.model, *model);
     st.rename_overrides(names, out, now);
     for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);

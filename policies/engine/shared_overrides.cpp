@@ -131,7 +131,7 @@ bool RecordSync::take_override(const Override& o) {
     if (o.expires <= now_.wall) return false;
     if (o.kind == Override::Kind::drill) {
         // Whoever cannot take part ends it for all: something real needs the site, or an eye on it.
-        if (engine_.doubt.active || (engine_.drill && !engine_.drill->over)) share_end(o);
+        if (engine_.doubt.active || engine_.drilling()) share_end(o);
         else engine_.begin_drill(o, out_, now_);
         return true;
     }

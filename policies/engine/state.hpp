@@ -211,6 +211,7 @@ struct Engine::State {
                       Now now); ///< after each step: its guard, and the mark on what is its doing
     std::string guard_of_drill(const Effects& out) const;
     void mark_drill(Effects& out);
+    bool drilling() const { return drill && drill->report.running; }
     bool played_lost(const MemberState& m) const;
 
     // ---- operators: a command on its way (command.cpp)
