@@ -57,10 +57,7 @@ class Follower {
 
     /// Reschedules the next poll.
     void poll_after(Duration delay) {
-        timer_ = loop_.after(delay, [this] {
-            const auto running = std::move(timer_); // poll() replaces the timer that owns this lambda
-            poll();
-        });
+        timer_ = loop_.after(delay, [this] { poll(); });
     }
 
     /// Reads at once, even during a poll. `done` follows the update, and gets an empty text on success.

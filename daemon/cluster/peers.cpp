@@ -59,8 +59,6 @@ Peers::Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks
       callbacks_(std::move(callbacks)),
       peers_(cluster.nodes.size()) {}
 
-Peers::~Peers() = default;
-
 void Peers::start() {
     // After a reload of `cluster` the engine still hears those that the former connections brought.
     for (NodeIndex n = 0; n < peers_.size(); ++n)
@@ -72,9 +70,7 @@ void Peers::start() {
     beat();
 }
 
-template<class M> void Peers::send(NodeIndex n, const M& message) {
-    streams_.send(n, encode(message, loop_.now()));
-}
+void Peers::send(NodeIndex n, const PeerMessage& message) { streams_.send(n, encode(message, loop_.now())); }
 
 // ---- what is looked at
 
@@ -199,7 +195,6 @@ void Peers::take(NodeIndex n, const Goodbye&) {
     peer.left = true;
     if (peer.heard) set_heard(n, true, "");
     peer.farewell = loop_.after(after_goodbye, [this, n] {
-        const auto spent = std::move(peers_[n].farewell); // alive until we are done: it is what called us
         peers_[n].left = false;
         set_heard(n, false, "it was stopped");
     });
@@ -241,7 +236,7 @@ void Peers::tell(NodeMessage message) {
 }
 
 void Peers::flush() {
-    const auto spent = std::move(flushing_); // alive until we are done: it is what called us
+    flushing_.reset();
     const auto votes = translated(std::exchange(waiting_, {}));
     if (!votes) return;
     const std::string bytes = encode(*votes, loop_.now());
@@ -320,10 +315,7 @@ Heartbeat Peers::own_heartbeat() const {
 }
 
 void Peers::beat() {
-    beating_ = loop_.after(heartbeat, [this] {
-        const auto spent = std::move(beating_); // alive until we are done: it is what called us
-        beat();
-    });
+    beating_ = loop_.after(heartbeat, [this] { beat(); });
     callbacks_.controller.peer(cluster_.self, {.heard = true, .version = callbacks_.version});
     const Now now = loop_.now();
     const Engine& engine = callbacks_.controller.engine();

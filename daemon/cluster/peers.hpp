@@ -41,7 +41,6 @@ class Peers {
         std::function<void(const ZoneNumbers&)> heard_zones{};
     };
     Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks callbacks);
-    ~Peers();
 
     void start();
     void members(std::span<const policies::Member> all); ///< what is looked at from now on
@@ -99,7 +98,7 @@ class Peers {
     void review_lists();
     void review_clocks();
     std::uint32_t hears() const;
-    template<class M> void send(NodeIndex n, const M& message);
+    void send(NodeIndex n, const PeerMessage& message);
     std::optional<Votes> translated(policies::NodeMessage message) const; ///< into our numbers
 
     Loop& loop_;

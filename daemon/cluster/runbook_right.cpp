@@ -57,7 +57,6 @@ void RunbookRight::run(const Hook& hook, const Service& service, const HookReque
 unsigned RunbookRight::next_turn(const WishPtr& wish) {
     wish->timer = loop_.after(answers_within, [this, weak = std::weak_ptr(wish)] {
         const WishPtr mine = weak.lock();
-        const auto spent = std::move(mine->timer); // alive until we are done: it is what called us
         ++mine->turn;
         not_answered(mine, "no answer within " + to_string(answers_within));
     });
@@ -175,11 +174,7 @@ void RunbookRight::give_back(const Wish& wish) {
 }
 
 void RunbookRight::again(const WishPtr& wish, Duration after) {
-    wish->timer = loop_.after(after, [this, weak = std::weak_ptr(wish)] {
-        const WishPtr mine = weak.lock();
-        const auto spent = std::move(mine->timer); // alive until we are done: it is what called us
-        ask(mine);
-    });
+    wish->timer = loop_.after(after, [this, weak = std::weak_ptr(wish)] { ask(weak.lock()); });
 }
 
 void RunbookRight::not_answered(const WishPtr& wish, const std::string& why) {
@@ -195,11 +190,8 @@ bool RunbookRight::is_late(const Wish& wish) const {
 void RunbookRight::hand_back(const WishPtr& wish) {
     give_back(*wish);
     wish->late = true;
-    wish->timer = loop_.after(250ms, [this, weak = std::weak_ptr(wish)] {
-        const WishPtr mine = weak.lock();
-        const auto spent = std::move(mine->timer); // alive until we are done: it is what called us
-        refuse(mine, "the right to run it came late");
-    });
+    wish->timer = loop_.after(
+        250ms, [this, weak = std::weak_ptr(wish)] { refuse(weak.lock(), "the right to run it came late"); });
 }
 
 void RunbookRight::refuse(const WishPtr& wish, std::string detail) {
