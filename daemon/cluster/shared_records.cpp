@@ -27,16 +27,9 @@ constexpr std::size_t most_ends = 1000;
 /// An override that was set further in the future shows a wrong clock. The streams tell its age instead.
 constexpr auto clocks_agree_within = 1h;
 
-bool is_over(const std::string& text) {
+bool is_over(std::string_view text) {
     const auto there = override_record(text);
     return !there || there->ended;
-}
-
-auto replaced_by(const SharedDocument& ours) {
-    return [&ours](const std::string& text) {
-        const auto there = shared_document(text);
-        return !there || ours.replaces(*there);
-    };
 }
 
 /// A node that was removed from the cluster may still run, and write to etcd.
@@ -117,46 +110,47 @@ void SharedRecords::write_news() {
     std::vector<SharedStore::Write> writes;
     std::size_t bytes = 0;
     const auto full = [&] { return writes.size() >= most_writes || bytes >= most_bytes; };
-    const auto put = [&](const std::string& key, auto&& newer, const auto& record) {
+    const auto text_at = [&](const std::string& key) {
         const SharedStore::Entry* there = follower_.find(key);
-        if (full() || (there && !newer(there->value))) return;
+        return there ? std::string_view(there->value) : std::string_view();
+    };
+    const auto put = [&](const std::string& key, const auto& record) {
+        const SharedStore::Entry* there = follower_.find(key);
+        if (full()) return;
         writes.push_back({key, shared_json(record, there ? there->value : ""), there ? there->changed : 0});
         bytes += writes.back().value.size();
+    };
+    const auto put_document = [&](const SharedDocument& d) {
+        const auto there = shared_document(text_at(document_key + d.key));
+        if (!there || d.replaces(*there)) put(document_key + d.key, d);
     };
     const Engine& engine = callbacks_.engine();
     RecordSet ours = engine.records();
     // The names of the datacenters come first, because the other records use them.
     for (const SharedDocument& d : ours.documents)
-        if (d.key.starts_with("names/")) put(document_key + d.key, replaced_by(d), d);
+        if (d.key.starts_with("names/")) put_document(d);
     for (SharedLatch& l : ours.latches) l.author = engine.model().node.name;
     for (SharedClaim& c : ours.claims) c.author = engine.model().node.name;
     for (const Override& o : ours.overrides) {
         const std::string key = override_key + o.instance;
         if (o.unsure) continue;
         if (o.ended && !follower_.find(key)) continue; // nobody can bring it back from there
-        put(
-            key, [&](const std::string& text) { return o.ended && !is_over(text); }, o);
+        if (!follower_.find(key) || (o.ended && !is_over(text_at(key)))) put(key, o);
     }
-    for (const SharedLatch& l : ours.latches)
-        put(
-            latch_key + l.service,
-            [&](const std::string& text) {
-                const auto there = shared_latch(text);
-                return !there || there->moves < l.moves ||
-                       (there->moves == l.moves && !is_of_a_member(there->author, engine));
-            },
-            l);
-    for (const SharedClaim& c : ours.claims)
-        put(
-            claim_key + c.service,
-            [&](const std::string& text) {
-                const auto there = shared_claim(text);
-                return !there || supersedes(c, *there) || has_later_marks(c, *there) ||
-                       (!supersedes(*there, c) && !is_of_a_member(there->author, engine));
-            },
-            c);
+    for (const SharedLatch& l : ours.latches) {
+        const auto there = shared_latch(text_at(latch_key + l.service));
+        if (!there || there->moves < l.moves ||
+            (there->moves == l.moves && !is_of_a_member(there->author, engine)))
+            put(latch_key + l.service, l);
+    }
+    for (const SharedClaim& c : ours.claims) {
+        const auto there = shared_claim(text_at(claim_key + c.service));
+        if (!there || supersedes(c, *there) || has_later_marks(c, *there) ||
+            (!supersedes(*there, c) && !is_of_a_member(there->author, engine)))
+            put(claim_key + c.service, c);
+    }
     for (const SharedDocument& d : ours.documents)
-        if (!d.key.starts_with("names/")) put(document_key + d.key, replaced_by(d), d);
+        if (!d.key.starts_with("names/")) put_document(d);
     if (writes.empty()) forget_old_ends(writes);
     owes_ = !writes.empty();
     if (writes.empty()) return;
