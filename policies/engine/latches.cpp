@@ -107,14 +107,10 @@ void RecordSync::follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to)
         const std::string& datacenter = model_.datacenter_of(service, to).name;
         const std::string mover =
             from == votes_.self() ? "another name server" : votes_.cluster.nodes[from].name;
-        out_.transitions.push_back({.change = Change::failover,
-                                    .severity = Severity::info,
-                                    .service = service.title(),
-                                    .datacenter = datacenter,
-                                    .from = s.active ? model_.datacenter_of(service, *s.active).name : "",
-                                    .to = datacenter,
-                                    .reason = mover + " has moved it to " + datacenter,
-                                    .decided = now_.mono});
+        Transition& t = add_transition(out_.transitions, context(s.index), Change::failover, Severity::info,
+                                       mover + " has moved it to " + datacenter);
+        if (s.active) t.from = model_.datacenter_of(service, *s.active).name;
+        t.to = t.datacenter = datacenter;
         s.active = to;
         s.active_since = now_.mono;
         s.awaiting_failback = s.opening.unsure = false;

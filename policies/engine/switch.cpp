@@ -39,12 +39,9 @@ std::string without_positions(const Switch& w, const ServiceContext& c) {
 
 /// An operator gives the running switch up: logs it, and records its end.
 void note_abort(ServiceState& s, const ServiceContext& c, const std::string& why, Effects& out) {
-    out.transitions.push_back({.change = Change::switch_obsolete,
-                               .service = c.service.title(),
-                               .datacenter = s.running->to,
-                               .subject = s.running->id,
-                               .reason = why,
-                               .decided = c.now.mono});
+    Transition& t = add_transition(out.transitions, c, Change::switch_obsolete, Severity::info, why);
+    t.datacenter = s.running->to;
+    t.subject = s.running->id;
     SwitchEnd end = end_of(*s.running, why, c.now.wall);
     end.aborted = true;
     note_end(s, std::move(end));
@@ -170,15 +167,11 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     s.hook_running = false;
     s.running = std::move(draft);
     update(s, out, now);
-    out.transitions.push_back({.change = Change::switch_started,
-                               .severity = Severity::info,
-                               .service = c.service.title(),
-                               .datacenter = dc,
-                               .subject = s.running->id,
-                               .from = s.running->from,
-                               .to = dc,
-                               .reason = s.running->reason,
-                               .decided = now.mono});
+    Transition& t =
+        add_transition(out.transitions, c, Change::switch_started, Severity::info, s.running->reason);
+    t.subject = s.running->id;
+    t.from = s.running->from;
+    t.to = t.datacenter = dc;
     for (const ServiceIndex other : sharing_database(s, c)) mark(other); // what waits there is overtaken
     return {.accepted = true,
             .message = "switch " + s.running->id + " has started" + (caveat.empty() ? "" : ". " + caveat),
@@ -240,13 +233,10 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
     follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
     RecordSync(*this, out, now).share_claim(s);
     update(s, out, now);
-    out.transitions.push_back({.change = Change::primary_followed,
-                               .severity = Severity::warning,
-                               .service = model->services[index].title(),
-                               .datacenter = dc,
-                               .to = dc,
-                               .reason = who + " has said that the database in " + dc + " is the right one.",
-                               .decided = now.mono});
+    Transition& t =
+        add_transition(out.transitions, context(index, now), Change::primary_followed, Severity::warning,
+                       who + " has said that the database in " + dc + " is the right one.");
+    t.to = t.datacenter = dc;
 }
 
 void Engine::State::follow_accepted(ServiceState& s, Followed claim, Now now) {

@@ -35,14 +35,11 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
         rename(end.from, engine_.other_names), rename(end.to, engine_.other_names);
         if (!keep_end(s.ends, end)) continue;
         if (!end.of_rejoin && end.serial >= latest) s.last_switch = end;
-        out_.transitions.push_back({.change = Change::switch_recorded,
-                                    .service = title,
-                                    .datacenter = end.to,
-                                    .subject = end.id,
-                                    .from = end.from,
-                                    .to = end.to,
-                                    .reason = account_of(end),
-                                    .decided = now_.mono});
+        Transition& t = add_transition(out_.transitions, context(index), Change::switch_recorded,
+                                       Severity::info, account_of(end));
+        t.subject = end.id;
+        t.from = end.from;
+        t.to = t.datacenter = end.to;
     }
     if (out_.transitions.size() == told) return;
     const auto elsewhere = votes_.switches.find(title);

@@ -10,12 +10,7 @@
 namespace fairway::policies {
 
 Transition& Notes::say(const ServiceContext& c, Change change, Severity severity, std::string reason) {
-    transitions.push_back({.change = change,
-                           .severity = severity,
-                           .service = c.service.title(),
-                           .reason = std::move(reason),
-                           .decided = c.now.mono});
-    return transitions.back();
+    return add_transition(transitions, c, change, severity, std::move(reason));
 }
 
 namespace {

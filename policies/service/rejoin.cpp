@@ -169,11 +169,7 @@ void run_rejoin(Turn& t) {
 void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out) {
     s.relaxed = warning;
     s.relaxed_since = c.now.mono;
-    out.transitions.push_back({.change = Change::replication_relaxed,
-                               .severity = Severity::warning,
-                               .service = c.service.title(),
-                               .reason = relaxed_text(s),
-                               .decided = c.now.mono});
+    add_transition(out.transitions, c, Change::replication_relaxed, Severity::warning, relaxed_text(s));
 }
 
 std::string relaxed_text(const ServiceState& s) {

@@ -5,13 +5,18 @@
 
 namespace fairway::policies {
 
+Transition& add_transition(std::vector<Transition>& to, const ServiceContext& c, Change change,
+                           Severity severity, std::string reason) {
+    to.push_back({.change = change,
+                  .severity = severity,
+                  .service = c.service.title(),
+                  .reason = std::move(reason),
+                  .decided = c.now.mono});
+    return to.back();
+}
+
 Transition& Turn::say(Change change, Severity severity, std::string reason) {
-    out.transitions.push_back({.change = change,
-                               .severity = severity,
-                               .service = c.service.title(),
-                               .reason = std::move(reason),
-                               .decided = c.now.mono});
-    return out.transitions.back();
+    return add_transition(out.transitions, c, change, severity, std::move(reason));
 }
 
 void Turn::because(EndpointIndex e, std::string reason) {

@@ -178,6 +178,10 @@ struct ServiceContext {
     }
 };
 
+/// Appends a transition about the service, and returns it for further fields.
+Transition& add_transition(std::vector<Transition>& to, const ServiceContext& c, Change change, Severity severity,
+                           std::string reason);
+
 /// What a turn has found new about one endpoint.
 struct Cause {
     EndpointIndex endpoint = 0;

@@ -259,11 +259,8 @@ Effects broken_off(ServiceState& s, const ServiceContext& c, const Mistake& mist
     Effects out;
     if (s.fault_of_ours.empty()) s.fault_of_ours_since = c.now.mono;
     if (std::exchange(s.fault_of_ours, at) != at)
-        out.transitions.push_back({.change = Change::internal_fault,
-                                   .severity = Severity::critical,
-                                   .service = c.service.title(),
-                                   .reason = internal_fault_text(s),
-                                   .decided = c.now.mono});
+        add_transition(out.transitions, c, Change::internal_fault, Severity::critical,
+                       internal_fault_text(s));
     s.due = c.now.mono + 10s; // what it has met may have gone by then
     return out;
 }
