@@ -11,8 +11,8 @@ remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies:
 
 # JSON that fairwayctl and the simulator read or write, too.
 json_lib = static_library('json',
-  'json/value.cpp', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp', 'json/what_if_words.cpp', 'json/explanation.cpp',
-  'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp',
+  'json/value.cpp', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp', 'json/what_if_words.cpp',
+  'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp', 'json/serialize.cpp',
   dependencies: [policies_dep, config_load_dep, dependency('nlohmann_json', include_type: 'system')])
 json_dep = declare_dependency(link_with: json_lib, dependencies: [policies_dep, config_load_dep])
 
@@ -40,8 +40,7 @@ daemon_lib = static_library('daemon', page_assets,
   'http/control_api.cpp', 'http/routes.cpp', 'http/events.cpp', 'http/guests.cpp', 'http/history.cpp', 'http/hosts.cpp',
   'http/idempotency.cpp', 'http/latency_routes.cpp', 'http/listeners.cpp', 'http/preview_routes.cpp', 'http/pages.cpp', 'http/push_routes.cpp',
   'http/remote_control.cpp', 'http/response_queue.cpp', 'http/server.cpp', 'http/status_routes.cpp', 'http/zone_routes.cpp',
-  'json/dns_text.cpp', 'json/explained.cpp', 'json/prospect_words.cpp', 'json/requests.cpp', 'json/serialize.cpp',
-  'json/state_words.cpp',
+  'json/dns_text.cpp', 'json/explained.cpp', 'json/prospect_words.cpp', 'json/requests.cpp', 'json/state_words.cpp',
   'log/log.cpp', 'metrics.cpp', 'report/newest_report.cpp', 'report/strangers.cpp',
   'page/html.cpp', 'page/incidents.cpp', 'page/overview.cpp', 'page/service.cpp', 'page/watched.cpp',
   'store/carried_counters.cpp', 'store/journal_db.cpp', 'store/journal_reader.cpp', 'store/learner.cpp', 'store/sqlite.cpp', 'store/state_db.cpp',

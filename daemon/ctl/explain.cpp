@@ -2,7 +2,7 @@
 // alone.
 #include "config/load/load.hpp"
 #include "daemon/ctl/names.hpp"
-#include "daemon/json/explanation.hpp"
+#include "daemon/json/serialize.hpp"
 #include "daemon/json/what_if_words.hpp"
 
 #include <chrono>

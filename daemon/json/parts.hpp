@@ -11,14 +11,12 @@ using Json = nlohmann::ordered_json;
 /// What probes and hooks say may be any bytes: those that are no UTF-8 are replaced, never thrown at.
 std::string dump(const Json& j);
 std::int64_t whole_ms(Duration d);
+Json maybe_ms(const std::optional<WallTime>& t); ///< since 1970
+Json addresses(const std::vector<IpAddress>& all);
 
 template<class T> Json maybe(const std::optional<T>& v) { return v ? Json(*v) : Json(nullptr); }
 
 Json json(const policies::Stored& s);
 policies::Stored stored(const Json& j);
-
-Json switch_record(const policies::Switch& s); ///< times in milliseconds
-Json claim(const std::optional<policies::ClaimRecord>& c);
-Json shown(const policies::Override& o); ///< times for people
 
 } // namespace fairway::daemon::parts

@@ -30,12 +30,6 @@ std::vector<IpAddress> addresses_of(const Json& texts) {
     return all;
 }
 
-Json texts_of(const std::vector<IpAddress>& addresses) {
-    Json all = Json::array();
-    for (const IpAddress& a : addresses) all.push_back(a.to_string());
-    return all;
-}
-
 /// The role that a database named last; older versions did not write it.
 std::optional<MemberRecord::Named> named_of(const Json& j) {
     const auto found = j.find("named");
@@ -54,15 +48,14 @@ std::optional<MemberRecord::Named> named_of(const Json& j) {
 
 Json named(const std::optional<MemberRecord::Named>& n) {
     if (!n) return nullptr;
-    const auto at = [](const std::optional<WallTime>& t) { return t ? Json(ms(*t)) : Json(nullptr); };
     return {{"role", n->role == Role::primary ? "primary" : "standby"},
             {"claims", n->claims},
             {"system", n->system},
             {"counted_by", n->counted_by},
             {"epoch", maybe(n->epoch)},
-            {"until", at(n->until)},
-            {"reign", at(n->reign)},
-            {"claimed", at(n->claimed)},
+            {"until", maybe_ms(n->until)},
+            {"reign", maybe_ms(n->reign)},
+            {"claimed", maybe_ms(n->claimed)},
             {"paused", n->paused}};
 }
 
@@ -162,54 +155,12 @@ std::string dump(const Json& j) { return j.dump(-1, ' ', false, Json::error_hand
 
 std::int64_t whole_ms(Duration d) { return std::chrono::floor<std::chrono::milliseconds>(d).count(); }
 
-Json switch_record(const Switch& s) {
-    return {{"id", s.id},
-            {"cause", to_string(s.cause)},
-            {"step", to_string(s.step)},
-            {"from", s.from},
-            {"to", s.to},
-            {"reason", s.reason},
-            {"operator", s.operator_name},
-            {"started", ms(s.started)},
-            {"step_since", ms(s.step_since)},
-            {"resume", to_string(s.resume)},
-            {"fence_begun", s.fence_begun},
-            {"approved", s.approved},
-            {"while_frozen", s.while_frozen},
-            {"blind", s.blind},
-            {"unseen", s.unseen},
-            {"by_window", s.by_window},
-            {"by_primary", s.by_primary},
-            {"data_judged", s.data_judged},
-            {"insisted", s.insisted},
-            {"stepped", s.stepped ? Json(ms(*s.stepped)) : Json(nullptr)},
-            {"fenced", s.fenced ? Json(ms(*s.fenced)) : Json(nullptr)},
-            {"shown_lag_ms", s.shown_lag ? Json(whole_ms(*s.shown_lag)) : Json(nullptr)},
-            {"announced", std::chrono::floor<std::chrono::milliseconds>(s.announced).count()},
-            {"failure", s.failure},
-            {"no_loss", s.no_loss},
-            {"fence_warning", fence_text(s)}};
-}
+Json maybe_ms(const std::optional<WallTime>& t) { return t ? Json(ms(*t)) : Json(nullptr); }
 
-Json claim(const std::optional<ClaimRecord>& c) {
-    if (!c) return nullptr;
-    Json j{{"datacenter", c->datacenter}, {"system", c->system}, {"epoch", maybe(c->epoch)}};
-    if (!c->counted_by.empty()) j["counted_by"] = c->counted_by;
-    return j;
-}
-
-Json shown(const Override& o) {
-    return {{"id", o.id},
-            {"kind", to_string(o.kind)},
-            {"service", o.scope.service},
-            {"datacenter", o.scope.datacenter},
-            {"tag", o.scope.tag},
-            {"reason", o.reason},
-            {"operator", o.operator_name},
-            {"since", to_string(o.since)},
-            {"expires", to_string(o.expires)},
-            {"with_hooks", o.with_hooks},
-            {"this_node", o.this_node}};
+Json addresses(const std::vector<IpAddress>& all) {
+    Json list = Json::array();
+    for (const auto& a : all) list.push_back(a.to_string());
+    return list;
 }
 
 }
@@ -237,7 +188,7 @@ std::string to_json(const AliasRecord& r) {
     Json j{{"service", r.service},
            {"datacenter", r.datacenter},
            {"name", r.name},
-           {"addresses", texts_of(r.addresses)}};
+           {"addresses", addresses(r.addresses)}};
     if (r.deleted) j["deleted"] = true;
     return dump(j);
 }

@@ -1,7 +1,6 @@
 #include "daemon/json/serialize.hpp"
 
 #include "daemon/json/explained.hpp"
-#include "daemon/json/explanation.hpp"
 #include "daemon/json/parts.hpp"
 #include "policies/preview/incidents.hpp"
 
@@ -17,12 +16,6 @@ namespace {
 
 Json lag_ms(const std::optional<Duration>& lag) {
     return lag ? Json(std::chrono::duration<double, std::milli>(*lag).count()) : Json(nullptr);
-}
-
-Json addresses(const std::vector<IpAddress>& all) {
-    Json list = Json::array();
-    for (const auto& a : all) list.push_back(a.to_string());
-    return list;
 }
 
 Json json(const Alarm& a, Now now) {
@@ -75,12 +68,56 @@ Json json(const EndpointReport& e, Now now) {
 }
 
 /// A switch with times for people.
-Json shown(const std::optional<Switch>& s) {
-    if (!s) return nullptr;
-    Json j = switch_record(*s);
-    j["started"] = to_string(s->started);
-    j["step_since"] = to_string(s->step_since);
+Json shown(const std::optional<Switch>& running) {
+    if (!running) return nullptr;
+    const Switch& s = *running;
+    return {{"id", s.id},
+            {"cause", to_string(s.cause)},
+            {"step", to_string(s.step)},
+            {"from", s.from},
+            {"to", s.to},
+            {"reason", s.reason},
+            {"operator", s.operator_name},
+            {"started", to_string(s.started)},
+            {"step_since", to_string(s.step_since)},
+            {"resume", to_string(s.resume)},
+            {"fence_begun", s.fence_begun},
+            {"approved", s.approved},
+            {"while_frozen", s.while_frozen},
+            {"blind", s.blind},
+            {"unseen", s.unseen},
+            {"by_window", s.by_window},
+            {"by_primary", s.by_primary},
+            {"data_judged", s.data_judged},
+            {"insisted", s.insisted},
+            {"stepped", maybe_ms(s.stepped)},
+            {"fenced", maybe_ms(s.fenced)},
+            {"shown_lag_ms", s.shown_lag ? Json(whole_ms(*s.shown_lag)) : Json(nullptr)},
+            {"announced", std::chrono::floor<std::chrono::milliseconds>(s.announced).count()},
+            {"failure", s.failure},
+            {"no_loss", s.no_loss},
+            {"fence_warning", fence_text(s)}};
+}
+
+Json claim(const std::optional<ClaimRecord>& c) {
+    if (!c) return nullptr;
+    Json j{{"datacenter", c->datacenter}, {"system", c->system}, {"epoch", maybe(c->epoch)}};
+    if (!c->counted_by.empty()) j["counted_by"] = c->counted_by;
     return j;
+}
+
+Json json(const Override& o) {
+    return {{"id", o.id},
+            {"kind", to_string(o.kind)},
+            {"service", o.scope.service},
+            {"datacenter", o.scope.datacenter},
+            {"tag", o.scope.tag},
+            {"reason", o.reason},
+            {"operator", o.operator_name},
+            {"since", to_string(o.since)},
+            {"expires", to_string(o.expires)},
+            {"with_hooks", o.with_hooks},
+            {"this_node", o.this_node}};
 }
 
 Json fault(const std::optional<FaultRecord>& f) {
@@ -228,6 +265,39 @@ Json json(const std::optional<ClusterReport>& c, Now now) {
             {"hooks", std::move(hooks)}};
 }
 
+Json json(const Explanation& e) {
+    Json lines = Json::array(), answer = Json::array();
+    for (const auto& l : e.lines)
+        lines.push_back(
+            {{"stage", l.stage}, {"subject", l.subject}, {"verdict", l.verdict}, {"reason", l.reason}});
+    for (const auto& o : e.answer)
+        answer.push_back({{"datacenter", o.datacenter},
+                          {"addresses", addresses(o.addresses)},
+                          {"cname", o.cname ? o.cname->to_string() : ""},
+                          {"probability", o.probability}});
+    return {{"name", e.name},
+            {"client", e.client},
+            {"ttl", e.ttl},
+            {"lines", std::move(lines)},
+            {"answer", std::move(answer)}};
+}
+
+Json json(const Transition& t, Now now) {
+    Json j = {{"change", to_string(t.change)},
+              {"severity", to_string(t.severity)},
+              {"service", t.service},
+              {"datacenter", t.datacenter},
+              {"subject", t.subject},
+              {"from", t.from},
+              {"to", t.to},
+              {"reason", t.reason},
+              {"evidence", t.evidence}};
+    j["fault"] = t.fault ? Json(to_string(now.wall_at(*t.fault))) : Json(nullptr);
+    j["decided"] = to_string(now.wall_at(t.decided));
+    j["drill"] = t.drill;
+    return j;
+}
+
 struct CommandWords {
     Json operator()(const SetOverride& c) const {
         return {{"command", to_string(c.kind)},
@@ -259,10 +329,6 @@ struct CommandWords {
     }
 };
 
-}
-
-namespace {
-
 /// A list is written element by element: of 2,000 services the whole would take ten times its text as Json.
 template<class T, class... More>
 void write_list(std::string& text, std::string_view key, const std::vector<T>& all, const More&... more) {
@@ -289,9 +355,8 @@ std::string to_json(const Report& r) {
     write_list(text, "services", r.services, r.at);
     write_list(text, "members", r.members, r.at, r.cluster);
     if (r.cluster) text.append(",\"cluster\":").append(dump(json(r.cluster, r.at)));
-    Json overrides = Json::array();
-    for (const auto& o : r.overrides) overrides.push_back(shown(o));
-    return text.append(",\"overrides\":").append(dump(overrides)).append("}");
+    write_list(text, "overrides", r.overrides);
+    return text.append("}");
 }
 
 std::string to_json(const std::vector<Incident>& incidents, std::size_t most, Now now) {
@@ -300,8 +365,10 @@ std::string to_json(const std::vector<Incident>& incidents, std::size_t most, No
     return dump(all);
 }
 
+std::string to_json(const Explanation& e) { return dump(json(e)); }
+
 std::string to_json(const Explained& e) {
-    Json j = parse_json(to_json(e.decision));
+    Json j = json(e.decision);
     j["type"] = e.type;
     j["wire"] = {{"rcode", e.wire.rcode},
                  {"authoritative", e.wire.authoritative},
@@ -315,24 +382,6 @@ std::string to_json(const CommandResult& r, const std::optional<std::string>& no
     Json j = {{"accepted", r.accepted}, {"message", r.message}, {"details", r.details}};
     if (not_stored) j["not_stored"] = *not_stored;
     return dump(j);
-}
-
-namespace {
-Json json(const Transition& t, Now now) {
-    Json j = {{"change", to_string(t.change)},
-              {"severity", to_string(t.severity)},
-              {"service", t.service},
-              {"datacenter", t.datacenter},
-              {"subject", t.subject},
-              {"from", t.from},
-              {"to", t.to},
-              {"reason", t.reason},
-              {"evidence", t.evidence}};
-    j["fault"] = t.fault ? Json(to_string(now.wall_at(*t.fault))) : Json(nullptr);
-    j["decided"] = to_string(now.wall_at(t.decided));
-    j["drill"] = t.drill;
-    return j;
-}
 }
 
 std::string to_json(const Transition& t, Now now) { return dump(json(t, now)); }

@@ -29,6 +29,7 @@ std::optional<policies::LearnedRecord> learned_record(std::string_view json);
 
 std::string to_json(const std::vector<policies::LearnedRecord>& known); ///< for people and programs
 std::string to_json(const policies::Report& r);
+std::string to_json(const policies::Explanation& e); ///< of the daemon's answer, or of a configuration alone
 std::string to_json(const std::vector<policies::Incident>& incidents, std::size_t most, Now now); ///< a list
 /// `not_stored`: why what was decided is not on disk.
 std::string to_json(const policies::CommandResult& r, const std::optional<std::string>& not_stored = {});
