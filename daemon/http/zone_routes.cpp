@@ -1,6 +1,6 @@
 // /v1/zone: what is served, zone by zone and name by name. The control thread only hands the snapshot over.
 #include "daemon/http/control_api.hpp"
-#include "daemon/json/dns_text.hpp"
+#include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
 #include "dns/random.hpp"
 #include "dns/zone_listing.hpp"
