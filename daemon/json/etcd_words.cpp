@@ -1,30 +1,22 @@
 #include "daemon/json/etcd_words.hpp"
 
 #include "config/encoding.hpp"
-#include "config/json/parse.hpp"
+#include "daemon/json/parts.hpp"
 
-#include <array>
 #include <charconv>
 
 namespace fairway::daemon::etcd {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using parts::at, parts::Json, parts::text;
 
 std::uint64_t number(const Json& j, const char* field) {
-    const auto found = j.find(field);
-    if (found == j.end()) return 0;
-    if (found->is_number()) return found->get<std::uint64_t>();
-    const std::string text = found->is_string() ? found->get<std::string>() : "";
+    if (const Json& found = at(j, field); found.is_number()) return found.get<std::uint64_t>();
+    const std::string digits = text(j, field);
     std::uint64_t n = 0;
-    std::from_chars(text.data(), text.data() + text.size(), n);
+    std::from_chars(digits.data(), digits.data() + digits.size(), n);
     return n;
-}
-
-std::string text(const Json& j, const char* field) {
-    const auto found = j.find(field);
-    return found != j.end() && found->is_string() ? found->get<std::string>() : "";
 }
 
 /// The first key behind all that begin with `prefix`, which is printable.
@@ -66,36 +58,29 @@ bool watch_goes_on(std::string_view json) {
 }
 
 std::string login(std::string_view user, std::string_view password) {
-    return Json{{"name", user}, {"password", password}}.dump(-1, ' ', false, Json::error_handler_t::replace);
+    return parts::dump({{"name", user}, {"password", password}});
 }
 
 Reply reply(std::string_view json) {
     const Json j = parse_json(json);
-    Reply r;
-    if (!j.is_object()) return r;
-    const auto header = j.find("header");
-    if (header == j.end() || !header->is_object()) return r;
-    r.understood = true;
-    r.revision = number(*header, "revision");
-    r.cluster = text(*header, "cluster_id");
-    const auto succeeded = j.find("succeeded");
-    r.succeeded = succeeded != j.end() && succeeded->is_boolean() && succeeded->get<bool>();
-    const auto all = j.find("kvs");
-    if (all != j.end() && all->is_array())
-        for (const Json& one : *all)
+    const Json& header = at(j, "header");
+    if (!header.is_object()) return {};
+    Reply r{.understood = true,
+            .succeeded = at(j, "succeeded") == true,
+            .revision = number(header, "revision"),
+            .cluster = text(header, "cluster_id"),
+            .all = {}};
+    if (const Json& all = at(j, "kvs"); all.is_array())
+        for (const Json& one : all)
             r.all.push_back({base64_decode(text(one, "key")).value_or(""),
                              base64_decode(text(one, "value")).value_or(""), number(one, "mod_revision")});
     return r;
 }
 
-std::string token(std::string_view json) {
-    const Json j = parse_json(json);
-    return j.is_object() ? text(j, "token") : "";
-}
+std::string token(std::string_view json) { return text(parse_json(json), "token"); }
 
 std::string problem(std::string_view json) {
     const Json j = parse_json(json);
-    if (!j.is_object()) return "";
     const std::string error = text(j, "error");
     return error.empty() ? text(j, "message") : error;
 }

@@ -2,6 +2,7 @@
 
 #include "config/json/parse.hpp"
 #include "config/load/idna.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
 #include <map>
@@ -16,12 +17,6 @@ using Json = nlohmann::ordered_json;
 /// Of the texts that are kept; docs/upgrading.md lists what each number means.
 constexpr int format = 1;
 
-std::string small(std::string text) {
-    std::ranges::transform(text, text.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
-    return text;
-}
-
 /// Throws std::runtime_error.
 Json parse(std::string_view text) {
     Json j = parse_json(text);
@@ -35,7 +30,7 @@ const Json& at(const Json& j, std::string_view field) {
     if (!j.is_object()) return nothing;
     if (const auto exact = j.find(std::string(field)); exact != j.end()) return *exact;
     for (const auto& [key, value] : j.items())
-        if (small(key) == small(std::string(field))) return value;
+        if (lower_case(key) == lower_case(field)) return value;
     return nothing;
 }
 
@@ -88,7 +83,7 @@ Record record(const Json& j) {
         r.is.targets.push_back(text(target));
         if (std::string& t = r.is.targets.back(); t.ends_with('.')) t.pop_back();
     }
-    std::string name = small(said);
+    std::string name = lower_case(said);
     if (name.ends_with('.')) name.pop_back();
     r.key = name + "\n" + type + "\n" + text(at(j, "setIdentifier"));
     r.json = j.dump(-1, ' ', false, Json::error_handler_t::replace);

@@ -1,7 +1,8 @@
 #include "daemon/json/kubernetes_words.hpp"
 
-#include "config/json/parse.hpp"
 #include "config/load/joined_services.hpp"
+#include "config/text.hpp"
+#include "daemon/json/parts.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,6 +12,7 @@ namespace fairway::daemon::kubernetes {
 namespace {
 
 using Json = nlohmann::json;
+using parts::at, parts::text;
 using policies::ClusterObject;
 
 /// Nine tenths of what is sent say how an object is wanted, and who wrote which field.
@@ -22,17 +24,6 @@ Json parse(std::string_view json) {
     });
 }
 
-const Json& at(const Json& j, const char* field) {
-    static const Json nothing;
-    const auto found = j.is_object() ? j.find(field) : j.end();
-    return j.is_object() && found != j.end() ? *found : nothing;
-}
-
-std::string text(const Json& j, const char* field) {
-    const Json& found = at(j, field);
-    return found.is_string() ? found.get<std::string>() : "";
-}
-
 void add(ClusterObject& o, const std::string& said) {
     if (said.empty()) return;
     if (const auto address = IpAddress::parse(said)) o.addresses.push_back(*address);
@@ -42,8 +33,7 @@ void add(ClusterObject& o, const std::string& said) {
 /// What a team says of its object. A name that is none is kept, so that the loader can say what is wrong.
 void read_wish(ClusterObject& o, const Json& annotations) {
     constexpr std::size_t longest = 1024; // more than any name, in any script
-    std::string name = text(annotations, "fairway.io/service").substr(0, longest);
-    name.erase(name.find_last_not_of(" \t\r\n") + 1).erase(0, name.find_first_not_of(" \t\r\n"));
+    const std::string name(trimmed(text(annotations, "fairway.io/service").substr(0, longest)));
     if (name.empty()) return;
     o.service = load::service_name(name);
     o.weight =
@@ -106,9 +96,6 @@ std::optional<Event> event(std::string_view json, KubernetesObject::Kind kind, c
     return e;
 }
 
-std::string problem(std::string_view json) {
-    const Json j = parse_json<Json>(json);
-    return text(j, "message");
-}
+std::string problem(std::string_view json) { return text(parse_json<Json>(json), "message"); }
 
 } // namespace fairway::daemon::kubernetes
