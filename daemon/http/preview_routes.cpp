@@ -2,15 +2,19 @@
 // of the response. Responses are built one at a time, so no copy is kept: a large installation has no room
 // for it.
 #include "daemon/http/control_api.hpp"
-#include "daemon/json/prospect_words.hpp"
+#include "daemon/json/parts.hpp"
 #include "daemon/json/what_if_words.hpp"
 #include "daemon/report/strangers.hpp"
+#include "policies/preview/answer_changes.hpp"
 
 #include <filesystem>
 
 namespace fairway::daemon {
 
 namespace {
+
+using parts::Json;
+using parts::maybe;
 
 /// A comparison brings the texts of a whole configuration.
 constexpr std::size_t most_compared = std::size_t{64} << 20;
@@ -36,6 +40,64 @@ HttpResponse answer_what_if(const HttpRequest& request, ControlThread& control,
     if (request.anybody)
         for (auto& service : answer.services) service.why = for_strangers(service.why);
     return {200, to_json(answer)};
+}
+
+const char* word(KeyChange::Kind kind) {
+    switch (kind) {
+    case KeyChange::Kind::added: return "added";
+    case KeyChange::Kind::removed: return "removed";
+    case KeyChange::Kind::changed: return "changed";
+    }
+    return "";
+}
+
+Json or_null(const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); }
+
+Json lines(const policies::AnswerChanges& c) {
+    Json all = Json::array();
+    for (const auto& l : c.lines)
+        all.push_back({{"service", l.service},
+                       {"clients", or_null(l.clients)},
+                       {"before", or_null(l.before)},
+                       {"after", or_null(l.after)},
+                       {"preferred_before", or_null(l.preferred_before)},
+                       {"preferred_after", or_null(l.preferred_after)},
+                       {"ttl_before", l.ttl_before},
+                       {"ttl_after", l.ttl_after},
+                       {"why", l.why}});
+    return all;
+}
+
+/// What a reload would change, of a configuration that loads.
+std::string prospect_json(const Prospect& p, const policies::AnswerChanges& c) {
+    Json keys = Json::array(), names = Json::array();
+    for (const KeyChange& k : p.keys)
+        keys.push_back({{"change", word(k.kind)},
+                        {"key", k.key},
+                        {"before", maybe(k.before)},
+                        {"after", maybe(k.after)}});
+    for (const NameChange& n : p.names) names.push_back({{"change", word(n.kind)}, {"name", n.name}});
+    return parts::dump({{"loads", true},
+                        {"problems", p.problems},
+                        {"restart", or_null(p.restart)},
+                        {"loses", or_null(p.loses)},
+                        {"keys", keys},
+                        {"services", lines(c)},
+                        {"services_same", c.same},
+                        {"names", names},
+                        {"assumed", c.assumed}});
+}
+
+/// Of one that does not. A problem of another file than `file` is counted and not shown: what the daemon may
+/// read, whoever asks need not be allowed to.
+std::string refused_json(const Prospect& p, const std::string& file) {
+    Json problems = Json::array();
+    std::size_t elsewhere = 0;
+    for (const std::string& problem : p.problems)
+        if (problem.starts_with(file + ":")) problems.push_back(problem);
+        else ++elsewhere;
+    if (elsewhere > 0) problems.push_back("problems in other files: " + std::to_string(elsewhere));
+    return parts::dump({{"loads", false}, {"problems", problems}});
 }
 
 /// {"file": ..., "texts": {FILE: TEXT}}: what reloading it would change.
@@ -64,7 +126,7 @@ HttpResponse compare_with(const std::string& running, const JsonValue& body, con
     if (!p.model) return {200, refused_json(p, name)};
     const auto copy = copy_engine(control, controller);
     if (!copy) return busy();
-    return {200, to_json(p, policies::answer_changes(copy->first, p.model, copy->second))};
+    return {200, prospect_json(p, policies::answer_changes(copy->first, p.model, copy->second))};
 }
 
 }
