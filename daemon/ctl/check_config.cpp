@@ -248,10 +248,7 @@ void show_other_nodes(Context& c) {
 
 int run_check_config(Context& c) {
     if (c.flag("keys")) return list_keys(c);
-    if (c.text("file").empty()) {
-        c.terminal.error("check-config needs a file, or --keys");
-        return bad_input;
-    }
+    if (c.text("file").empty()) return complain(c, "check-config needs a file, or --keys");
     Diagnostics problems;
     load::Texts texts;
     const std::string file = name_of(c.text("file"), texts);

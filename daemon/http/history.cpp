@@ -1,6 +1,7 @@
 #include "daemon/http/history.hpp"
 
 #include "config/load/node.hpp"
+#include "config/text.hpp"
 #include "config/title.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/serialize.hpp"
@@ -8,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <ctime>
 
 namespace fairway::daemon {
@@ -42,9 +42,7 @@ class Parameters {
     std::int64_t number(const char* key, std::int64_t least, std::int64_t most, std::int64_t otherwise) {
         const std::string value = text(key);
         if (value.empty()) return otherwise;
-        std::int64_t n = 0;
-        const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), n);
-        if (error == std::errc{} && end == value.data() + value.size() && n >= least && n <= most) return n;
+        if (const auto n = exact_integer<std::int64_t>(value); n && *n >= least && *n <= most) return *n;
         wrong(std::string(key) + " must be a number from " + std::to_string(least) + " to " +
               std::to_string(most));
         return otherwise;
@@ -128,20 +126,15 @@ std::optional<WallTime> parse_moment(std::string_view text, WallTime now) {
     std::string stamp(text);
     if (stamp.ends_with('Z')) stamp.pop_back();
     if (stamp.size() > 10 && stamp[10] == ' ') stamp[10] = 'T';
-    std::tm t{};
-    t.tm_mday = 1;
     for (const char* format : {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
-        t = {};
+        std::tm t{};
         const char* end = strptime(stamp.c_str(), format, &t);
         if (!end) continue;
-        int ms = 0;
-        const std::string rest(end); // ".042"
-        if (!rest.empty()) {
-            const bool fraction = rest.size() == 4 && rest[0] == '.';
-            const auto [last, error] = std::from_chars(rest.data() + fraction, rest.data() + rest.size(), ms);
-            if (!fraction || error != std::errc{} || last != rest.data() + rest.size()) continue;
-        }
-        return WallTime(std::chrono::seconds(timegm(&t)) + std::chrono::milliseconds(ms));
+        const std::string_view rest(end); // ".042"
+        const bool fraction = rest.size() == 4 && rest[0] == '.';
+        const auto ms = fraction ? exact_integer<int>(rest.substr(1)) : std::nullopt;
+        if (!rest.empty() && !ms) continue;
+        return WallTime(std::chrono::seconds(timegm(&t)) + std::chrono::milliseconds(ms.value_or(0)));
     }
     return std::nullopt;
 }

@@ -1,6 +1,7 @@
 #include "daemon/http/hosts.hpp"
 
 #include "config/address.hpp"
+#include "config/text.hpp"
 
 #include <unistd.h>
 
@@ -15,8 +16,7 @@ namespace {
 constexpr std::string_view any = "*";
 
 std::string lower(std::string_view text) {
-    std::string out(text);
-    std::ranges::transform(out, out.begin(), [](unsigned char c) { return std::tolower(c); });
+    std::string out = lower_case(text);
     if (out.ends_with('.')) out.pop_back();
     return out;
 }

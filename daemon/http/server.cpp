@@ -1,6 +1,7 @@
 #include "daemon/http/server.hpp"
 
 #include "config/encoding.hpp"
+#include "config/text.hpp"
 
 #include <arpa/inet.h>
 #include <microhttpd.h>
@@ -9,7 +10,6 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <cctype>
 #include <condition_variable>
 #include <mutex>
 #include <new>
@@ -71,9 +71,7 @@ MHD_Result add_query(void* to, MHD_ValueKind, const char* key, const char* value
 }
 
 MHD_Result add_header(void* to, MHD_ValueKind, const char* key, const char* value) {
-    std::string name(key);
-    std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-    static_cast<Arriving*>(to)->request.headers[name] = value ? value : "";
+    static_cast<Arriving*>(to)->request.headers[lower_case(key)] = value ? value : "";
     return MHD_YES;
 }
 
@@ -267,11 +265,8 @@ struct HttpServer::State {
         }
         if (!r.shared) r.shared = std::make_shared<const std::string>(std::move(r.body));
         if (guest && !guests.take(guest, r.shared))
-            r = {503,
-                 "",
-                 "application/json",
-                 {},
-                 std::make_shared<const std::string>(
+            r = {.status = 503,
+                 .shared = std::make_shared<const std::string>(
                      R"({"error":"too many large answers are on their way; try again"})")};
         return send(connection, r);
     }

@@ -1,4 +1,5 @@
 // /v1/zone: what is served, zone by zone and name by name. The control thread only hands the snapshot over.
+#include "config/text.hpp"
 #include "daemon/http/control_api.hpp"
 #include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
@@ -6,7 +7,6 @@
 #include "dns/zone_listing.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <mutex>
 #include <random>
 
@@ -28,16 +28,6 @@ const char* word(dns::ListedName::Kind kind) {
     case empty: return "empty";
     }
     return "";
-}
-
-/// nullopt: no number a page can have.
-std::optional<std::size_t> page_size(const std::string& text) {
-    if (text.empty()) return usual;
-    std::size_t limit = 0;
-    const auto [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), limit);
-    if (wrong != std::errc{} || end != text.data() + text.size() || limit < 1 || limit > most)
-        return std::nullopt;
-    return limit;
 }
 
 Json records_of(const dns::ListedName& listed) {
@@ -79,8 +69,10 @@ HttpResponse list_zone(const HttpRequest& request, ControlThread& control, const
     const auto client = IpAddress::parse(request.argument("client"));
     if (!client && !request.argument("client").empty())
         return error(400, "client must be an address, such as 192.0.2.1");
-    const auto limit = page_size(request.argument("limit"));
-    if (!limit) return error(400, "limit must be a number from 1 to " + std::to_string(most));
+    const std::string asked = request.argument("limit");
+    const std::size_t limit = asked.empty() ? usual : exact_integer<std::size_t>(asked).value_or(0);
+    if (limit < 1 || limit > most)
+        return error(400, "limit must be a number from 1 to " + std::to_string(most));
     const std::string name = request.argument("name"), behind = request.argument("after");
     const auto top = Name::parse(name.empty() ? "." : name),
                after = Name::parse(behind.empty() ? "." : behind);
@@ -94,8 +86,8 @@ HttpResponse list_zone(const HttpRequest& request, ControlThread& control, const
         return error(404, top->to_string() + " is in none of our zones");
 
     dns::Random random{std::random_device{}()};
-    const auto listing = dns::list_names(**served, *order, *top, behind.empty() ? std::nullopt : after,
-                                         *limit, client.value_or(IpAddress{}), random);
+    const auto listing = dns::list_names(**served, *order, *top, behind.empty() ? std::nullopt : after, limit,
+                                         client.value_or(IpAddress{}), random);
     Json names = Json::array();
     for (const auto& listed : listing.names)
         names.push_back({{"name", listed.name.to_string()},
@@ -103,7 +95,7 @@ HttpResponse list_zone(const HttpRequest& request, ControlThread& control, const
                          {"records", records_of(listed)}});
     Json page = {{"name", top->to_string()}, {"names", names}, {"next", nullptr}};
     if (listing.more) page["next"] = listing.names.back().name.to_string();
-    return {200, page.dump(-1, ' ', false, Json::error_handler_t::replace)};
+    return {200, parts::dump(page)};
 }
 
 } // namespace
