@@ -13,26 +13,6 @@ namespace fairway::daemon::page {
 
 namespace {
 
-/// Octets of the UTF-8 sequence at the text's begin; 0: it is none (RFC 3629).
-std::size_t sequence(std::string_view text) {
-    const auto octet = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-    const unsigned first = octet(0);
-    const std::size_t size = first < 0x80   ? 1
-                             : first < 0xc2 ? 0
-                             : first < 0xe0 ? 2
-                             : first < 0xf0 ? 3
-                             : first < 0xf5 ? 4
-                                            : 0;
-    if (size == 0 || size > text.size()) return 0;
-    for (std::size_t i = 1; i < size; ++i)
-        if ((octet(i) & 0xc0) != 0x80) return 0;
-    const bool overlong = (first == 0xe0 && octet(1) < 0xa0) || (first == 0xf0 && octet(1) < 0x90);
-    const bool surrogate = first == 0xed && octet(1) >= 0xa0;
-    const bool beyond = first == 0xf4 && octet(1) >= 0x90;
-    const bool control = first == 0xc2 && octet(1) < 0xa0;
-    return overlong || surrogate || beyond || control ? 0 : size;
-}
-
 std::string_view entity(char c) {
     switch (c) {
     case '&': return "&amp;";
@@ -78,14 +58,14 @@ std::string nav(const Frame& f) {
 std::string escape(std::string_view text) {
     std::string out;
     while (!text.empty()) {
-        const std::size_t size = sequence(text);
-        const auto first = static_cast<unsigned char>(text[0]);
-        const auto name = entity(text[0]);
-        if (!name.empty()) out += name;
-        else if (size == 0 || first == 0x7f || (first < ' ' && first != '\n' && first != '\t'))
-            out += "\xef\xbf\xbd";
-        else out += presentable(text.substr(0, size), "\n\t");
-        text.remove_prefix(std::max<std::size_t>(size, 1));
+        const std::string_view rest = text;
+        const char32_t c = take_character(text);
+        const std::string_view octets = rest.substr(0, rest.size() - text.size());
+        const bool control = (c < ' ' && c != '\n' && c != '\t') || (c >= 0x7f && c < 0xa0);
+        if (const auto name = entity(octets[0]); !name.empty()) out += name;
+        else if (!control) out += presentable(octets, "\n\t");
+        else
+            for (std::size_t i = 0; i < octets.size(); ++i) append_character(out, no_character);
     }
     return out;
 }
@@ -123,11 +103,18 @@ std::string until(WallTime then, WallTime now) {
                           (then > now ? " (in " + roughly(then - now) + ")" : " (over)"));
 }
 
+std::string percents(double part) { return std::to_string(std::lround(100 * part)) + "&nbsp;%"; }
+
 std::string share(double part) {
-    const auto percent = std::to_string(std::lround(100 * part));
     return "<span class=\"share\"><svg viewBox=\"0 0 100 6\" preserveAspectRatio=\"none\" "
            "aria-hidden=\"true\"><rect width=\"" +
-           percent + "\" height=\"6\"/></svg>" + percent + "&nbsp;%</span>";
+           std::to_string(std::lround(100 * part)) + "\" height=\"6\"/></svg>" + percents(part) + "</span>";
+}
+
+std::string note_of_more(std::size_t all, std::size_t shown, const std::string& command) {
+    if (all <= shown) return "";
+    return "<p class=\"note\">and " + std::to_string(all - shown) + " more, which <code>" + command +
+           "</code> shows</p>";
 }
 
 std::string Table::to_string(std::string_view if_empty) const {

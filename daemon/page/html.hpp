@@ -31,6 +31,10 @@ std::string until(WallTime then, WallTime now); ///< "until 16:11 UTC (in 19 min
 
 /// A share of answers, 0 to 1, as a bar and a number.
 std::string share(double part);
+std::string percents(double part); ///< the number alone
+
+/// Names the command that lists the rows which a table omits; empty if it omits none.
+std::string note_of_more(std::size_t all, std::size_t shown, const std::string& command);
 
 /// A table, or what to say where it has no rows. Cells are HTML; the first of each row is its head.
 struct Table {

@@ -154,10 +154,7 @@ std::string overrides(const Facts& f) {
                           "<span class=\"why\">" + escape(o.reason) + "</span>", command(ending(o))});
     if (all.empty()) return "<div id=\"overrides\" data-live></div>";
     return section("overrides", "What people have ordered",
-                   t.to_string("") + (all.size() > most
-                                          ? "<p class=\"note\">and " + std::to_string(all.size() - most) +
-                                                " more, which <code>fairwayctl status --wide</code> shows</p>"
-                                          : ""));
+                   t.to_string("") + note_of_more(all.size(), most, "fairwayctl status --wide"));
 }
 
 std::string moments(const Facts& f, std::string_view title, std::size_t most, bool each) {

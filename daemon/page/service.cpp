@@ -7,7 +7,6 @@
 #include "policies/preview/incidents.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <functional>
 #include <span>
 
@@ -140,19 +139,14 @@ template<class Is> std::string checks(const Facts& f, const std::string& of, Is 
         if (is(m)) found.push_back(&m);
     std::ranges::stable_sort(found, {}, [](const MemberReport* m) { return mood_of(*m) == Mood::good; });
     for (std::size_t i = 0; i < std::min(most, found.size()); ++i) t.rows.push_back(check_row(f, *found[i]));
-    const std::string more = found.size() <= most
-                                 ? ""
-                                 : "<p class=\"note\">and " + std::to_string(found.size() - most) +
-                                       " more, which <code>fairwayctl status --members</code> shows</p>";
+    const std::string more = note_of_more(found.size(), most, "fairwayctl status --members");
     return section("checks", "Checks", t.to_string("Nothing is checked.") + more);
 }
-
-std::string percent(double p) { return std::to_string(std::lround(100 * p)) + "&nbsp;%"; }
 
 std::string explanation(const Explanation& e) {
     std::string answers;
     for (const auto& o : e.answer)
-        answers += "<li>" + percent(o.probability) + " " + link("datacenter", o.datacenter) + ": " +
+        answers += "<li>" + percents(o.probability) + " " + link("datacenter", o.datacenter) + ": " +
                    (o.cname ? "CNAME " + escape(o.cname->to_string()) : addresses(o.addresses)) + "</li>";
     Table t{"Why " + e.client + " gets this answer", {"Stage", "Datacenter", "Verdict", "Why"}, {}};
     for (const auto& l : e.lines)

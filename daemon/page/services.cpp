@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <set>
 
 namespace fairway::daemon::page {
@@ -104,7 +103,7 @@ std::string answered_by(const ServiceReport& s) {
     for (const EndpointReport& e : s.endpoints)
         if (e.in_plan && ++sites <= enough)
             all += (sites == 1 ? "" : ", ") + escape(e.datacenter) +
-                   (e.share < 1 ? " " + std::to_string(std::lround(100 * e.share)) + "&nbsp;%" : "");
+                   (e.share < 1 ? " " + percents(e.share) : "");
     if (sites > enough) all += " and " + std::to_string(sites - enough) + " more";
     return all.empty() ? "nobody" : all;
 }

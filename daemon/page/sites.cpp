@@ -12,8 +12,6 @@ using namespace policies;
 
 namespace {
 
-std::string percents(double part) { return std::to_string(std::lround(100 * part)) + "&nbsp;%"; }
-
 /// What of a dead site is known is old: nothing is said of its load.
 std::string load(const Facts& f, const DatacenterReport& d) {
     const auto& all = f.report.incidents;
