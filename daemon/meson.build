@@ -4,7 +4,7 @@ version_cpp = vcs_tag(command: files('../packaging/version'), input: 'base/versi
 version_dep = declare_dependency(link_with: static_library('version', version_cpp, include_directories: root))
 
 # What fairwayctl shares with the daemon.
-remote_files_lib = static_library('remote_files', 'files/remote_files.cpp', 'files/check_certificates.cpp', 'files/tokens.cpp', '../probes/glue/key_pair.cpp',
+remote_files_lib = static_library('remote_files', 'files/remote_files.cpp', 'files/tokens.cpp', '../probes/glue/key_pair.cpp',
   'cluster/node_certificate.cpp',
   dependencies: [config_dep, config_load_dep, dependency('openssl', include_type: 'system')])
 remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies: [config_dep, config_load_dep])

@@ -1,6 +1,7 @@
 #include "daemon/files/served.hpp"
 
 #include "config/system/descriptor.hpp"
+#include "config/system/text_file.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -9,7 +10,6 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 #include <stdexcept>
 
@@ -23,11 +23,8 @@ namespace {
 constexpr std::uint64_t most_held = 16 << 20;
 
 std::optional<std::string> text_of(const std::string& path) {
-    std::ifstream in(path, std::ios::binary);
-    if (!in) return std::nullopt;
-    std::ostringstream text;
-    text << in.rdbuf();
-    return std::move(text).str();
+    std::string why;
+    return read_octets(path, Kinds::regular, why);
 }
 
 [[noreturn]] void cannot_write(const fs::path& file) {
