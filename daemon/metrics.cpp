@@ -1,6 +1,5 @@
 #include "daemon/metrics.hpp"
 
-#include "daemon/base/process_vitals.hpp"
 #include "daemon/base/version.hpp"
 #include "daemon/json/state_words.hpp"
 #include "policies/alarms.hpp"
@@ -8,13 +7,19 @@
 #include <prometheus/counter.h>
 #include <prometheus/histogram.h>
 #include <prometheus/text_serializer.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
 #include <map>
 #include <mutex>
 #include <new>
 #include <optional>
+#include <sstream>
 #include <unordered_map>
 
 namespace fairway::daemon {
@@ -26,7 +31,7 @@ using prometheus::MetricType;
 
 namespace {
 
-double seconds(Duration d) { return std::chrono::duration<double>(d).count(); }
+double seconds(std::chrono::duration<double> d) { return d.count(); }
 
 /// The words of people as label values: "all down" is all_down.
 std::string label(std::string_view words) {
@@ -137,7 +142,53 @@ void daemon_itself(Page& page, const Report& r, Duration age) {
     Family frozen(page, gauge, "freeze_age_seconds", "How long a freeze has held the answers of a service.");
     for (const auto& a : r.alarms)
         if (a.id == policies::AlarmId::frozen)
-            frozen.add({{"service", a.service}}, std::chrono::duration<double>(r.at.mono - a.since).count());
+            frozen.add({{"service", a.service}}, seconds(r.at.mono - a.since));
+}
+
+/// What this process takes of its machine.
+struct ProcessVitals {
+    double cpu_seconds = 0;
+    double resident_bytes = 0, virtual_bytes = 0;
+    double open_descriptors = 0, most_descriptors = 0;
+    double start_time = 0; ///< seconds since 1970
+};
+
+double on_clock(clockid_t clock) {
+    timespec t{};
+    clock_gettime(clock, &t);
+    return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
+}
+
+/// Empty where /proc cannot be read.
+std::optional<ProcessVitals> process_vitals() {
+    // proc(5), /proc/pid/stat: the fields from the third on stand behind the name in brackets, which may hold
+    // anything.
+    std::ifstream file("/proc/self/stat");
+    std::string line;
+    if (!std::getline(file, line)) return std::nullopt;
+    const std::size_t name = line.rfind(')');
+    if (name == line.npos) return std::nullopt;
+    std::istringstream fields(line.substr(name + 1));
+    constexpr int first = 3, user = 14, system = 15, started = 22, size = 23, resident = 24;
+    double ticks = 0, start = 0;
+    ProcessVitals v;
+    std::string field;
+    for (int i = first; i <= resident && fields >> field; ++i) {
+        if (i == user || i == system) ticks += std::stod(field);
+        if (i == started) start = std::stod(field);
+        if (i == size) v.virtual_bytes = std::stod(field);
+        if (i == resident) v.resident_bytes = std::stod(field) * static_cast<double>(sysconf(_SC_PAGESIZE));
+    }
+    const auto a_second = static_cast<double>(sysconf(_SC_CLK_TCK));
+    v.cpu_seconds = ticks / a_second;
+    v.start_time = on_clock(CLOCK_REALTIME) - on_clock(CLOCK_BOOTTIME) + start / a_second;
+    std::error_code error;
+    for (std::filesystem::directory_iterator fd("/proc/self/fd", error), end; !error && fd != end;
+         fd.increment(error))
+        ++v.open_descriptors;
+    rlimit most{};
+    if (getrlimit(RLIMIT_NOFILE, &most) == 0) v.most_descriptors = static_cast<double>(most.rlim_cur);
+    return v;
 }
 
 /// As every exporter names them.
@@ -161,7 +212,7 @@ void overrides(Page& page, const Report& r) {
                  {"service", o.scope.service},
                  {"datacenter", o.scope.datacenter},
                  {"tag", o.scope.tag}},
-                std::chrono::duration<double>(r.at.wall - o.since).count());
+                seconds(r.at.wall - o.since));
 }
 
 void services(Page& page, const Report& r) {
@@ -189,12 +240,9 @@ void services(Page& page, const Report& r) {
     Family at_risk(page, gauge, "service_last_fault_lag_seconds",
                    "How far the others were behind the datacenter that failed last when it did.");
     for (const auto& s : r.services) {
-        using Seconds = std::chrono::duration<double>;
-        if (s.diverging_since)
-            diverging.add({{"service", s.name}}, Seconds(r.at.wall - *s.diverging_since).count());
+        if (s.diverging_since) diverging.add({{"service", s.name}}, seconds(r.at.wall - *s.diverging_since));
         if (s.fault && s.fault->lag)
-            at_risk.add({{"service", s.name}, {"datacenter", s.fault->datacenter}},
-                        Seconds(*s.fault->lag).count());
+            at_risk.add({{"service", s.name}, {"datacenter", s.fault->datacenter}}, seconds(*s.fault->lag));
         state.add({{"service", s.name}, {"state", service_state(s)}}, 1);
         ttl.add({{"service", s.name}}, s.ttl);
         survives.add({{"service", s.name}}, s.survives);
