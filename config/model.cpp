@@ -26,14 +26,15 @@ bool includes(const Policy& policy, EndpointIndex e) {
            std::ranges::any_of(geo->branches, [&](const Branch& b) { return includes(b.policy, e); });
 }
 
-bool Service::weigh_joined() {
+bool Service::weigh_joined(bool resolved) {
     for (const bool drains : {true, false}) {
         bool answers = false;
         for (EndpointIndex i = 0; i < endpoints.size(); ++i) {
             Endpoint& e = endpoints[i];
             if (const auto wish = e.requested_weight)
                 e.weight = drains && *wish == 0 ? 0 : e.policy_weight.value_or(std::max(*wish, 1U));
-            answers |= e.weight > 0 && includes(policy, i);
+            const bool pending = resolved && e.borrows() && e.addresses.empty();
+            answers |= e.weight > 0 && !pending && includes(policy, i);
         }
         if (answers) return drains;
     }

@@ -288,8 +288,8 @@ struct Service {
     unsigned revision = 0; ///< within one configuration, it changes when objects join or leave the service
 
     /// Gives joined endpoints their requested weights. Returns false, and ignores all drains, if they would
-    /// leave nothing to answer.
-    bool weigh_joined();
+    /// leave nothing to answer. `resolved`: the addresses of objects are known, so one without any does not count.
+    bool weigh_joined(bool resolved);
     bool follows_primary() const {
         auto* p = std::get_if<ActivePassive>(&policy);
         return p && p->follow_primary;

@@ -8,7 +8,6 @@
 #include "daemon/base/name_servers.hpp"
 #include "daemon/base/notify.hpp"
 #include "daemon/cluster/node_certificate.hpp"
-#include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
 
 #include <algorithm>

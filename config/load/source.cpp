@@ -1,6 +1,7 @@
 #include "config/load/source.hpp"
 
 #include "config/load/joined_services.hpp"
+#include "config/text.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -8,10 +9,6 @@
 
 namespace fairway::load {
 namespace {
-
-std::string_view owner_text(std::span<const std::uint8_t> wire) {
-    return {reinterpret_cast<const char*>(wire.data()), wire.size()};
-}
 
 /// A request that stands for any object of the cluster.
 Join any_object(const std::string& cluster) {
@@ -120,7 +117,7 @@ void Source::index_records() {
     for (const Zone& zone : b_.model.zones) {
         auto& index = by_owner_.emplace_back(zone.records.size());
         std::iota(index.begin(), index.end(), 0U);
-        std::ranges::sort(index, {}, [&](std::uint32_t i) { return owner_text(zone.records[i].owner); });
+        std::ranges::sort(index, {}, [&](std::uint32_t i) { return as_chars(zone.records[i].owner); });
     }
 }
 
@@ -129,12 +126,11 @@ std::string Source::collision(const Service& s) const {
     const auto z = b_.zone_of(s.name);
     if (!z) return s.name.to_string() + " lies in none of the zones";
     const Zone& zone = b_.model.zones[*z];
-    const auto owner = [&](std::uint32_t i) { return owner_text(zone.records[i].owner); };
+    const auto owner = [&](std::uint32_t i) { return as_chars(zone.records[i].owner); };
     const bool cname =
         std::ranges::any_of(s.endpoints, [](const Endpoint& e) { return e.cname.has_value(); });
     for (Name n = s.name;; n = n.parent()) {
-        for (const std::uint32_t i :
-             std::ranges::equal_range(by_owner_[*z], owner_text(n.wire()), {}, owner)) {
+        for (const std::uint32_t i : std::ranges::equal_range(by_owner_[*z], as_chars(n.wire()), {}, owner)) {
             const std::uint16_t type = zone.records[i].type;
             if (type == rrtype::ns && n != zone.name)
                 return s.name.to_string() + " lies under the delegation " + n.to_string();
@@ -178,7 +174,7 @@ std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& p
         e.requested_weight = j.weight;
         if (has_weights(document_, member.value)) e.policy_weight = e.weight;
     }
-    if (!s.weigh_joined())
+    if (!s.weigh_joined(false))
         for (const Join& j : party)
             if (j.weight == 0)
                 found_.warning({j.object.to_string()}, "it is not drained, because " + j.service +

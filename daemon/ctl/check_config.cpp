@@ -8,7 +8,6 @@
 #include "daemon/cluster/node_certificate.hpp"
 #include "daemon/ctl/command.hpp"
 #include "daemon/ctl/daemon_user.hpp"
-#include "daemon/files/check_certificates.hpp"
 #include "daemon/files/remote_files.hpp"
 
 #include "policies/alarms.hpp"

@@ -67,13 +67,4 @@ std::string Client::follow(const std::string& path, const std::function<bool(boo
     return why.empty() ? "unexpected answer, HTTP " + std::to_string(response.status) : why;
 }
 
-std::string Client::escape(const std::string& text) {
-    constexpr std::string_view hex = "0123456789ABCDEF";
-    std::string escaped;
-    for (const unsigned char c : text)
-        if (std::isalnum(c) || c == '-' || c == '.' || c == '_' || c == '~') escaped += static_cast<char>(c);
-        else escaped += {'%', hex[c >> 4], hex[c & 15]};
-    return escaped;
-}
-
 } // namespace fairway::ctl

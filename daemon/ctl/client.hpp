@@ -1,6 +1,7 @@
 // The daemon at the other end of its control socket, or of remote control. No request is ever repeated.
 #pragma once
 
+#include "config/encoding.hpp"
 #include "daemon/json/value.hpp"
 
 #include <chrono>
@@ -41,7 +42,6 @@ class Client {
     std::string follow(const std::string& path, const std::function<bool(bool news)>& tick);
     const std::string& place() const { return way_.url.empty() ? way_.socket : way_.url; }
     bool remote() const { return !way_.url.empty(); }
-    static std::string escape(const std::string& text); ///< for a query string
 
   private:
     Way way_;

@@ -76,9 +76,9 @@ int run_explain(Context& c) {
     if (!c.text("config").empty()) return offline(c);
     if (!c.text("down").empty()) return complain(c, "--down needs --config FILE.");
     if (const int failed = complete_service(c, "name")) return failed;
-    const Answer answer = c.client.get("/v1/explain?name=" + Client::escape(c.text("name")) +
-                                       "&type=" + Client::escape(c.text("type")) +
-                                       "&client=" + Client::escape(c.text("client")));
+    const Answer answer = c.client.get("/v1/explain?name=" + percent_encode(c.text("name")) +
+                                       "&type=" + percent_encode(c.text("type")) +
+                                       "&client=" + percent_encode(c.text("client")));
     if (!answer.ok()) return complain(c, answer);
     c.json ? c.terminal.document(answer.body.pretty()) : show_explanation(c, answer.body);
     return ok;

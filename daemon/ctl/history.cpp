@@ -24,7 +24,7 @@ struct Found {
 std::string query(const Context& c) {
     std::string q;
     for (const char* key : {"since", "until", "service", "datacenter", "kind"})
-        if (!c.text(key).empty()) q += "&" + std::string(key) + "=" + Client::escape(c.text(key));
+        if (!c.text(key).empty()) q += "&" + std::string(key) + "=" + percent_encode(c.text(key));
     return q;
 }
 

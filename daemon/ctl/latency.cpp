@@ -98,7 +98,7 @@ int run_latency(Context& c) {
     if (!c.text("add").empty()) return add(c, c.text("add"));
     const std::string client = c.text("client");
     const Answer answer =
-        c.client.get("/v1/latency" + (client.empty() ? "" : "?client=" + Client::escape(client)));
+        c.client.get("/v1/latency" + (client.empty() ? "" : "?client=" + percent_encode(client)));
     if (!answer.ok()) return complain(c, answer);
     c.json ? c.terminal.document(answer.body.pretty()) : show(c, answer.body.at("networks").items());
     return ok;

@@ -79,8 +79,8 @@ int run_what_if(Context& c) {
     const daemon::WhatIfWords words{c.text("lose"), c.text("down"), c.text("load")};
     if (!c.text("config").empty()) return offline(c, words);
     const Answer answer =
-        c.client.get("/v1/what-if?lose=" + Client::escape(words.lose) +
-                         "&down=" + Client::escape(words.down) + "&load=" + Client::escape(words.loads),
+        c.client.get("/v1/what-if?lose=" + percent_encode(words.lose) +
+                         "&down=" + percent_encode(words.down) + "&load=" + percent_encode(words.loads),
                      Client::reload);
     return answer.ok() ? tell(c, answer.body) : complain(c, answer);
 }

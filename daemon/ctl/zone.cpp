@@ -35,8 +35,8 @@ void show_name(Context& c, const JsonValue& name) {
 
 int run_zone(Context& c) {
     if (c.text("name").empty()) return zones(c);
-    const std::string query = "/v1/zone?limit=1000&name=" + Client::escape(c.text("name")) +
-                              "&client=" + Client::escape(c.text("client"));
+    const std::string query = "/v1/zone?limit=1000&name=" + percent_encode(c.text("name")) +
+                              "&client=" + percent_encode(c.text("client"));
     std::string after, all;
     do {
         const Answer answer = c.client.get(query + after);
@@ -45,7 +45,7 @@ int run_zone(Context& c) {
             if (c.json) all += (all.empty() ? "" : ",\n") + name.pretty();
             else show_name(c, name);
         const std::string next = answer.body.text("next");
-        after = next.empty() ? "" : "&after=" + Client::escape(next);
+        after = next.empty() ? "" : "&after=" + percent_encode(next);
     } while (!after.empty());
     if (c.json) c.terminal.document("{\"names\": [" + all + "]}");
     return ok;

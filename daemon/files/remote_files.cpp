@@ -1,7 +1,6 @@
 #include "daemon/files/remote_files.hpp"
 
 #include "config/system/text_file.hpp"
-#include "daemon/files/check_certificates.hpp"
 #include "daemon/files/tokens.hpp"
 #include "probes/glue/key_pair.hpp"
 

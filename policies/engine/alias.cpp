@@ -38,8 +38,10 @@ bool requests_another_weight(const Model& model, const AliasState& a) {
 }
 
 void put_weight(Model& model, const AliasState& a) {
-    model.services[a.service].endpoints[a.endpoint].requested_weight = a.weight;
-    model.services[a.service].weigh_joined();
+    auto& requested = model.services[a.service].endpoints[a.endpoint].requested_weight;
+    if (!requested) return;
+    requested = a.weight.value_or(*requested);
+    model.services[a.service].weigh_joined(true);
 }
 
 /// The configuration with what its aliases have; itself where there are none.
@@ -50,8 +52,8 @@ ModelPtr with_addresses(const ModelPtr& configured, const std::map<AliasKey, Ali
         Endpoint& e = model->services[a.service].endpoints[a.endpoint];
         e.deleted = a.alias.deleted;
         put_addresses(e, a.alias.addresses(), model->services[a.service].family);
-        if (requests_another_weight(*model, a)) put_weight(*model, a);
     }
+    for (const auto& [key, a] : aliases) put_weight(*model, a);
     return model;
 }
 

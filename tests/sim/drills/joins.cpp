@@ -48,6 +48,18 @@ TEST_CASE("a drain by annotation outlasts a join and a reload") {
     CHECK_FALSE(s.named("shop", "east", drained));
 }
 
+TEST_CASE("a drain by annotation waits while the other endpoints have no address") {
+    JoinDrill s;
+    s.teams.publish("mail", "east", "10.1.9.2", 0);
+    s.runs(1min);
+    const auto answered = s.now();
+    REQUIRE(s.answers("mail") == "east");
+    s.teams.publish("mail", "west", "10.2.9.2");
+    s.runs(1min);
+    CHECK(s.answers("mail") == "west");
+    CHECK_FALSE(s.said("mail", "SERVFAIL", answered));
+}
+
 TEST_CASE("joins, drains, deletions and learned latencies end no drill") {
     JoinDrill s;
     REQUIRE(s.loses("east", 10min).accepted);

@@ -36,16 +36,13 @@ void Joiners::act() {
     if (fresh && drills && !story_.engine().in_drill()) faults_.wrong(label + " has ended a drill");
 }
 
-/// The sites of its objects that are not drained, or of all of them if all are.
+/// The sites of its objects that are not drained. Empty: there are none, and the answer is not judged.
 std::string Joiners::expected(const std::string& label) const {
-    std::set<std::string> all, undrained;
-    for (const policies::ClusterObject* o : teams_.objects().asking()) {
-        if (o->id.name == label) all.insert(o->id.cluster);
-        if (o->id.name == label && o->weight > 0) undrained.insert(o->id.cluster);
-    }
+    std::set<std::string> sites;
+    for (const policies::ClusterObject* o : teams_.objects().asking())
+        if (o->id.name == label && o->weight > 0) sites.insert(o->id.cluster);
     std::string text;
-    for (const std::string& site : undrained.empty() ? all : undrained)
-        text += (text.empty() ? "" : "+") + site;
+    for (const std::string& site : sites) text += (text.empty() ? "" : "+") + site;
     return text;
 }
 

@@ -9,6 +9,7 @@
 //
 // A world that fails is told as the smallest story that fails in the same way, with the arguments that tell
 // it.
+#include "config/fingerprint.hpp"
 #include "tests/sim/swarm/life.hpp"
 
 #include <algorithm>
@@ -64,13 +65,6 @@ int tell(const Script& script) {
     return out.problems.empty() ? 0 : 1;
 }
 
-/// FNV-1a: the same everywhere.
-std::uint64_t fingerprint(const std::string& text) {
-    std::uint64_t hash = 14695981039346656037u;
-    for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211u;
-    return hash;
-}
-
 void tell_failure(const Script& script, const std::string& problems, const char* program) {
     std::printf("seed %llu:\n%s", static_cast<unsigned long long>(script.seed), problems.c_str());
     const Script small = shrink(script);
@@ -90,7 +84,7 @@ int main(int argc, char** argv) {
     for (auto seed = first; seed < first + seeds; ++seed) {
         const Script script{.seed = seed};
         Lived out = live(script);
-        fingerprints << seed << ' ' << std::hex << fingerprint(out.journal) << std::dec << std::endl;
+        fingerprints << seed << ' ' << std::hex << Fnv64().add(out.journal).value << std::dec << std::endl;
         const bool same = seed % 10 != 0 || live(script).journal == out.journal;
         if (!same) out.problems += "the same seed told another journal\n";
         if (out.problems.empty()) continue;
