@@ -78,7 +78,7 @@ def measured(lab: Lab, name: str, host: int, services: int, changes: int, second
     fairway = Fairwayd(lab, CONFIG, name=f"fairwayd-{name}", cluster=yaml).start()
     wait_until("all services are known", lambda: fairway.metric("fairway_kubernetes_objects", datacenter="east") == services, 60)
     process = pathlib.Path(f"/proc/{fairway.process.pid}")
-    thread = next(t for t in (process / "task").iterdir() if (t / "comm").read_text().strip() == "kubernetes")
+    thread = next(t for t in (process / "task").iterdir() if (t / "comm").read_text().strip() == "http-client")
     time.sleep(2)
     before, begun = (cpu(thread), cpu(process)), time.monotonic()
     time.sleep(seconds)

@@ -2,15 +2,13 @@
 """The beginning and the end of an alarm reach the webhook, the history and the log once."""
 
 import datetime
-import http.server
 import json
-import subprocess
-import threading
-import time
 from typing import Any
 
 from world import Fairwayd, check, equal, story, tell, wait_until
 from lab import Lab
+from lab.pki import issue
+from lab.web import Request, WebServer
 
 CONFIG = """
 dns: {listen: ["$dns"]}
@@ -31,40 +29,12 @@ services:
 CLEARED = ("alarm-cleared", "info")
 
 
-class Server(http.server.ThreadingHTTPServer):
-    """A probed web server whose clock is `behind` by so many seconds, and a webhook receiver."""
-
-    def __init__(self, address: str, port: int) -> None:
-        super().__init__((address, port), Handler)
-        self.behind = 0
-        self.transitions: list[dict[str, Any]] = []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    server: Server
-
-    def do_GET(self) -> None:
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def do_POST(self) -> None:
-        self.server.transitions += json.loads(self.rfile.read(int(self.headers["Content-Length"])))["transitions"]
-        self.do_GET()
-
-    def date_time_string(self, timestamp: float | None = None) -> str:
-        return super().date_time_string(time.time() - self.server.behind)
-
-    def log_message(self, *_: object) -> None:
-        pass
-
-
 class World:
     def __init__(self, lab: Lab) -> None:
         east, west = lab.address(1), lab.address(2)
         port = lab.free_port(east, west)
-        self.servers = [Server(address, port) for address in (east, west)]
+        self.transitions: list[dict[str, Any]] = []
+        self.servers = [WebServer(address, port, self.respond) for address in (east, west)]
         self.fairway = Fairwayd(lab, CONFIG, port=port, east=east, west=west, rules="", remote=f"127.0.0.1:{lab.free_port('127.0.0.1')}")
         tokens = self.fairway.home / "control.tokens"
         tokens.touch(mode=0o600)
@@ -73,12 +43,16 @@ class World:
         self.fairway.start()
 
     def certificate(self, days: int) -> None:
-        home = self.fairway.home
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", str(days),
-                        "-subj", "/CN=localhost", "-keyout", home / "own.key", "-out", home / "own.pem"], check=True, capture_output=True)
+        issue(self.fairway.home, "own", subject="/CN=localhost", by=None, days=days)
+
+    def respond(self, request: Request) -> None:
+        """The probed web servers are the webhook's receiver as well."""
+        if request.command == "POST":
+            self.transitions += json.loads(request.body)["transitions"]
+        request.reply()
 
     def posted(self, alarm: str) -> list[tuple[str, str]]:
-        return [(t["change"], t["severity"]) for t in self.servers[0].transitions if t["subject"] == alarm]
+        return [(t["change"], t["severity"]) for t in self.transitions if t["subject"] == alarm]
 
     def history(self, alarm: str) -> list[tuple[str, str]]:
         entries = json.loads(self.fairway.ctl("--json", "history", "--kind", "transition", "--limit", "1000"))["entries"]
@@ -107,7 +81,7 @@ def _(world: World) -> None:
     fairway = world.fairway
     raised = {"clock_wrong": ("alarm-raised", "critical"), "remote_certificate": ("alarm-raised", "warning")}
     for server in world.servers:
-        server.behind = 14 * 86400
+        server.clock_offset = -14 * 86400
     world.certificate(days=3)
     fairway.reload()
     for alarm, transition in raised.items():
@@ -117,7 +91,7 @@ def _(world: World) -> None:
         step()
         wait_until("both alarms are shown", lambda: raised.keys() <= set(fairway.alarms()), 20, every=0.2)
     for server in world.servers:
-        server.behind = 0
+        server.clock_offset = 0
     world.certificate(days=90)
     fairway.reload()
     for alarm, transition in raised.items():

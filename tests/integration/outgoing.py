@@ -4,13 +4,11 @@
 The test runs in its own namespaces, where it replaces the resolvers and the CAs of the system.
 """
 
-import http.server
 import os
 import pathlib
 import select
 import shutil
 import socket
-import ssl
 import struct
 import subprocess
 import threading
@@ -20,7 +18,8 @@ from compat_world import enter_namespace
 from world import HEAD, WWW, Fairwayd, Lab, check, equal, needs_namespaces, story, tell, wait_until
 from lab.dns import wire_name
 from lab.fairwayd import SANITIZERS, program
-from lab.pki import authority, certificate, openssl
+from lab.pki import authority, certificate, openssl, server_context
+from lab.web import Request, WebServer
 
 FIRST_RESOLVER, SECOND_RESOLVER = "127.0.0.53", "127.0.0.54"
 SERVER = "server.example.test"
@@ -69,42 +68,17 @@ class Resolver:
             self.socket.sendto(query[:2] + head + query[12:end + 4] + record, client)
 
 
-class Receiver:
+class Receiver(WebServer):
     """Records the target of each request, responds with an empty object, and closes the connection."""
 
     def __init__(self, pem: pathlib.Path | None = None, address: str = "127.0.0.1", port: int = 0) -> None:
         self.targets: list[str] = []
-        targets = self.targets
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def respond(self) -> None:
-                self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                targets.append(self.path)
-                self.send_response(403 if self.command == "CONNECT" else 200)
-                self.send_header("Content-Length", "2")
-                self.end_headers()
-                self.wfile.write(b"{}")
-
-            do_GET = do_POST = do_CONNECT = respond
-
-            def log_message(self, *_: object) -> None:
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            def server_bind(self) -> None:
-                self.socket.bind(self.server_address)  # the base class would look up its own name
-
-            def handle_error(self, *_: object) -> None:
-                pass  # a client that rejects the certificate
-
-        server = Server((address, port), Handler)
-        self.port: int = server.socket.getsockname()[1]
+        super().__init__(address, port, self.record, tls=server_context(pem.parent, pem.stem) if pem else None)
         self.url = f"{'https' if pem else 'http'}://{SERVER}:{self.port}"
-        if pem:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(pem, pem.with_suffix(".key"))
-            server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+    def record(self, request: Request) -> None:
+        self.targets.append(request.path)
+        request.reply(403 if request.command == "CONNECT" else 200, {})
 
     def wait_for(self, target: str) -> None:
         wait_until(f"{target} is requested", lambda: target in self.targets, 20)
