@@ -213,7 +213,7 @@ std::string KubernetesClusters::guard(std::vector<Join>& next) const {
             left.erase(j.service);
             leaving.push_back(j);
         }
-    const std::string why = loss(running, left, "services");
+    std::string why = loss(running, left, "services");
     if (why.empty()) return why;
     next.insert(next.end(), leaving.begin(), leaving.end());
     return why + ". If that is right: fairwayctl reload --force";
