@@ -150,6 +150,7 @@ std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& p
     add_party(document_, member.value, party);
     b_.model.services.clear();
     b_.services.clear();
+    b_.model.groups.clear(); // they have the numbers of the previous services
     bool usable = false;
     const Diagnostics read =
         apart(Diagnostics::Faults::refuse, [&] { usable = read_service(name, member, b_); });

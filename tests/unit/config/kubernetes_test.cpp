@@ -386,3 +386,13 @@ TEST_CASE("services of a group get a datacenter together, and hold up no other s
     CHECK(j.endpoints("b") == "west=1 east=2 ");
     CHECK(j.model->groups.at(0).services == std::vector<ServiceIndex>{1, 2});
 }
+
+TEST_CASE("many names join at once beside a group") {
+    Joined j({},
+             {{"services:\n  www", "groups: {both: {services: [own.gtm.example.com, www.gtm.example.com]}}\n"
+                                   "services:\n  www"}});
+    std::vector<Join> joins;
+    for (int n = 0; n < 100; ++n) joins.push_back(record("n" + std::to_string(n) + ".gtm.example.com"));
+    j.rejoin(joins);
+    CHECK(j.model->groups.at(0).services == std::vector<ServiceIndex>{100, 101});
+}
