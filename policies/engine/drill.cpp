@@ -31,13 +31,14 @@ bool answers_in(const Service& service, const Model& model, const std::string& d
                                [&](auto& e) { return model.datacenters[e.datacenter].name == datacenter; });
 }
 
-/// The transition is about a joined endpoint whose object is drained or deleted, which is no failure.
-bool withdrawn_by_its_object(const Model& model, const Transition& t) {
+/// The transition is about a joined endpoint that has never been healthy, or whose object is drained or deleted.
+bool is_no_loss(const Model& model, std::span<const ServiceState> services, const Transition& t) {
     const auto s = model.find_titled(t.service);
     const auto e = s ? model.endpoint_in(model.services[*s], t.datacenter) : std::nullopt;
     if (!e) return false;
     const Endpoint& endpoint = model.services[*s].endpoints[*e];
-    return endpoint.requested_weight && (endpoint.weight == 0 || endpoint.deleted || endpoint.addresses.empty());
+    const bool withdrawn = endpoint.weight == 0 || endpoint.deleted || endpoint.addresses.empty();
+    return endpoint.requested_weight && (withdrawn || !services[*s].endpoints[*e].was_fit);
 }
 
 /// Why the service keeps the site from being played lost; empty: it does not.
@@ -125,6 +126,7 @@ void Engine::State::adopt_drill(Now now) {
                                   .begun = now.at(o->since),
                                   .since = o->since,
                                   .until = o->expires}};
+    drill->first_new_member = static_cast<MemberId>(slot_of.size());
     for (const ServiceState& s : services)
         if (s.all_down) drill->down_before.insert(model->services[s.index].title());
 }
@@ -171,8 +173,12 @@ std::string Engine::State::guard_of_drill(const Effects& out) const {
     if (doubt.active) return "nearly everything is silent";
     for (const Transition& t : out.transitions) {
         const bool elsewhere = !t.datacenter.empty() && t.datacenter != drill->report.datacenter;
-        if (elsewhere && (t.change == Change::member_down ||
-                          (t.change == Change::endpoint_unfit && !withdrawn_by_its_object(*model, t))))
+        const auto never_passed = [&](const MemberState& m) {
+            return m.id >= drill->first_new_member && !m.health.proved &&
+                   t.subject == m.spec.check->name + " " + m.spec.target_text();
+        };
+        if (elsewhere && ((t.change == Change::member_down && std::ranges::none_of(members, never_passed)) ||
+                          (t.change == Change::endpoint_unfit && !is_no_loss(*model, services, t))))
             return t.datacenter + " really fails: " + (t.subject.empty() ? t.service : t.subject) + ". " +
                    as_sentence(t.reason);
     }

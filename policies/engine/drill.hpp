@@ -18,6 +18,7 @@ struct DrillState {
     DrillReport report;
     std::map<MemberId, MemberHealth> truth; ///< what the site's members really are
     std::set<std::string> down_before;      ///< services that had nothing fit when it began
+    MemberId first_new_member = 0;          ///< those from here on were added during the drill
     std::set<Name> spared;                  ///< services that have joined since: nobody checked that they can bear it
 };
 

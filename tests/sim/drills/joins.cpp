@@ -81,6 +81,35 @@ TEST_CASE("joins, drains, deletions and learned latencies end no drill") {
     CHECK(s.answers("www") == "east+eu+west");
 }
 
+TEST_CASE("an endpoint that joins during a drill ends it by a failure only if it has been healthy") {
+    JoinDrill s;
+    s.teams.publish("mail", "eu", "10.3.9.2");
+    s.runs(1min);
+    REQUIRE(s.loses("east", 10min).accepted);
+    for (const char* address : {"10.2.9.2", "10.2.9.3"})
+        s.world().aim({.target = *IpAddress::parse(address), .port = 8080, .datacenter = "west"}).says =
+            saying::status(503);
+    s.teams.publish("new", "west", "10.2.9.2");
+    s.teams.publish("mail", "west", "10.2.9.3");
+    s.runs(1min);
+    CHECK(s.engine().in_drill());
+    s.target_works("10.2.9.3:8080");
+    s.runs(2min);
+    s.target("10.2.9.3:8080", saying::status(503));
+    s.runs(1min);
+    CHECK_FALSE(s.engine().in_drill());
+}
+
+TEST_CASE("the last address of a deleted object is reported as critical") {
+    JoinDrill s;
+    s.teams.publish("mail", "east", "10.1.9.2");
+    s.runs(1min);
+    const auto deleted = s.now();
+    s.teams.withdraw("mail", "east");
+    s.runs(10s);
+    CHECK(s.critical("mail", deleted));
+}
+
 TEST_CASE("a drain that leaves a service only the drilled site ends the drill") {
     JoinDrill s;
     REQUIRE(s.loses("east", 10min).accepted);
