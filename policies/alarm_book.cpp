@@ -47,10 +47,11 @@ void AlarmBook::note(const Transition& t) {
         return all;
     }();
     for (auto [edge, end] = edges.equal_range(t.change); edge != end; ++edge)
-        reported_.emplace(edge->second.first, edge->second.second, t.service, t.datacenter, t.subject);
+        reported_.emplace(edge->second.first, edge->second.second, t.service, t.datacenter, t.subject,
+                          t.severity);
 }
 
-bool AlarmBook::was_reported(const Key& key, bool began) const {
+bool AlarmBook::was_reported(const Key& key, bool began, bool critical) const {
     const auto& [name, service, datacenter, subject] = key;
     const AlarmKind* kind = find_alarm_kind(name);
     if (!kind) return false;
@@ -58,10 +59,12 @@ bool AlarmBook::was_reported(const Key& key, bool began) const {
     // itself, and is reported by the transition of any service that uses the database.
     const bool any_service = kind->id == AlarmId::unreadable;
     for (const std::string& scope : {service, std::string()})
-        for (auto r = reported_.lower_bound({kind->id, began, scope, {}, {}}); r != reported_.end(); ++r) {
-            const auto& [id, edge, its_service, its_datacenter, its_subject] = *r;
+        for (auto r = reported_.lower_bound({kind->id, began, scope, {}, {}, {}}); r != reported_.end();
+             ++r) {
+            const auto& [id, edge, its_service, its_datacenter, its_subject, severity] = *r;
             if (id != kind->id || edge != began || (its_service != scope && !any_service)) break;
             const bool here = datacenter.empty() || its_datacenter.empty() || its_datacenter == datacenter;
+            if (critical && severity != Severity::critical) continue;
             if (here && (subject.empty() || its_subject == subject)) return true;
         }
     return false;
@@ -71,7 +74,9 @@ bool AlarmBook::was_reported(const Key& key, bool began) const {
 std::optional<Transition> AlarmBook::raise(const Alarm& a, Instant now) {
     const auto [entry, fresh] = entries_.try_emplace(key_of(a));
     const Entry before = std::exchange(entry->second, {a.severity, a.drill, {}, reviews_});
-    if ((!fresh && a.severity <= before.severity) || was_reported(entry->first, true)) return std::nullopt;
+    if ((!fresh && a.severity <= before.severity) ||
+        was_reported(entry->first, true, a.severity == Severity::critical))
+        return std::nullopt;
     return Transition{.change = Change::alarm_raised,
                       .severity = a.severity,
                       .service = a.service,

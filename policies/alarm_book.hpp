@@ -47,10 +47,11 @@ class AlarmBook {
         Instant kept_until{};   ///< an inherited alarm does not end before then, unless it was seen again
         std::uint64_t seen = 0; ///< in this review
     };
-    /// The alarm, whether it began, and the service, datacenter and subject of the transition.
-    using Reported = std::tuple<AlarmId, bool, std::string, std::string, std::string>;
+    /// The alarm, whether it began, and the service, datacenter, subject and severity of the transition.
+    using Reported = std::tuple<AlarmId, bool, std::string, std::string, std::string, Severity>;
 
-    bool was_reported(const Key& key, bool began) const;
+    /// `critical`: only a critical transition counts, because receivers page by the severity.
+    bool was_reported(const Key& key, bool began, bool critical = false) const;
     std::optional<Transition> raise(const Alarm& alarm, Instant now);
     std::optional<Transition> clear(const Key& key, const Entry& entry, Instant now) const;
 
