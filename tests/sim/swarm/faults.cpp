@@ -377,4 +377,14 @@ void Faults::mend_all() {
     drains_.clear();
 }
 
+/// Mending may leave a replaced primary as the only one. Fairway then waits for the command that its alarm names.
+void Faults::accept_stale_claims() {
+    for (const policies::Alarm& alarm : story_.report().alarms) {
+        if (alarm.id != "stale_claim") continue;
+        const std::string service = alarm.service.substr(0, alarm.service.find('.'));
+        commands_[service] = story_.now();
+        note("accept the claim of " + alarm.datacenter + ": " + story_.failover(service, alarm.datacenter, true).message);
+    }
+}
+
 } // namespace fairway::sim

@@ -20,6 +20,7 @@ class Faults {
     void wrong(const std::string& what) { wrong_ += what + "\n"; }
     const std::string& wrong() const { return wrong_; } ///< what an operator was told that cannot be
     void mend_all(); ///< everything works again, each database with one primary; drains are lifted
+    void accept_stale_claims();
     const std::string& log() const { return log_; }
 
     bool drained(const std::string& service, const std::string& site) const {

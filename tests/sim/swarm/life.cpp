@@ -68,7 +68,9 @@ Lived live(const Script& script, const Watch::Invariant& invariant) {
         if (script.mended) {
             faults.mend_all();
             troubled = false;
-            live_until(story.now() + recovery);
+            live_until(story.now() + 2min);
+            faults.accept_stale_claims();
+            live_until(story.now() + recovery - 2min);
             watch.converged();
             joiners.converged();
         }
