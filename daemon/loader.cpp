@@ -240,6 +240,8 @@ void Loader::read_data_files() {
     const bool settled = stamps == std::exchange(seen_data_files_, stamps);
     if (!settled || stamps == configured_.data_files) return;
     configured_.data_files = stamps;
+    for (const auto& [path, stamp] : stamps) // a failed deployment leaves such a file
+        if (stamp.size == 0) return callbacks_.refused(Update::data_files, path + " is empty or missing");
     Model model = *configured_.model;
     Diagnostics problems;
     configured_.source->read_data_files(model, problems);

@@ -149,7 +149,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Check the free space and the permissions of the state directory.", {{}, "configuration-not-kept"}},
     {A::data_file, "data_file", warning,
      "A latency map or a GeoIP database was replaced and cannot be read. The previous data stay in use.",
-     "Replace the file again. A start or a reload would refuse it."},
+     "Replace the file again."},
     {A::kubernetes_joins, "kubernetes_joins", warning,
      "Kubernetes objects cannot join or leave services.",
      "Fix the cause that the alarm names."},
@@ -170,7 +170,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "The process that runs hooks died. The alarm ends 10 minutes after another one has started.",
      "Check what the interrupted hooks did before you approve their switch.", {{}, "hook-helper-died"}},
     {A::http_host, "http_host", warning,
-     "The status page was requested with an unknown `Host`. The alarm ends after an hour.",
+     "The status page was requested with an unknown `Host`. An hour or a reload ends the alarm.",
      "If the name is yours, add it to `http.hosts`.", {{}, "host-refused"}},
     {A::remote_control, "remote_control", warning,
      "The certificate, key or tokens of remote control are unusable. After a reload the old ones stay. "

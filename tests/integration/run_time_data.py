@@ -85,8 +85,9 @@ def _(world: World) -> None:
 @story("a replaced latency map is read without a reload, and a damaged one changes nothing")
 def _(world: World) -> None:
     world.answers(NEAR, EAST)
-    world.map.write_text("127.0.0.0/8,north,1\n")
-    world.alarms("data_file", True)
+    for text, cause in (("", "is empty"), ("127.0.0.0/8,north,1\n", "no datacenter")):
+        world.map.write_text(text)
+        wait_until(cause, lambda: any(a["id"] == "data_file" and cause in a["text"] for a in world.fairway.status()["alarms"]), 20)
     equal(world.fairway.addresses(NEAR), [EAST], "with a damaged map")
     world.drain_east(True)
     world.nearest("west")
