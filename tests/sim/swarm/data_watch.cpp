@@ -84,9 +84,10 @@ void DataWatch::judge_run(std::size_t index) {
     }
     const auto seen = witnessed_.find(run.service);
     const bool played = run.begun - faults_.last_drill() < 1min;
-    if (run.step == Hook::Step::fence && seen != witnessed_.end() && seen->second.first == run.from &&
-        run.begun - seen->second.second > 15s && !commanded(cluster) && !played && !service.group &&
-        run.begun - faults_.own_fault() > 15s)
+    const bool outdated = story_.now() - faults_.last_strike() <= 1s; // witnesses are seen once a second
+    if (run.step == Hook::Step::fence && !outdated && seen != witnessed_.end() &&
+        seen->second.first == run.from && run.begun - seen->second.second > 15s && !commanded(cluster) &&
+        !played && !service.group && run.begun - faults_.own_fault() > 15s)
         found_.push_back("G5: a healthy primary was fenced by " + run.id);
 }
 
