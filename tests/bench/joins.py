@@ -64,7 +64,9 @@ class Reads:
 
 
 def cpu_ms(pid: int) -> float:
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1e6
+    clock = ctypes.c_int()
+    ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock))
+    return time.clock_gettime(clock.value) * 1000
 
 
 def cost(pid: int, change: typing.Callable[[int], None], changes: int) -> float:
@@ -105,7 +107,7 @@ def main() -> None:
             "fairway.io/drain": lambda n: annotate(east, n // 2, f"s{n // 2}", drain=n % 2 == 0),
             "fairway.io/service": lambda n: annotate(east, n // 2, f"s{n // 2}" if n % 2 else "other")}
         for kind, change in kinds.items():
-            costs = [cost(fairway.pid, change, said.changes) for _ in range(said.pairs)]
+            costs = [cost(fairway.pid(), change, said.changes) for _ in range(said.pairs)]
             print(f"{kind}: {statistics.median(costs):.1f} ms of CPU ({min(costs):.1f} to {max(costs):.1f}) among {said.services} services; "
                   f"files read: {sorted(set(reads.names())) or 'none'}", flush=True)
 
