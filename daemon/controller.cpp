@@ -494,6 +494,8 @@ void Controller::review_alarms() {
     state_->review_alarms(alarms);
 }
 
+bool Controller::is_quiet() const { return state_->alarm_book.empty() && state_->engine.overrides().empty(); }
+
 void Controller::inherit_alarms(std::span<const Transition> history) {
     for (const Transition& t : history) state_->alarm_book.inherit(t, state_->loop.now().mono);
 }

@@ -66,6 +66,7 @@ class Controller {
     /// Reports the beginnings and ends of alarms that no transition has reported yet. It visits every
     /// service, so it is called at an interval and not after each change.
     void review_alarms();
+    bool is_quiet() const; ///< the last review found no alarm, and no override is in force
     /// The `alarm-raised` and `alarm-cleared` entries of the history, oldest first. Call it before any
     /// alarm().
     void inherit_alarms(std::span<const policies::Transition> history);

@@ -332,10 +332,10 @@ struct Daemon::State {
 
     void reap() {
         front.reap();
-        if (settled) incidents.write(loop.now());
         if (const auto limited = front.newly_limited(loop.now().mono))
             log.write(Severity::warning, "rate-limited", {{"responses", std::to_string(limited)}});
         alarms.review(listeners.certificate_ends());
+        if (settled) incidents.write(loop.now(), controller.is_quiet());
         neighbours.review(loop.now().wall);
         kubernetes.review();
         reaper = loop.after(reap_every, [this] { reap(); });

@@ -2,7 +2,8 @@
 
 namespace fairway::daemon {
 
-void IncidentLog::write(Now now) {
+void IncidentLog::write(Now now, bool quiet) {
+    if (quiet && incidents_.empty()) return;
     constexpr auto longest_unseen = 1min;
     const bool old = !incidents_.empty() && now.mono - seen_ >= longest_unseen;
     if (reports_.changes() == changes_ && !incidents_.waits() && !old) return;

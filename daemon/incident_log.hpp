@@ -16,8 +16,9 @@ class IncidentLog {
     IncidentLog(Log& log, NewestReport& reports) : log_(log), reports_(reports) {}
 
     /// Looks only after something has happened, and once a minute while there is an incident: planned work
-    /// stops being planned by time alone.
-    void write(Now now);
+    /// stops being planned by time alone. `quiet`: no incident can exist, so a new report is not worth its
+    /// cost.
+    void write(Now now, bool quiet);
 
   private:
     Log& log_;

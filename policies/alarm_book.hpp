@@ -37,6 +37,7 @@ class AlarmBook {
     /// Takes over what the previous process left open, from an `alarm-raised` or `alarm-cleared` in its
     /// history. Call it for the oldest entry first.
     void inherit(const Transition& transition, Instant now);
+    bool empty() const { return entries_.empty(); }
 
   private:
     using Key =

@@ -14,10 +14,10 @@ constexpr std::string_view name_letters = "abcdefghijklmnopqrstuvwxyz0123456789-
 
 /// Anybody in a cluster can write these words, and none of them may spoil the file for the others.
 std::string harmless(std::string text) {
-    std::ranges::replace_if(
-        text,
-        [](char c) { return c != ',' && c != '/' && c != ' ' && name_letters.find(c) == name_letters.npos; },
-        '?');
+    const auto odd = [](char c) {
+        return (c < 'a' || c > 'z') && (c < ',' || c > '9') && c != '_' && c != '*' && c != ' ';
+    };
+    std::ranges::replace_if(text, odd, '?'); // from ',' to '9' are `,-./` and the digits
     return text;
 }
 
@@ -63,10 +63,14 @@ std::string joins_file(const std::string& state_directory) { return state_direct
 std::string joins_text(const std::vector<Join>& all) {
     std::string text =
         "# Format 1. Which objects of Kubernetes clusters have joined services. fairwayd writes this file.\n";
-    for (const Join& j : all)
-        text += "- {cluster: \"" + j.object.cluster + "\", object: \"" + harmless(j.object.path()) +
-                "\", service: \"" + harmless(j.service) + "\", weight: " + std::to_string(j.weight) +
-                (j.space.empty() ? "" : ", namespace: \"" + harmless(j.space) + "\"") + "}\n";
+    for (const Join& j : all) {
+        text.append("- {cluster: \"").append(j.object.cluster);
+        text.append("\", object: \"").append(harmless(j.object.path()));
+        text.append("\", service: \"").append(harmless(j.service));
+        text.append("\", weight: ").append(std::to_string(j.weight));
+        if (!j.space.empty()) text.append(", namespace: \"").append(harmless(j.space)).append("\"");
+        text.append("}\n");
+    }
     return text;
 }
 

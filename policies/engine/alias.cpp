@@ -44,6 +44,13 @@ void put_weight(Model& model, const AliasState& a) {
     model.services[a.service].weigh_joined(true);
 }
 
+/// Copy on write: only a model that nobody else holds may change. with_addresses() has made it, not as a
+/// constant.
+Model& unshared(ModelPtr& model) {
+    if (model.use_count() > 1) model = std::make_shared<Model>(*model);
+    return *std::const_pointer_cast<Model>(model);
+}
+
 /// The configuration with what its aliases have; itself where there are none.
 ModelPtr with_addresses(const ModelPtr& configured, const std::map<AliasKey, AliasState>& aliases) {
     if (aliases.empty()) return configured;
@@ -189,7 +196,6 @@ void Engine::State::note(std::span<const NameObservation> seen, Effects& out, No
     std::map<std::string, std::vector<IpAddress>> known;
     if (std::ranges::any_of(seen, [](const NameObservation& n) { return !n.hosts.empty(); }))
         known = known_hosts(aliases);
-    std::shared_ptr<Model> reweighed; // a weight needs no new members, so it does not wait for rebind()
     for (auto& [key, a] : aliases) {
         const auto tell = [&, &key = key, &a = a](const std::string& name) {
             for (auto [n, end] = named.equal_range(name); n != end; ++n) {
@@ -202,8 +208,7 @@ void Engine::State::note(std::span<const NameObservation> seen, Effects& out, No
         for (const auto& [host, has] : a.hosts) hosts.push_back(host);
         for (const std::string& host : hosts) tell(host);
         if (!requests_another_weight(*model, a)) continue;
-        if (!reweighed) model = reweighed = std::make_shared<Model>(*model);
-        put_weight(*reweighed, a);
+        put_weight(unshared(model), a); // a weight needs no new members, so it does not wait for rebind()
         mark(a.service);
     }
 }
