@@ -86,9 +86,10 @@ def _(world):
     check(len(kinds) > 10, f"kinds: {kinds}")
     equal(kinds - set(TAKES), set(), "kinds that manual.py does not know")
     readers = "".join(file.read_text() for file in (ROOT / "config" / "load").glob("*.cpp"))
-    short = dict(re.findall(r'"([\w.*]+)",\s*[\w.]*problems(?:\(\))?,\s*"(\w+)"\)', readers))
+    short = set(re.findall(r'(?:section\("(\w+)"|\.(\w+)",\s*[\w.]*problems),\s*"(\w+)"\)', readers))
+    short = {(key or last, field) for key, last, field in short}
     check(len(short) >= 5, f"short forms: {short}")
-    equal({path: field for path, field in short.items() if SCALARS.get(path) != field}, {}, "short forms that manual.py does not know")
+    equal(short - {(path.rpartition(".")[2], field) for path, field in SCALARS.items()}, set(), "short forms that manual.py does not know")
 
 
 @story("there is an example for each situation of an installation, and each loads")
