@@ -152,10 +152,13 @@ void Faults::misinforms() {
             continue;
         }
         t->says = says;
-        if (says.outcome == Outcome::fail && t->database->role() == Role::primary) t->says->facts.role = Role::primary;
+        if (says.outcome == Outcome::fail && t->database->role() == Role::primary)
+            t->says->facts.role = Role::primary;
     }
-    note(std::string(scope == 2 ? "every database " : scope == 1 ? "every database of " + one->site->name + " "
-                                                                 : one->name + " ") + what);
+    note(std::string(scope == 2   ? "every database "
+                     : scope == 1 ? "every database of " + one->site->name + " "
+                                  : one->name + " ") +
+         what);
 }
 
 void Faults::line() {
@@ -377,13 +380,19 @@ void Faults::mend_all() {
     drains_.clear();
 }
 
-/// Mending may leave a replaced primary as the only one. Fairway then waits for the command that its alarm names.
+/// Mending may leave a replaced primary as the only one. Fairway then waits for the command that its alarm
+/// names.
 void Faults::accept_stale_claims() {
-    for (const policies::Alarm& alarm : story_.report().alarms) {
-        if (alarm.id != "stale_claim") continue;
+    const auto alarms = story_.report().alarms;
+    for (const policies::Alarm& alarm : alarms) {
+        const auto lacks_primary = [&](const auto& a) {
+            return a.id == "no_primary" && a.service == alarm.service;
+        };
+        if (alarm.id != "stale_claim" || std::ranges::none_of(alarms, lacks_primary)) continue;
         const std::string service = alarm.service.substr(0, alarm.service.find('.'));
         commands_[service] = story_.now();
-        note("accept the claim of " + alarm.datacenter + ": " + story_.failover(service, alarm.datacenter, true).message);
+        note("accept the claim of " + alarm.datacenter + ": " +
+             story_.failover(service, alarm.datacenter, true).message);
     }
 }
 
