@@ -44,7 +44,7 @@ install_data('prometheus/alertmanager-slack.yml', 'prometheus/alertmanager-teams
   'prometheus/fairway.tmpl', install_dir: get_option('datadir') / 'fairway')
 install_data('grafana/fairway.json', rename: 'fairway-dashboard.json', install_dir: get_option('datadir') / 'fairway')
 install_data('debian/fairway.yaml', install_dir: get_option('datadir') / 'fairway') # to begin with: /etc/fairway/fairway.yaml
-install_data('../README.md', '../CHANGELOG.md', '../SECURITY.md', install_dir: doc)
+install_data('../README.md', '../CHANGELOG.md', '../SECURITY.md', '../ARCHITECTURE.md', '../CONTRIBUTING.md', install_dir: doc)
 install_subdir('examples', install_dir: doc)
 install_subdir('recipes', install_dir: doc)
 install_subdir('../docs', install_dir: doc)

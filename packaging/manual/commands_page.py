@@ -19,7 +19,7 @@ GUIDES = {
     "drills": "what-if drill",
     "configuration": "reload check-config",
     "upgrading": "upgrade version",
-    "migration": "check-delegation",
+    "getting-started": "check-delegation",
     "dnssec": "key",
     "kubernetes": "kubernetes",
 }

@@ -9,6 +9,8 @@ import pathlib
 import shlex
 import shutil
 
+from links import broken_links
+from markdown_pages import project_pages
 from packages import ROOT, Fairwayd, check, equal, run, story, tell
 
 CONFIG = """
@@ -33,7 +35,7 @@ class World:
         checkout = lab.directory / "checkout"
         run("git", "clone", "-q", "--no-hardlinks", f"file://{ROOT}", checkout)
         build = checkout / "build"
-        options = shlex.split(os.environ.get("FAIRWAY_MESON", "--buildtype=release -Db_ndebug=true"))
+        options = shlex.split(os.environ.get("FAIRWAY_MESON", "--buildtype=release -Db_ndebug=true -Dunity=on -Dunity_size=16"))
         run("meson", "setup", build, checkout, f"--prefix={self.prefix}", *options)
         run("ninja", "-C", build, "package", within=3600)
         run("meson", "install", "-C", build, "--no-rebuild")
@@ -72,6 +74,12 @@ def _(world):
     (root / "etc").mkdir(parents=True)
     run("systemd-sysusers", f"--root={root}", "--replace=/usr/lib/sysusers.d/fairway.conf", world.prefix / "lib/sysusers.d/fairway.conf")
     check("fairway:" in (root / "etc/passwd").read_text(), "the user")
+
+
+@story("the links of the installed manual resolve")
+def _(world):
+    manual = world.prefix / "share/doc/fairway"
+    equal(list(broken_links(manual, [page for page in project_pages(manual) if not page.path.is_symlink()])), [], "broken links")
 
 
 tell(World)

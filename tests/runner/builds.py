@@ -35,9 +35,9 @@ BUILDS = {
     "asan-gcc": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={QUICK_GCC} {SANITIZED}"]),
     "tsan": Build([*DEBUG, "-Db_sanitize=thread", f"-Dcpp_args={QUICK_GCC} -g1"]),
     "release": Build(["--buildtype=release", "-Dunity=on", "-Dunity_size=16"], targets=("bench",)),
+    "fuzz": Build([*DEBUG, "-Doptimization=1", "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),
     # Compiles each source by itself, so that none lacks an include.
-    "clang": Build(["-Doptimization=1", "-Ddebug=false", "-Dwerror=true", "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"],
-                   *CLANG, ("all", "meson-test-prereq")),
+    "separate": Build(["-Doptimization=0", "-Ddebug=false", "-Dwerror=true"], *CLANG, ("all", "meson-test-prereq")),
 }
 DEB = ROOT / ".cache" / "deb"
 
