@@ -16,6 +16,7 @@ import http.client
 import os
 import pathlib
 import re
+import statistics
 import sys
 import threading
 import time
@@ -110,6 +111,16 @@ def megabytes(process: pathlib.Path, what: str) -> int:
     return int(re.search(rf"{what}:\s+(\d+)", (process / "status").read_text()).group(1)) // 1024
 
 
+def scrape(fairway: Fairwayd) -> str:
+    seconds, size = [], 0
+    for _ in range(7):
+        begin = time.monotonic()
+        size = len(fairway.get("/metrics"))
+        seconds.append(time.monotonic() - begin)
+        time.sleep(1)
+    return f"A scrape has {size / 1e6:.1f} MB and takes {statistics.median(seconds) * 1000:.0f} ms (median of seven)."
+
+
 def read(world: World, readers: int, seconds: float) -> None:
     """Status, what-if and metrics in turn, each reader as soon as it has its last answer."""
     fairway = world.fairway
@@ -143,6 +154,7 @@ def read(world: World, readers: int, seconds: float) -> None:
     answers = ", ".join(f"{count:,} times {status}" for status, count in sorted(seen.items(), key=str))
     print(f"\n| readers | seconds | responses | MB before | peak MB |\n|---|---|---|---|---|\n"
           f"| {readers} | {seconds:.0f} | {answers} | {before} | {megabytes(process, 'VmHWM')} |", flush=True)
+    print(f"\n{scrape(fairway)}", flush=True)
 
 
 def main() -> None:

@@ -98,7 +98,11 @@ class Bench:
         f = Fairwayd(self.lab, NODE + f"zones:\n  gtm.test: {{file: zone{dnssec}{more}}}\n" + rest, name=f"fairway{next(self.numbers)}", spin=spin)
         for name, content in {"zone": zone, **(files or {})}.items():
             (f.home / name).write_text(content)
-        return self.started(f) if start else f
+        if start:
+            self.started(f)
+        if start and key:
+            wait_until("the zone is signed", lambda: f.metric("fairway_dns_signature_expiry_timestamp_seconds"), 120, every=0.2)
+        return f
 
     def started(self, server, wait=True):
         with self.on_core(SERVER):
@@ -195,6 +199,8 @@ class Bench:
                                             ("100,000 static names", "n%06u.gtm.test", 100_000, (static_zone(100_000),)),
                                             ("1,000 weighted names x 4", "d%06u.gtm.test", 1_000, (SOA, weighted(1_000, 4)))):
             plain, signed = self.fairway(*served), self.fairway(*served, key=key)
+            self.row(f"signed zone, {figure}: CPU of the start", [cpu_seconds(signed.process)], "-", " s", 1)
+            self.row(f"signed zone, {figure}: PSS", [memory(signed.process)], "-", " MiB", 0)
             for asks, options in (("signatures requested", {"proof": 1}), ("not requested", {})):
                 ratios = []
                 for _ in range(self.options.runs):
@@ -359,6 +365,11 @@ def memory(process):
     for pid in process.tree():
         total += int(re.search(r"^Pss:\s+(\d+)", pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text(), re.M).group(1))
     return total / 1024
+
+
+def cpu_seconds(process):
+    user, system = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
 def published(server):
