@@ -185,15 +185,23 @@ class Grouping {
         return recent && s.has_database ? w->from : "";
     }
 
-    /// Whether a target fails because a switchover has fenced its primary.
-    bool is_fenced_by_switchover(const MemberReport& m) {
+    /// Whether what a target has shown from `since` is due to a switchover that has fenced its primary.
+    bool is_fenced_by_switchover(const MemberReport& m, Instant since) {
         bool explained = false;
         for (const std::string& name : m.services) {
             const Standing* s = standing(name);
             if (!s || !s->report->has_database) return false;
-            explained = explained || switchover_from(*s->report, m.since) == m.datacenter;
+            explained = explained || switchover_from(*s->report, since) == m.datacenter;
         }
         return explained && !m.datacenter.empty();
+    }
+
+    /// A pooler in front of a fenced primary still responds, and only rejects the login.
+    bool is_pooler_of_fenced(const Alarm& a) {
+        return a.id == AlarmId::unreadable && std::ranges::all_of(r_.members, [&](const MemberReport& m) {
+                   return m.datacenter != a.datacenter || !m.last || !m.last->about_us() ||
+                          is_fenced_by_switchover(m, a.since);
+               });
     }
 
     bool is_urgent(const Alarm& a, const ServiceReport& s) const {
@@ -397,7 +405,7 @@ class Grouping {
         dead.incident->planned = taken_out_before(datacenter, dead.since) ||
                                  std::ranges::all_of(r_.members, [&](const MemberReport& m) {
                                      return m.datacenter != datacenter || m.verdict != Readiness::unready ||
-                                            is_fenced_by_switchover(m);
+                                            is_fenced_by_switchover(m, m.since);
                                  });
         return in_site(*dead.incident, datacenter, true);
     }
@@ -422,7 +430,7 @@ class Grouping {
                           (m.datacenter.empty() ? "" : " in " + m.datacenter) +
                           state_of(m, when(r_.at.wall_at(m.since), r_.at.wall)),
                       m.since, m.datacenter);
-        known->planned = is_fenced_by_switchover(m);
+        known->planned = is_fenced_by_switchover(m, m.since);
         return in_site(*known, m.datacenter, is_gone(m));
     }
 
@@ -480,11 +488,13 @@ class Grouping {
         if (const auto dead = dead_.find(home);
             dead != dead_.end() && taken_out_before(home, dead->second.since))
             return site(home, dead->second);
+        const bool fenced = is_pooler_of_fenced(a);
         const std::string id = a.datacenter.empty()          ? "node-" + a.id
+                               : fenced                      ? "database-" + a.datacenter + "-fenced"
                                : a.id == AlarmId::kubernetes ? a.id + "-" + a.datacenter
                                                              : "database-" + a.datacenter + "-" + a.id;
         Incident& i = open(id, as_sentence(a.text), a.since, a.datacenter);
-        i.planned = a.id == AlarmId::hold_window;
+        i.planned = fenced || a.id == AlarmId::hold_window;
         if (!a.subject.empty() && i.text.find(as_sentence(a.text)) == i.text.npos)
             add_sentence(i.text, a.text);
         // A name server that is lost with its datacenter is a part of that outage.

@@ -28,8 +28,9 @@ struct Refusal {
 Refusal refusal_of(Reason r) {
     switch (r) {
     case Reason::not_admitted:
-        return {"it has no free connection for Fairway, or has blocked its host",
-                "free connections, reserve some for monitors, or unblock the host"};
+        return {
+            "it has no free connection for Fairway, has blocked its host, or is a pooler that cannot log in",
+            "free connections, reserve some for monitors, unblock the host, or check the pooler's server"};
     case Reason::auth_failure:
         return {"it refuses Fairway's account or password",
                 "fix the account, its password or its permissions"};

@@ -231,8 +231,8 @@ TEST_CASE(
     CHECK(text.runbook_url == "http://ns1/docs/alarms.md#approval");
 }
 
-TEST_CASE("paging: the fenced primary of a switchover is planned for five minutes") {
-    const auto severity = [](SwitchCause cause, Duration age) {
+TEST_CASE("paging: the fenced primary of a switchover and its pooler are planned for five minutes") {
+    const auto severity = [](SwitchCause cause, Duration age, Duration rejected_after = 1s) {
         const Now began = at(1h), now = at(1h + age);
         Report r{.at = now};
         ServiceReport& shop = r.services.emplace_back(ServiceReport{.name = "shop.test", .state = "serving"});
@@ -242,7 +242,10 @@ TEST_CASE("paging: the fenced primary of a switchover is planned for five minute
         shop.last_switch->started = shop.last_switch->at = began.wall;
         r.members = {{.datacenter = "east", .services = {shop.name}, .verdict = Readiness::unready}};
         r.members.front().since = began.mono + 1s;
+        r.members.push_back({.datacenter = "east", .services = {shop.name}, .verdict = Readiness::ready});
+        r.members.back().last = Observation{.outcome = Outcome::unknown, .reason = Reason::not_admitted};
         r.alarms = {make_alarm(AlarmId::endpoint_unfit, "refused", began.mono + 1s, shop.name, "east"),
+                    make_alarm(AlarmId::unreadable, "login", began.mono + rejected_after, "", "east"),
                     make_alarm(AlarmId::replication_relaxed, "relaxed", began.mono + 1s, shop.name)};
         group_incidents(r);
         return paged_severity(r);
@@ -250,6 +253,7 @@ TEST_CASE("paging: the fenced primary of a switchover is planned for five minute
     CHECK(severity(SwitchCause::requested_move, 1min) == Severity::info);
     CHECK(severity(SwitchCause::requested_move, 6min) == Severity::warning);
     CHECK(severity(SwitchCause::primary_gone, 1min) == Severity::warning);
+    CHECK(severity(SwitchCause::requested_move, 1min, -1min) == Severity::warning);
 }
 
 TEST_CASE("paging: causes of one service that begin together, and their consequences, are one page") {
