@@ -79,6 +79,7 @@ void Engine::State::convene(Now now) {
         Assembly before = std::exchange(votes, {.places = Places(cluster), .heard = only(cluster.self)});
         votes.reference_answered = before.reference_answered;
         votes.majority_since = before.majority_since;
+        votes.informed = before.informed;
         votes.connecting = now.mono + asks_at_start;
         votes.claims = std::move(before.claims);
         votes.switches = renumbered(std::move(before.switches), before.cluster, cluster, now);

@@ -40,6 +40,7 @@ std::string uid_stamp(WallTime t) {
 /// The causes of one stored incident in one report, taken together.
 struct IncidentTracker::View {
     const Incident* lead = nullptr; ///< the dead datacenter, or else the worst cause
+    const Incident* in_site = nullptr; ///< the worst unplanned cause that belongs to a datacenter
     std::size_t causes = 0;
     Severity severity = Severity::info;
     bool planned = true, unreachable = false;
@@ -48,6 +49,7 @@ struct IncidentTracker::View {
 
     void add(const Incident& i) {
         if (!lead || is_whole_site(i.id)) lead = &i;
+        if (!in_site && !i.planned && i.group.starts_with("site-")) in_site = &i;
         ++causes;
         severity = std::max(severity, i.severity);
         planned = planned && i.planned;
@@ -58,6 +60,9 @@ struct IncidentTracker::View {
         urgent.insert(i.urgent.begin(), i.urgent.end());
         next.insert(next.end(), i.next.begin(), i.next.end());
     }
+
+    /// Does not depend on which cause came first, because that differs between name servers.
+    const std::string& group() const { return (in_site && !is_whole_site(lead->id) ? in_site : lead)->group; }
 
     bool pages() const { return !planned && severity > Severity::info; }
 
@@ -192,6 +197,7 @@ bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) {
 
 void IncidentTracker::advance(Entry& e, const View& view, Now now, Changes& out) const {
     e.absent.reset();
+    if (!e.is.page) e.is.group = view.group();
     if (view.severity == Severity::critical) e.critical = now.mono;
     for (const std::string& key : view.urgent) e.urgent_seen[key] = now.mono;
     const auto is_old = [&](const auto& seen) { return now.mono - seen.second >= absorbs; };

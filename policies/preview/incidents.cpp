@@ -43,6 +43,9 @@ constexpr std::array of_switchover{AlarmId::no_primary, AlarmId::redundancy_lost
                                    AlarmId::replication_relaxed};
 /// Warnings that stand by themselves, whatever else is wrong with the service.
 constexpr std::array of_runbook{AlarmId::preflight, AlarmId::replication_relaxed, AlarmId::unfenced};
+/// What a name server raises when it loses its network.
+constexpr std::array of_isolation{AlarmId::node_lost,  AlarmId::cut_off,        AlarmId::old_state,
+                                  AlarmId::self_doubt, AlarmId::shared_records, AlarmId::notifications};
 
 /// Without the sentence that ends with a command: that one is for whoever has read the whole alarm.
 std::string without_command(const std::string& text) {
@@ -497,10 +500,17 @@ class Grouping {
         i.planned = fenced || a.id == AlarmId::hold_window;
         if (!a.subject.empty() && i.text.find(as_sentence(a.text)) == i.text.npos)
             add_sentence(i.text, a.text);
-        // A name server that is lost with its datacenter is a part of that outage.
-        if (!home.empty() && !i.unreachable) in_site(i, home, true);
+        // A name server that is lost with its datacenter is a part of that outage, also in its own view.
+        if (is_one_of(a, of_isolation) && is_alone()) in_site(i, datacenter_of_node(r_.cluster->self), true);
+        else if (!home.empty() && !i.unreachable) in_site(i, home, true);
         else if (i.group != "site-" + home) i.group = i.id;
         return i;
+    }
+
+    /// Whether this node reaches none of several others, so that the fault is probably its own.
+    bool is_alone() const {
+        return r_.cluster && r_.cluster->nodes.size() > 2 &&
+               std::ranges::count(r_.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
     }
 
     std::string datacenter_of_node(const std::string& name) const {

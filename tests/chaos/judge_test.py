@@ -214,6 +214,10 @@ def _(lab: Lab) -> None:
     healed().ends_with("www", "east+west", before="east+west").ends_with("mail", "east").ends_with("shop", "east").is_found("", "as before")
     healed().ends_with("www", "east", before="east+west").is_found("G9", "a site stays out")
     healed().ends_with("mail", "west").is_found("G9", "no automatic failback")
+    for end, expected in ((END - 1, ""), (30, "G9")):
+        stalled = healed().ends_with("mail", "west")
+        stalled.history.stalls.append((end - 3, end))
+        stalled.is_found(expected, f"the machine stalled until {end}")
     healed().ends_with("shop", "west").is_found("G9", "shop has moved without its primary")
     power_loss().takes_over(28).ends_with("shop", "west").is_found("", "the primary has moved")
     healed().fault("partition", "east", 30, math.inf).ends_with("mail", "west").is_found("", "a fault continues")

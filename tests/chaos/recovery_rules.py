@@ -5,7 +5,7 @@ import math
 from collections.abc import Iterator
 
 from .history import Command, History, Sample
-from .violation import Violation
+from .violation import Violation, long_stalls
 
 
 def _scope(command: Command) -> tuple[str, ...]:
@@ -43,5 +43,6 @@ def displaced(history: History, answers: list[Sample], primary: str) -> Iterator
 def traffic_returns(history: History, primary: str, waits: bool) -> Iterator[Violation]:
     """`waits`: shop needs an --accept-* flag, so its switch has not ended."""
     for s, expected in displaced(history, history.after, primary) if has_healed(history) else ():
-        if s.service != "shop" or not waits:
+        stalled = any(start < s.asked < end + history.timing.detection for start, end in long_stalls(history))
+        if not (waits if s.service == "shop" else stalled):
             yield Violation("G9", s.asked, f"everything has healed, but {s.node} answers {s.service} with {s.site or 'nothing'} instead of {expected}")

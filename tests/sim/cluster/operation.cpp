@@ -178,6 +178,21 @@ TEST_CASE("L27: a node that starts asks the others before it answers, and says s
     }
 }
 
+TEST_CASE("L27: a node that loads a new list of nodes during a partition does not report an old state") {
+    const std::string yaml = sites(3, {{"batch", stays}});
+    std::vector<Stands> four = trio;
+    four.push_back({"ns4", "west"});
+    ClusterStory s{yaml, trio};
+    s.add_node("ns4", yaml, four);
+    s.runs(20s);
+    s.cut_streams_of("ns2");
+    s.runs(5s);
+    s.reload("ns2", yaml, four);
+    s.runs(15s);
+    CHECK(s.alarm("ns2", "node_lost") != "");
+    CHECK(s.alarm("ns2", "old_state") == "");
+}
+
 TEST_CASE("L27: a service that began at its second site is there on a node that comes later") {
     ClusterStory s{sites(3, {{"batch", stays}}), trio};
     s.kill_node("ns3");

@@ -266,6 +266,42 @@ TEST_CASE("paging: causes of one service that begin together, and their conseque
     CHECK(o.pages.size() == 1);
 }
 
+TEST_CASE("paging: the key of a page does not depend on which cause a name server saw first") {
+    const Incident site = OnCall().fail("check-db-a", "shop");
+    Incident consequence = site;
+    consequence.id = "service-shop-redundancy_lost";
+    consequence.group = "alarm-redundancy_lost";
+    for (const Incident& first : {site, consequence}) {
+        OnCall o;
+        o.causes = {first};
+        o.wait(1s);
+        o.causes = {consequence, site};
+        o.wait(20s);
+        REQUIRE(o.pages.size() == 1);
+        CHECK(o.pages.front().group == "site-east");
+    }
+}
+
+TEST_CASE("paging: a name server that has lost its network has one page, with the key that the others use") {
+    const auto pages = [](bool hears_one) {
+        Report r{.at = at(0s)};
+        r.cluster = {
+            .self = "ns2",
+            .nodes = {{"ns1", "east"}, {"ns2", "west", false, true}, {"ns3", "north", false, hears_one}}};
+        r.alarms = {make_alarm(AlarmId::node_lost, "lost"), make_alarm(AlarmId::shared_records, "no etcd"),
+                    make_alarm(AlarmId::notifications, "no Alertmanager")};
+        r.alarms.front().subject = "ns1";
+        group_incidents(r);
+        OnCall o;
+        o.causes = r.incidents;
+        o.wait(20s);
+        return o.pages;
+    };
+    REQUIRE(pages(false).size() == 1);
+    CHECK(pages(false).front().group == "site-west");
+    CHECK(pages(true).size() == 3);
+}
+
 TEST_CASE("paging: two lost nodes are both named, and are not reported again after a restart") {
     Report r{.at = at(1h)};
     for (const std::string node : {"ns2", "ns3"}) {
