@@ -129,13 +129,19 @@ class Alerts::Alertmanager : Sender {
     /// News that come together go together; a report is good for so long anyway.
     static constexpr auto gather = 200ms;
     static constexpr Duration until_redetected = 2s;
+    /// A process without stored incidents has raised the alarms of a continuing outage by then.
+    static constexpr Duration first_alarms = 15s;
+
+    Instant next_repetition(Instant now) const {
+        return adopts_ ? std::min(now + repeat_, std::max(*adopts_, now + until_redetected)) : now + repeat_;
+    }
 
     Task<void> run() {
         for (Loop& loop = context_.loop;;) {
             news_.clear();
             Task<bool> sending = send_alarms();
             const bool sent = co_await sending;
-            if (sent) co_await news_.until(loop.now().mono + (inherited_ ? until_redetected : repeat_) - gather);
+            if (sent) co_await news_.until(next_repetition(loop.now().mono) - gather);
             const Duration pause = sent ? gather : backoff.after(failures_);
             co_await sleep(loop, pause);
         }
@@ -144,8 +150,10 @@ class Alerts::Alertmanager : Sender {
     Task<bool> send_alarms() {
         co_await update_report();
         if (!report_) co_return true;
-        if (report_->redetecting) inherited_ = true;
-        else if (std::exchange(inherited_, false)) co_await adopt_inherited();
+        if (adopts_ && context_.loop.now().mono >= *adopts_ && !report_->redetecting) {
+            adopts_.reset();
+            co_await adopt_inherited();
+        }
         ledger_.update(report_->alarms, report_->at, incident_alerts(*report_));
         // Of a message that is refused Alertmanager has taken all alarms that are valid (api/v2,
         // postAlertsHandler).
@@ -169,7 +177,8 @@ class Alerts::Alertmanager : Sender {
     }
 
     AlarmLedger ledger_;
-    bool inherited_ = false; ///< the previous process may have left alerts that have ended since
+    /// The previous process may have left alerts that have ended since, even if the state has no incident.
+    std::optional<Instant> adopts_ = context_.loop.now().mono + first_alarms;
     const Duration repeat_;
     fairway::Alarm news_{context_.loop};
     Task<void> task_ = run();

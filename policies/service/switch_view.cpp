@@ -55,6 +55,15 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
     return writes && !application_fails(c, from);
 }
 
+/// An interrupted promote hook may have left a primary that cannot commit, so that its application fails
+/// until the hook has run again.
+bool may_be_half_promoted(const Switch& running, const ServiceContext& c, EndpointIndex to) {
+    if (running.step != SwitchStep::promote || !running.promotion_begun || !c.service.follows_primary())
+        return false;
+    const SiteClaim site = claim_of(to, c.bound[to], c.members, c.now.mono);
+    return site.fresh || (!site.judged && !target_down(c, to));
+}
+
 } // namespace
 
 bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex from, SwitchCause cause) {
@@ -168,7 +177,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone;
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
-        view.target_failed = target_failed(s, c, *to);
+        view.target_failed = target_failed(s, c, *to) && !may_be_half_promoted(running, c, *to);
         view.lag = lag_of(c, *to);
     }
     if (left) {

@@ -2,6 +2,7 @@
 """Who is told: a real Alertmanager hears of alarms, webhooks of transitions, streams of everything; and nobody waits for them."""
 
 import json
+import shutil
 import time
 import urllib.request
 
@@ -220,6 +221,20 @@ def _(world):
     wait_until("no alert of the earlier processes is left", lambda: world.alerts(second.address) == {}, 20)
     equal([(m["status"], len(m["alerts"])) for m in pager.told], [("firing", 1), ("resolved", 1)], "the pager's messages")
     equal([(m["event"], m["incident"]["uid"]) for m in chat.told], [("began", uid), ("ended", uid)], "the chat's messages")
+    fairway.stop()
+
+
+@story("a daemon that has lost its state resolves the alerts that it sent before")
+def _(world):
+    second = Alertmanager(world.lab, "forgetful", ALERTMANAGER)
+    fairway = paged_fairway(world, "wiped", 'alerts: {alertmanager: ["http://$to"], repeat: 10m}\n', to=second.address)
+    world.east.web.kill()
+    wait_until("the alert arrives", lambda: ("FairwayEndpointUnfit", WWW, "east") in (world.alerts(second.address) or {}), 20)
+    fairway.kill()
+    shutil.rmtree(fairway.state)
+    world.east.web.start()
+    fairway.start()
+    wait_until("no alert is left", lambda: world.alerts(second.address) == {}, 20)
     fairway.stop()
 
 

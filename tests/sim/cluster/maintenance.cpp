@@ -151,6 +151,20 @@ TEST_CASE("L28: a promotion is completed after its node has lost its disk in it"
     CHECK(s.runbook().text() == "prepare west, fence east, promote west, promote west, rejoin east");
 }
 
+TEST_CASE("L28: an interrupted promotion is completed although the new primary's application fails") {
+    ClusterStory s{sites(3, {{"shop", all_hooks}}), nodes, with_etcd};
+    s.runs(30s);
+    s.kill("east");
+    run_until_hooks(s, 3);
+    s.kill_node("ns2");
+    s.target("10.2.0.1:8080", saying::status(503));
+    s.runs(6s);
+    s.start_node("ns2");
+    s.runs(90s);
+    INFO(s.journal());
+    CHECK(s.runbook().text() == "prepare west, fence east, promote west, promote west");
+}
+
 TEST_CASE("G6: a changed check that reaches the survivors after the loss of a site stops no failover") {
     const std::string before = sites(3, {{"shop", automatic}});
     ClusterStory s{before, nodes, with_etcd};

@@ -52,6 +52,24 @@ TEST_CASE("L17, L20: a step interrupted by a restart is run again with the same 
     }
 }
 
+TEST_CASE("L17: an interrupted promote hook runs again while the new primary's application fails") {
+    for (auto away : {5s, 600s}) {
+        CAPTURE(away.count());
+        Drill s{sites(2, {{"shop", automatic}})};
+        s.program(Hook::Step::promote).takes = 3s;
+        s.runs(1min);
+        s.kill("east");
+        REQUIRE(s.runs_until([&] { return s.runbook().runs().size() == 2; }, 1min));
+        s.kill_daemon();
+        s.database("west").promote();
+        s.application("west", saying::status(503));
+        s.runs(away);
+        s.start();
+        s.runs(2min);
+        CHECK(s.runbook().text() == "fence east, promote west, promote west");
+    }
+}
+
 TEST_CASE("L17: an interrupted fence that needs approval is not repeated once the primary is back") {
     Drill s{sites(2, {{"shop", automatic}})};
     s.program(Hook::Step::fence).hangs = true;
