@@ -68,11 +68,13 @@ def emergencies_page(emergencies: list[Emergency]) -> Iterator[Violation]:
 
 
 def _causes(history: History) -> list[float]:
-    """When something happened that may page. Planned work is not among it, except for a freeze that keeps clients at a fenced primary."""
+    """When something happened that may page. Of planned work, only a freeze that keeps clients at a fenced primary, and a node that is listed
+    before it runs."""
+    listed = [at for at, step in history.work if step.startswith("add_node reaches")][:1]
     fences = [h for h in history.hooks if h.step in ("fence", "failback")]
     freezes = [c.start for c in history.commands if c.words[0] == "freeze" and c.status != 1 and any(h.start - SLACK < c.end < h.end + LATEST for h in fences)]
     return [*(f.start for f in history.faults), *(h.start for h in history.hooks if h.status != 0), *(r.start for r in history.requests),
-            *(start for start, _ in long_stalls(history)), *freezes]
+            *(start for start, _ in long_stalls(history)), *freezes, *listed]
 
 
 def pages_are_few(history: History) -> Iterator[Violation]:
