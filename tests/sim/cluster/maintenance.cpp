@@ -160,7 +160,7 @@ TEST_CASE("L28: an interrupted promotion is completed although the new primary's
     s.target("10.2.0.1:8080", saying::status(503));
     s.runs(6s);
     s.start_node("ns2");
-    s.runs(90s);
+    run_until_hooks(s, 4);
     INFO(s.journal());
     CHECK(s.runbook().text() == "prepare west, fence east, promote west, promote west");
 }
