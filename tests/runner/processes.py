@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import pathlib
 import re
 import signal
 import subprocess
@@ -37,10 +38,16 @@ class Child:
         if pid:
             self._process.returncode = code = os.waitstatus_to_exitcode(status)
             self.cpu, self.failure = usage.ru_utime + usage.ru_stime, f"exit status {code}" if code else ""
-        elif self.seconds > self.limit:
+        elif self.seconds - self._starved() > self.limit:
             self.stop()
             self.failure = f"timeout after {self.limit:.0f} s"
         return self._process.returncode is not None
+
+    def _starved(self) -> float:
+        """Seconds for which the process has waited for a core. At low priority that can be most of the time."""
+        with contextlib.suppress(OSError, IndexError):
+            return int(pathlib.Path(f"/proc/{self._process.pid}/schedstat").read_text().split()[1]) / 1e9
+        return 0
 
     def stop(self) -> None:
         """A lab needs some seconds to stop its servers."""

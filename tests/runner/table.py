@@ -5,7 +5,7 @@ import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TIERS = ["quick", "full", "all"]
-FLAGS = {"cpu", "alone", "online", "optional", "late-asan"}
+FLAGS = {"cpu", "alone", "online", "optional", "late-asan", "no-asan"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -25,7 +25,7 @@ class Program:
 
     def sanitized(self) -> "Program":
         """The same program as --full runs it."""
-        return dataclasses.replace(self, build="asan") if self.build == "plain" else self
+        return dataclasses.replace(self, build="asan") if self.build == "plain" and "no-asan" not in self.flags else self
 
 
 def _words(field: str) -> tuple[str, ...]:
