@@ -5,6 +5,7 @@ Each node has the hooks of its own release. A drain and a freeze are given at th
 """
 
 import argparse
+import math
 import os
 import pathlib
 import shutil
@@ -30,7 +31,8 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
     events = (Event("drain_www", "primary", node="ns3"), Event("freeze_mail", anchor="previous", node="ns1"), *upgrades(first, CALM),
               Event("site_loss", "primary", 5, 60, "previous"), Event("wait", lasts=120, anchor="previous", until="rejoined"),
               Event("switchover", "standby", 2, anchor="previous"), Event("wait", lasts=120, anchor="previous", until="back"), *upgrades(last, CALM))
-    setup = Setup(autostart=False, cluster=ClusterSetup(etcd_auth=True, old=True))  # the old hook rejoin refuses a primary that runs
+    # The old hook rejoin refuses a primary that runs. The operator does not follow the advice of status to end the freeze.
+    setup = Setup(autostart=False, reaction=math.inf, cluster=ClusterSetup(etcd_auth=True, old=True))
     schedule = Schedule(f"{'-'.join(first)}-first", setup, events)
     outcome, = run_campaign("postgresql", [schedule], options.build.resolve(), ROOT / "packaging/examples/runbook", 1, True, (release.programs, release.hooks))
     history, verdict = outcome.history, outcome.verdict
