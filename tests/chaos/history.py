@@ -175,6 +175,7 @@ class History:
     before: list[Sample] = field(default_factory=list)               # every node's answers before the first event
     after: list[Sample] = field(default_factory=list)                # and at the end
     on_call: bool = False                                            # the test has waited for pages and their resolutions
+    unseen: tuple[str, ...] = ()                                     # the faults that the configured checks cannot show
     # Only of a cluster:
     machines: dict[str, str] = field(default_factory=dict)           # the datacenter of each node and etcd member
     samples: list[Sample] = field(default_factory=list)

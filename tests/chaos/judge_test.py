@@ -149,6 +149,9 @@ def long_outage(until: float = 100) -> Case:
 def _(lab: Lab) -> None:
     equal([round(delay) for delay in long_outage().paged(74).is_found("", "in time").page_delays], [64], "delays")
     long_outage().is_found("G7", "no page")
+    unseen = long_outage()
+    unseen.history.unseen = tuple(f.kind for f in unseen.history.faults)
+    unseen.is_found("", "the checks cannot show the fault")
     long_outage().paged(76).is_found("G7", "too late")
     long_outage().paged(20, "warning").is_found("G7", "only a warning")
     long_outage().paged(20, service="www").is_found("G7", "it names another service")

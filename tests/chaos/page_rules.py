@@ -49,7 +49,9 @@ def _deadline(history: History, start: float, approval: bool) -> float:
 
 def find_emergencies(history: History, now: float) -> list[Emergency]:
     written = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT and w.acknowledged > history.start), now]
-    periods = [*((a, b, False) for a, b in itertools.pairwise(written) if b - a > CLIENT_TIMEOUT), *((r.start, min(r.end, now), True) for r in history.requests)]
+    gaps = [(a, b) for a, b in itertools.pairwise(written)
+            if b - a > CLIENT_TIMEOUT and not any(f.kind in history.unseen and f.overlaps(a, b) for f in history.faults)]
+    periods = [*((a, b, False) for a, b in gaps), *((r.start, min(r.end, now), True) for r in history.requests)]
     return [Emergency(start, end, approval, _deadline(history, start, approval),
                       next((at for at in (start, *(p.at for p in history.pages if p.at > start)) if shows(history, at, approval)), math.inf))
             for start, end, approval in periods]

@@ -17,6 +17,7 @@ ETCD = f"{ROUTER}:2379"
 class Patroni(Postgresql):
     runbook, programs = "patroni", ("patroni", "postgres")
     slowness = 2
+    unseen = ("read_only",)
 
     def prepare(self) -> None:
         processes.spawn(None, self.logs / "etcd.log", "etcd", "--data-dir", self.machines / "etcd", "--listen-client-urls", f"http://{ETCD}",

@@ -42,6 +42,7 @@ class Store(abc.ABC):
     port: int
     programs: tuple[str, ...]  # the names of its processes
     slowness = 1               # a factor for the timeouts of its hooks in a cluster
+    unseen: tuple[str, ...] = ()  # the faults that its check cannot show
 
     def __init__(self, setup: Setup, machines: pathlib.Path, logs: pathlib.Path) -> None:
         self.setup, self.machines, self.logs = setup, machines, logs
