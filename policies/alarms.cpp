@@ -139,7 +139,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "Correct the references.", {{C::references_silent}}, {{C::references_answer}}},
     {A::own_fault, "own_fault", warning,
      "A fault of this machine, such as a missing route, prevents some probes.",
-     "Fix the fault that the alarm names."},
+     "Fix the fault that the alarm names. `local_limit` is a lack of CPU time, memory or descriptors. "
+     "`fairwayctl status --members` has the details."},
     {A::probes_delayed, "probes_delayed", warning,
      "A check waits for other probes and misses its interval, so failures are detected later.",
      "Raise `interval`, or lower the `timeout` of programs that hang."},

@@ -107,6 +107,14 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
     add_sentence(text, unused.size() == 1 ? "stop the one in " + c.datacenter(unused.front()) +
                                                 ", unless it is the intended primary"
                                           : "stop all but the intended primary");
+    // Without a cluster, a failover by another name server looks the same as a promotion by mistake.
+    const bool promoted_elsewhere =
+        !c.votes && !c.model.node.runbook && c.service.hooks.contains(Hook::Step::promote);
+    if (promoted_elsewhere && s.followed && unused.size() == 1 &&
+        claim_of(unused.front(), c.bound[unused.front()], c.members, c.now.mono).epoch > s.followed->epoch)
+        add_sentence(text,
+                     "it has the higher epoch: if another name server has promoted it, stop the one in " +
+                         c.datacenter(s.followed->endpoint) + " instead");
     return text;
 }
 

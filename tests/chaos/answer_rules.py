@@ -60,7 +60,7 @@ def calm_periods(history: History, service: str) -> list[tuple[float, float]]:
     written = [history.start, *sorted(w.acknowledged for w in history.writes if w.acknowledged > history.start), history.end]
     causes = [*((f.start, f.end) for f in history.faults if f.kind in VISIBLE), *((h.start, h.end) for h in history.hooks if h.step != "preflight"),
               *((c.start, c.end) for c in history.commands if c.words[0] in (*SWITCH_COMMANDS, *OVERRIDES, "approve") and concerns(c, service)),
-              *((at - history.timing.timeout, at) for at in history.failures if at > history.start), *long_stalls(history),
+              *((at - history.timing.timeout, at) for at, _ in history.failures if at > history.start), *long_stalls(history),
               *((a, b) for a, b in itertools.pairwise(written) if b - a > history.timing.timeout)]
     periods, calm = [], history.start - 1
     for start, end in [*sorted(causes), (history.end, math.inf)]:

@@ -10,11 +10,14 @@ from .network import address, inside
 PORT = 8080
 
 
-def serve(site: str, healthy: Callable[[], bool], passes: list[float], failures: list[float]) -> None:
+def serve(site: str, healthy: Callable[[], bool], passes: list[float], failures: list[tuple[float, str]]) -> None:
     def respond(request: Request) -> None:
         passing = healthy()
         request.reply(200 if passing else 503)
-        (passes if passing else failures).append(time.time())
+        if passing:
+            passes.append(time.time())
+        else:
+            failures.append((time.time(), site))
 
     with inside(site):
         WebServer(address(site), PORT, respond)

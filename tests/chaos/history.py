@@ -179,7 +179,7 @@ class History:
     # Only of a cluster:
     machines: dict[str, str] = field(default_factory=dict)           # the datacenter of each node and etcd member
     samples: list[Sample] = field(default_factory=list)
-    failures: list[float] = field(default_factory=list)              # when an application answered a probe with 503
+    failures: list[tuple[float, str]] = field(default_factory=list)  # when which application answered a probe with 503
     work: list[tuple[float, str]] = field(default_factory=list)      # the steps of rollouts and upgrades
     dropped: list[tuple[float, str]] = field(default_factory=list)   # upgrades during which a node lost queries
 

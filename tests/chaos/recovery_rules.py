@@ -22,7 +22,9 @@ def has_healed(history: History) -> bool:
 def flapped(history: History) -> set[str]:
     """The sites whose application may have failed twice. They stay out of rotation for 10 minutes, which is longer than a schedule."""
     def failures(site: str) -> int:
-        gaps = sum(b - a > 1.5 * history.timing.interval for a, b in itertools.pairwise(history.passes.get(site, [])) if b > history.start)
+        errors = [at for at, place in history.failures if place == site]  # three of them, 250 ms apart, are a verdict
+        gaps = sum(b - a > 1.5 * history.timing.interval or (b - a > 0.5 and sum(a < at < b for at in errors) >= 3)
+                   for a, b in itertools.pairwise(history.passes.get(site, [])) if b > history.start)
         # A node in a partitioned site loses all other sites, and the other nodes' probes hide that gap.
         hidden = sum((f.kind in ("power", "partition", "blind") and f.site == site) or (f.kind == "partition" and bool(history.machines)) for f in history.faults)
         return max(gaps, hidden)

@@ -67,6 +67,16 @@ TEST_CASE("L13: an old primary that comes back with its old timeline is never fo
     }
 }
 
+TEST_CASE("L13: the advice for a split brain allows for a failover by another name server") {
+    Drill s{sites(2, {{"shop", follow + hooks + "failover: approval\n"}})};
+    s.runs(1min);
+    s.world().cut("east", "west");
+    s.database("west").promote();
+    s.runs(10s);
+    CHECK(s.report("shop").reason.ends_with(
+        "if another name server has promoted it, stop the one in east instead."));
+}
+
 TEST_CASE(
     "L13: two fresh claims of which one is newer: nothing moves, and it is critical within an interval") {
     Drill s{by_hand};
