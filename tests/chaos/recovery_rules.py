@@ -5,6 +5,7 @@ import math
 from collections.abc import Iterator
 
 from .history import Command, History, Sample
+from .promotions import REFUSED
 from .violation import Violation, long_stalls
 
 
@@ -31,9 +32,15 @@ def flapped(history: History) -> set[str]:
     return {site for site in history.sites if failures(site) > 1}
 
 
+def left_to_repair(history: History) -> set[str]:
+    """The sites whose last rejoin hook has failed. It is not retried, and their application may need its database."""
+    last = {run.source: run for run in history.hooks if run.step == "rejoin"}
+    return {site for site, run in last.items() if run.status and run.status < 128 and run.status != REFUSED}
+
+
 def displaced(history: History, answers: list[Sample], primary: str) -> Iterator[tuple[Sample, str]]:
     """The answers that differ from those at the start, each with the expected one. shop is expected at its primary, which may have moved."""
-    before, excused = {s.service: s.site for s in history.before}, flapped(history)
+    before, excused = {s.service: s.site for s in history.before}, flapped(history) | left_to_repair(history)
     for s in answers:
         expected = primary if s.service == "shop" else before[s.service]
         missing = set(expected.split("+")) - set(s.site.split("+"))
