@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Prints the time and peak memory of `fairwayctl latency-map` for a synthetic log, and the memory of a daemon with that map. Use a
+"""Prints the time and peak memory of `fairwayctl latency-map` for a synthetic log, and the memory of a daemon with a large map. Use a
 release build.
 
-    tests/bench/visits.py --build DIR [--lines 10000000] [--networks N] [--geoip FILE]
+    tests/bench/visits.py --build DIR [--lines 10000000] [--networks N] [--prefixes 1600000] [--geoip FILE]
 """
 
 import argparse
@@ -61,9 +61,13 @@ def mebibytes(fairway: Fairwayd, field: str) -> int:
     return int(found[0]) // 1024
 
 
-def serve(fairway: Fairwayd, latency_map: pathlib.Path) -> None:
-    with latency_map.open() as lines:
-        prefixes = len({line.partition(",")[0] for line in lines if line[0].isdigit()})
+def serve(fairway: Fairwayd, latency_map: pathlib.Path, prefixes: int) -> None:
+    """Replaces the map by one with three datacenters for each prefix."""
+    draw = random.Random(3)
+    with latency_map.open("w") as lines:
+        for n in range(prefixes):
+            network = dotted(FIRST + n * 7_368_787 % SPAN)
+            lines.writelines(f"{network}.0/24,{site},{draw.randrange(10, 200)}\n" for site in draw.sample(list(SITES), 3))
     fairway.start(wait=False).wait_ready(within=300)
     before = mebibytes(fairway, "VmRSS")
     with latency_map.open("a") as lines:
@@ -78,6 +82,7 @@ def main() -> int:
     parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", "build"))
     parser.add_argument("--lines", type=int, default=10_000_000)
     parser.add_argument("--networks", type=int, help="distinct client networks; default: one for each line")
+    parser.add_argument("--prefixes", type=int, default=1_600_000, help="of the map that the daemon loads")
     parser.add_argument("--geoip", type=pathlib.Path, help="a city database to use instead of synthetic cities")
     options = parser.parse_args()
     os.environ["FAIRWAY_BUILD"] = str(options.build.resolve())
@@ -92,7 +97,7 @@ def main() -> int:
         print(f"{options.lines:,} lines: {time.monotonic() - start:.1f} s, {usage.ru_utime + usage.ru_stime:.1f} s of CPU, "
               f"peak memory {usage.ru_maxrss / 1024:.0f} MiB")
         if status == 0:
-            serve(fairway.configure(configuration(options.geoip, latency="map.csv")), home / "map.csv")
+            serve(fairway.configure(configuration(options.geoip, latency="map.csv")), home / "map.csv", options.prefixes)
     return os.waitstatus_to_exitcode(status)
 
 
