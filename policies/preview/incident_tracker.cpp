@@ -39,7 +39,7 @@ std::string uid_stamp(WallTime t) {
 
 /// The causes of one stored incident in one report, taken together.
 struct IncidentTracker::View {
-    const Incident* lead = nullptr; ///< the dead datacenter, or else the worst cause
+    const Incident* lead = nullptr;    ///< the dead datacenter, or else the worst cause
     const Incident* in_site = nullptr; ///< the worst unplanned cause that belongs to a datacenter
     std::size_t causes = 0;
     Severity severity = Severity::info;
