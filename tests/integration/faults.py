@@ -166,7 +166,10 @@ class Tracer:
 
 @story("a storage thread that hangs")
 def _(world):
-    tids = [int(t.name) for t in pathlib.Path(f"/proc/{world.pid}/task").iterdir() if (t / "comm").read_text().strip() == "storage"]
+    tids = []
+    for task in pathlib.Path(f"/proc/{world.pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            tids += [int(task.name)] if (task / "comm").read_text().strip() == "storage" else []
     equal(len(tids), 1, "storage threads")
     held = []
 
