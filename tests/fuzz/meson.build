@@ -23,7 +23,7 @@ test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_te
   suite: 'unit', protocol: 'exitcode', timeout: 600)
 
 if cpp.get_id() == 'clang'
-  # The library's sources again, so that they carry the fuzzer's coverage.
+  # The library's sources again, so that they carry the fuzzer's coverage. The linker takes these and not those of a unity object.
   fuzzers = []
   foreach name, sources : {
     'query': ['query_world.cpp'],
@@ -31,7 +31,7 @@ if cpp.get_id() == 'clang'
     'zone': ['zone_text.cpp', '../../config/load/service_binding.cpp', '../../config/load/zone_lines.cpp'],
   }
     fuzzers += executable(name + '_fuzz', name + '_fuzz.cpp', sources, '../unit/dns/oracle.cpp', dns_sources,
-      cpp_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer', build_by_default: false,
+      cpp_args: '-fsanitize=fuzzer', link_args: ['-fsanitize=fuzzer', '-Wl,--allow-multiple-definition'], build_by_default: false,
       dependencies: [config_load_dep, threads_dep, uv_dep, ldns_dep])
   endforeach
   foreach name, sources : parsers

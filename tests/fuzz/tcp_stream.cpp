@@ -14,7 +14,7 @@ namespace {
 
 constexpr timeval patience{10, 0}; // longer than a loaded machine takes; silence is a failure
 
-void require(bool holds, const char* what, Bytes stream) {
+void require_of_stream(bool holds, const char* what, Bytes stream) {
     if (holds) return;
     std::fprintf(stderr, "TCP: %s, to ", what);
     for (const auto octet : stream) std::fprintf(stderr, "%02x", octet);
@@ -31,9 +31,9 @@ struct Front {
         handover.publish(fuzz_world());
         tcp = std::make_unique<TcpFront>(handover, 1);
         Opened opened = open_tcp(*SocketAddress::parse("127.0.0.1:0"));
-        require(opened.problem.empty(), opened.problem.c_str(), {});
+        require_of_stream(opened.problem.empty(), opened.problem.c_str(), {});
         address = bound_address(opened.socket);
-        require(tcp->add(std::move(opened.socket)).empty(), "cannot listen", {});
+        require_of_stream(tcp->add(std::move(opened.socket)).empty(), "cannot listen", {});
     }
 };
 
@@ -41,7 +41,7 @@ Descriptor connect_to(const SocketAddress& address) {
     const RawAddress to = raw(address);
     Descriptor s(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     ::setsockopt(s.fd(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    require(::connect(s.fd(), to.get(), to.size) == 0, "cannot connect", {});
+    require_of_stream(::connect(s.fd(), to.get(), to.size) == 0, "cannot connect", {});
     return s;
 }
 
@@ -85,16 +85,16 @@ std::size_t check_tcp_stream(Bytes stream) {
     ::send(s.fd(), stream.data(), stream.size(), MSG_NOSIGNAL);
     ::shutdown(s.fd(), SHUT_WR);
     Packet received;
-    require(read_all(s.fd(), received), "the connection does not end", stream);
+    require_of_stream(read_all(s.fd(), received), "the connection does not end", stream);
     const auto queries = frames(stream), replies = frames(received);
-    require(replies.size() <= queries.size(), "more answers than queries", stream);
+    require_of_stream(replies.size() <= queries.size(), "more answers than queries", stream);
     std::size_t octets = 0;
     for (const Bytes reply : replies) {
         octets += 2 + reply.size();
-        require(decode(reply).has_value(), "ldns cannot read an answer", stream);
-        require(answers_one_of(reply, queries), "an answer to nothing", stream);
+        require_of_stream(decode(reply).has_value(), "ldns cannot read an answer", stream);
+        require_of_stream(answers_one_of(reply, queries), "an answer to nothing", stream);
     }
-    require(octets == received.size(), "half an answer", stream);
+    require_of_stream(octets == received.size(), "half an answer", stream);
     return replies.size();
 }
 
