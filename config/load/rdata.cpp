@@ -1,6 +1,7 @@
 #include "config/load/rdata.hpp"
 
 #include "config/address.hpp"
+#include "config/load/generic_rdata.hpp"
 #include "config/load/idna.hpp"
 #include "config/load/record_text.hpp"
 #include "config/load/service_binding.hpp"
@@ -154,6 +155,20 @@ std::string wrong_word(const ldns_rr_descriptor* d, std::string_view data) {
                                                       : in_ticks(more) + " is more than belongs there";
 }
 
+/// ldns accepts the generic form with missing fields, drops surplus octets, and does not look into SvcParams.
+std::string wrong_generic(const ldns_rr* rr, std::string_view data, std::span<const std::uint8_t> wire) {
+    if (std::string why = generic_mismatch(data, wire); !why.empty()) return why;
+    const ldns_rr_descriptor* d = ldns_rr_descript(ldns_rr_get_type(rr));
+    const std::size_t fields = ldns_rr_rd_count(rr);
+    const bool opaque = ldns_rr_descriptor_field_type(d, 0) == LDNS_RDF_TYPE_UNKNOWN;
+    if (!opaque && fields < ldns_rr_descriptor_minimum(d)) return "it has too few octets for this type";
+    const ldns_rdf* last = fields > 0 ? ldns_rr_rdf(rr, fields - 1) : nullptr;
+    if (last && ldns_rdf_get_type(last) == LDNS_RDF_TYPE_SVCPARAMS &&
+        !service_parameters_are_framed({ldns_rdf_data(last), ldns_rdf_size(last)}))
+        return "its parameters are truncated or not in ascending order";
+    return {};
+}
+
 } // namespace
 
 bool RdataReader::take(std::optional<std::vector<std::uint8_t>> made) {
@@ -221,7 +236,10 @@ bool RdataReader::parse(RecordType type, std::string_view data, std::string& err
         const ldns_rdf* field = ldns_rr_rdf(rr.get(), i);
         wire_.insert(wire_.end(), ldns_rdf_data(field), ldns_rdf_data(field) + ldns_rdf_size(field));
     }
-    return true;
+    if (!has_generic_mark(data)) return true;
+    unnoticed_ = wrong_generic(rr.get(), data, wire_);
+    if (type != rrtype::soa || unnoticed_.empty()) return true;
+    return error = unnoticed_, false; // a start would use this SOA, although its fields may be missing
 }
 
 std::optional<std::span<const std::uint8_t>> RdataReader::read(std::uint16_t type, std::string_view data,

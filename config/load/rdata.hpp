@@ -34,8 +34,8 @@ class RdataReader {
     std::optional<std::span<const std::uint8_t>> read(std::uint16_t type, std::string_view data,
                                                       std::string& error);
 
-    /// Of the data that was read last: what is wrong with it and went unnoticed before, a number that does not
-    /// fit its field, or a name that nobody can ask for. Empty: nothing.
+    /// Of the data that was read last: what is wrong with it and went unnoticed before, a number that does
+    /// not fit its field, a name that nobody can ask for, or a malformed generic form. Empty: nothing.
     const std::string& unnoticed() const { return unnoticed_; }
     std::span<const Dotted> dotted() const { return dotted_; } ///< of the data that was read last
 

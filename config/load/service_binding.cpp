@@ -192,4 +192,15 @@ std::optional<std::vector<std::uint8_t>> parse_service_binding(std::string_view 
     return std::vector<std::uint8_t>(out.begin(), out.end());
 }
 
+bool service_parameters_are_framed(std::span<const std::uint8_t> wire) {
+    for (int previous = -1; wire.size() >= 4;) {
+        const int key = wire[0] << 8 | wire[1];
+        const std::size_t size = 4U + (wire[2] << 8 | wire[3]);
+        if (key <= previous || size > wire.size()) return false;
+        previous = key;
+        wire = wire.subspan(size);
+    }
+    return wire.empty();
+}
+
 } // namespace fairway::load

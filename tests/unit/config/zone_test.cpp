@@ -138,6 +138,15 @@ TEST_CASE("every broken line of a zone file is reported with its line") {
         {"x AAA 192.0.2.1", "There is no record type `AAA` (did you mean `AAAA`?)"},
         {"x CNMAE y", "There is no record type `CNMAE` (did you mean `CNAME`?)"},
         {"x TYPE70000 \\# 0", "There is no record type `TYPE70000`"},
+        {"x SVCB \\# noo a.b", "`\\#` must be followed by the number of octets"},
+        {"x MX 10 \\# 2 0001", "`\\#` must be the first word of its data"},
+        {"x TYPE65400 \\# 1 0g", "the length 1 must be followed by 2 hexadecimal digits"},
+        {"x A \\# 0", "it has too few octets for this type"},
+        {"x MX \\# 2 000a", "it has too few octets for this type"},
+        {"x A \\# 5 c000020100", "its octets do not match the fields of this type"},
+        {"x HTTPS \\# 5 0001000001", "its parameters are truncated or not in ascending order"},
+        {"x HTTPS \\# 11 0001000002000000020000", "its parameters are truncated or not in ascending order"},
+        {"@ SOA \\# 2 0000", "it has too few octets for this type"},
         {"x AXFR y", "There is no record type"},
         {"x", "A record type is missing"},
         {"x 300", "A record type is missing"},
@@ -265,6 +274,9 @@ TEST_CASE("service bindings are read and refused as RFC 9460 appendix D has it")
          "64 0010" + org + "0001000c08665c6f6f2c626172026832"},
         {"HTTPS 1 . ech=AEX+DQ==", "65 0001000005000400" + std::string("45fe0d")},
         {"HTTPS \\# 3 000100", "65 000100"},
+        {"HTTPS \\# 9 000100 0003000201BB", "65 0001000003000201bb"},
+        {"MX \\# 5 000a016100", "15 000a016100"},
+        {"TYPE65400 \\# 0", "65400 "},
     };
     for (const auto& [text, wire] : right) {
         CAPTURE(text);
