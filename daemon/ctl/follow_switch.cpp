@@ -42,6 +42,8 @@ int ended(Context& c, const daemon::JsonValue& service, std::string to, const st
 int needs_person(Context& c, const daemon::JsonValue& running) {
     std::string text = "The switch needs approval.";
     for (const char* why : {"fence_warning", "failure"}) add_sentence(text, running.text(why));
+    if (running.text("resume") == "fence" && !running.text("fence_warning").empty())
+        text += " If you know that the old primary is off, approve with --accept-two-primaries.";
     c.terminal.error(text + " To preview it:", "fairwayctl approve " + running.text("id") + " --dry-run");
     return waiting;
 }

@@ -218,7 +218,7 @@ void faults(Context& c, const JsonValue& report) {
     const std::size_t omitted = shorten(c, all, most_notes);
     for (const auto& s : all) {
         const auto f = s.at("last_fault");
-        c.terminal.line(s.text("name") + ": " + f.text("datacenter") + " failed " +
+        c.terminal.line(s.text("name") + ": The checks in " + f.text("datacenter") + " began to fail " +
                         between(f.text("at"), report.text("at")) + " ago. " +
                         (f.text("lag_ms").empty() ? "The replication lag at that time is unknown."
                                                   : "The replication lag was " + f.text("lag_ms") + " ms."));

@@ -127,18 +127,23 @@ std::vector<AnswerChanges::Line> lines_of(const Found& before, const Found& afte
         const auto [known, fresh] = changes.try_emplace(change, k);
         if (!fresh) known->second.networks += k.networks;
     }
+    const auto why = [&](const std::string& answer) -> std::string {
+        if (!after.index) return "The configuration does not have it any more.";
+        // The reason of a service explains the answer for an unknown client.
+        return answer == after.answer(0) ? after.report()->reason
+                                         : "The policy chooses it for these clients.";
+    };
     std::vector<AnswerChanges::Line> lines;
     for (const auto& [change, kind] : changes)
-        lines.push_back(
-            {.service = (after.index ? after : before).report()->name,
-             .clients = all.size() > 1 ? named(kind) : "",
-             .before = change.first,
-             .after = change.second,
-             .preferred_before = before.preferred(),
-             .preferred_after = after.preferred(),
-             .ttl_before = before.ttl(),
-             .ttl_after = after.ttl(),
-             .why = after.index ? after.report()->reason : "The configuration does not have it any more."});
+        lines.push_back({.service = (after.index ? after : before).report()->name,
+                         .clients = all.size() > 1 ? named(kind) : "",
+                         .before = change.first,
+                         .after = change.second,
+                         .preferred_before = before.preferred(),
+                         .preferred_after = after.preferred(),
+                         .ttl_before = before.ttl(),
+                         .ttl_after = after.ttl(),
+                         .why = why(change.second)});
     return lines;
 }
 

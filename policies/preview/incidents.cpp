@@ -527,7 +527,7 @@ class Grouping {
                     r_.at.at(r_.overrides[o].since) == a.since)
                     return act(o);
         if (a.id == AlarmId::awaiting_failback)
-            return open("failback-" + r.preferred, "The checks in " + r.preferred + " pass again.", a.since,
+            return open("failback-" + r.preferred, with_capital(r.preferred) + " can serve again.", a.since,
                         r.preferred);
         if (is_one_of(a, of_database)) {
             const std::string known = r.followed ? r.followed->system : "";

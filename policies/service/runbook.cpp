@@ -301,12 +301,17 @@ RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, cons
     return std::move(walk).said();
 }
 
+/// The hook's output without a final full stop, which would mark the text around it as a finished sentence.
+std::string as_clause(const HookResult& result) {
+    return result.detail.substr(0, result.detail.size() - result.detail.ends_with('.'));
+}
+
 /// Nothing that failed is repeated by itself. A planned switch is rolled back if it provably has promoted nothing.
 /// Otherwise an approval goes past a failed prepare, and runs any other hook again.
 void take_failure(Walk& walk, Switch& s, const HookResult& result, const Service& service) {
     const SwitchStep ended = s.step;
     std::string what = "the " + std::string(to_string(ended)) + " hook " +
-                       (result.lost ? "is not known to have ended: " : "failed: ") + result.detail;
+                       (result.lost ? "is not known to have ended: " : "failed: ") + as_clause(result);
     if (ended == SwitchStep::preflight) return (void)walk.fall_short(std::move(what));
     walk.failed(what);
     const bool promotes = ended == SwitchStep::promote || ended == SwitchStep::failback;
@@ -348,16 +353,17 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     s.stepped = view.now.wall;
     ++s.progress;
     if (fence && result.ok) s.fenced = view.now.wall;
-    if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + result.detail;
+    if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + as_clause(result);
     Walk walk(s, hook_running, view);
     const std::string what = "the " + std::string(to_string(s.step)) + " hook ";
-    add_to_trail(s, view.node, what + (result.ok ? "succeeded" : "failed: " + result.detail), view.now.wall);
+    add_to_trail(s, view.node, what + (result.ok ? "succeeded" : "failed: " + as_clause(result)),
+                 view.now.wall);
     const bool may_fail = s.step == SwitchStep::after_failover ||
                           (fence && view.service.hooks.contains(result.step) && !requires_fence(view.service));
     if (!result.ok && !may_fail) take_failure(walk, s, result, view.service);
     else if (s.step == SwitchStep::unfence) walk.await_return(what + "ended");
     else {
-        if (!result.ok) walk.failed(what + "failed and was not required: " + result.detail);
+        if (!result.ok) walk.failed(what + "failed and was not required: " + as_clause(result));
         walk.enter(step_after(s, s.step, view.service), what + "ended");
     }
     return std::move(walk).said();

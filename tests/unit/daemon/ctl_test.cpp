@@ -99,6 +99,13 @@ TEST_CASE("a switch that waits for a person is waiting, with what failed and wha
                    "  fairwayctl approve shop/1 --dry-run\n");
 }
 
+TEST_CASE("after a failed fence, the output names the flag that skips it") {
+    const std::string unfenced = R"({"id":"shop/1","from":"east","to":"west","step":"awaiting approval",
+                                    "resume":"fence","fence_warning":"the fence of east failed"})";
+    const Followed f({report("east", unfenced)}, "west");
+    CHECK(f.err.find("approve with --accept-two-primaries.") != std::string::npos);
+}
+
 TEST_CASE("nothing that others said commands the terminal or forges a line") {
     CHECK(presentable("plain, and UTF-8: Z\xc3\xbcrich") == "plain, and UTF-8: Z\xc3\xbcrich");
     CHECK(presentable("x\033[31mred\nALARM\t\x7f\r") == "x?[31mred?ALARM???");

@@ -118,4 +118,5 @@ TEST_CASE("clients whose answers change are named") {
     CHECK(c.lines[0].clients == "192.0.2.128/25");
     CHECK(c.lines[0].before == "east (10.1.0.1)");
     CHECK(c.lines[0].after == "west (10.2.0.1)");
+    CHECK(c.lines[0].why == "The policy chooses it for these clients.");
 }
