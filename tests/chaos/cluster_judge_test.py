@@ -176,6 +176,17 @@ def _(lab: Lab) -> None:
     frozen("shop").is_found("G8", "a frozen service fails over")
 
 
+@story("PAGES: a node that is listed before it runs may cause one page, and other planned work none")
+def _(lab: Lab) -> None:
+    def paged(step: str) -> ClusterCase:
+        case = healthy().paged(20).paged(25, "")
+        case.history.work += [(10, step), (11, step)]
+        return case
+    paged("add_node reaches ns1").is_found("", "one page")
+    paged("add_node reaches ns1").paged(21, group="two").paged(25, "", "two").is_found("PAGES", "two pages")
+    paged("upgrade reaches ns1").is_found("PAGES", "an upgrade")
+
+
 @story("the operator does not run a switch without the cluster")
 def _(lab: Lab) -> None:
     equal(list(offers_in(["fairwayctl approve shop:e1:west --without-cluster", "See fairwayctl cluster."])), [], "offers")

@@ -226,6 +226,9 @@ def _(lab: Lab) -> None:
     healed().fault("partition", "east", 30, math.inf).ends_with("mail", "west").is_found("", "a fault continues")
     healed().fault("power", "west", 30, 40).ends_with("www", "east", before="east+west").is_found("", "a site that flapped stays out")
     healed().fault("power", "west", 30, 40).ends_with("www", "west", before="east+west").is_found("G9", "another site stays out")
+    for status, expected in ((1, ""), (113, "G9"), (0, "G9")):
+        rejoined = power_loss().takes_over(28).hook("rejoin", 41, 44, status)
+        rejoined.ends_with("www", "west", before="east+west").is_found(expected, f"rejoin has exited with {status}")
     drained().is_found("", "a drain continues")
     drained().command("undrain east", 30, 30.1).is_found("", "another drain has ended")
     drained().command("undrain west", 30, 30.1).is_found("G9", "the drain has ended")
