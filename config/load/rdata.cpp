@@ -158,7 +158,7 @@ std::string wrong_word(const ldns_rr_descriptor* d, std::string_view data) {
 /// ldns accepts the generic form with missing fields, drops surplus octets, and does not look into SvcParams.
 std::string wrong_generic(const ldns_rr* rr, std::string_view data, std::span<const std::uint8_t> wire) {
     if (std::string why = generic_mismatch(data, wire); !why.empty()) return why;
-    const ldns_rr_descriptor* d = ldns_rr_descript(ldns_rr_get_type(rr));
+    const ldns_rr_descriptor* d = ldns_rr_descript(static_cast<RecordType>(ldns_rr_get_type(rr)));
     const std::size_t fields = ldns_rr_rd_count(rr);
     const bool opaque = ldns_rr_descriptor_field_type(d, 0) == LDNS_RDF_TYPE_UNKNOWN;
     if (!opaque && fields < ldns_rr_descriptor_minimum(d)) return "it has too few octets for this type";

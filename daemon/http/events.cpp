@@ -54,7 +54,7 @@ struct Events::Ring {
 
         bool has_room(const std::string& peer) const {
             unsigned all = 0;
-            for (const auto& [other, streams] : readers) all += streams;
+            for (const auto& [other, open] : readers) all += open;
             const auto own = readers.find(peer);
             return all < most && (own == readers.end() || own->second < most_per_peer);
         }

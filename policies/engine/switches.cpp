@@ -125,12 +125,12 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
         forget(votes.rejoins, [](const Rejoin&) { return true; });
         if (!votes.hears(from)) votes.peers[from].since = now.mono; // what it tells now is not orphaned yet
     }
-    for (const SharedSwitch& told : message.switches) {
-        const std::string& service = told.record.service;
-        auto is = switch_in(told.record.fields);
+    for (const SharedSwitch& shared : message.switches) {
+        const std::string& service = shared.record.service;
+        auto is = switch_in(shared.record.fields);
         const auto known = votes.switches.find(service);
-        const auto ahead = now.wall - told.clock;
-        take_rejoin(from, service, rejoin_in(told.record.fields), ahead);
+        const auto ahead = now.wall - shared.clock;
+        take_rejoin(from, service, rejoin_in(shared.record.fields), ahead);
         const auto index = model->find_titled(service);
         if (is) rename(*is, other_names);
         if (is && index && ended_by(*is, services[*index])) is.reset(); // that node will learn of the end

@@ -180,9 +180,9 @@ void Engine::State::cast(MemberSlot slot, Effects& out, Now now) {
     Cast& own = votes.polls[slot].casts[votes.self()];
     const bool fell_silent = m.health.works.verdict == Readiness::unready && is_silence(m.health.last.reason);
     const bool has_witness = !fell_silent || witnessed(m);
-    const bool outdated = now.mono - m.health.last.begun > vote_lasts(m);
+    const bool expired = now.mono - m.health.last.begun > vote_lasts(m);
     const Vote vote =
-        outdated || dates_are_doubtful(m) ? Vote::none : vote_of(m.health, own.vote, has_witness);
+        expired || dates_are_doubtful(m) ? Vote::none : vote_of(m.health, own.vote, has_witness);
     if (!has_witness && vote == Vote::none) await_witness(slot, out);
     const Ballot ballot = ballot_of(m, own, vote);
     if (ballot == own.ballot(m.id)) return;
