@@ -130,7 +130,7 @@ struct ClusterStory::Node::Process {
 
     std::vector<NodeIndex> machines(const fairway::Cluster& cluster) const {
         std::vector<NodeIndex> all;
-        for (const ClusterNode& listed : cluster.nodes) all.push_back(story.node(listed.name).machine);
+        for (const ClusterNode& member : cluster.nodes) all.push_back(story.node(member.name).machine);
         return all;
     }
 
@@ -174,10 +174,10 @@ struct ClusterStory::Node::Process {
         return out;
     }
 
-    void publish(const AnswerPlan& plan, const Service& service, const Model& model,
+    void publish(const AnswerPlan& plan, const Service& service, const Model& published,
                  std::uint64_t generation) {
         const std::string title = service.title();
-        if (auto wrong = malformed(plan, service, model); !wrong.empty())
+        if (auto wrong = malformed(plan, service, published); !wrong.empty())
             story.problems_ += n.name + " " + title + ": " + wrong + "\n";
         n.answers[title].add(story.now(), plan, service, model, generation);
         if (story.answered) story.answered(n.name, title, n.answers[title].now().text);

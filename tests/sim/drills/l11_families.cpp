@@ -1,5 +1,7 @@
 #include "tests/sim/drill.hpp"
 
+#include <algorithm>
+
 using namespace fairway::sim;
 using namespace fairway::policies;
 using namespace std::chrono_literals;

@@ -1,6 +1,8 @@
 // A reload that names other places: a mistyped address, and a datacenter under another name.
 #include "tests/sim/drill.hpp"
 
+#include <algorithm>
+
 using namespace fairway::sim;
 using namespace std::chrono_literals;
 

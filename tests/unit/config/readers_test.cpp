@@ -185,9 +185,9 @@ TEST_CASE("$GENERATE writes numbers as printf does") {
         const auto number = static_cast<std::uint32_t>(any.below(100'000));
         const auto offset = static_cast<int>(any.below(200'000)) - 100'000;
         const auto width = static_cast<int>(any.below(12));
-        const char base = any.of(std::string_view("doxX"));
+        const char radix = any.of(std::string_view("doxX"));
         const std::string form =
-            "${" + std::to_string(offset) + ',' + std::to_string(width) + ',' + std::string(1, base) + '}';
+            "${" + std::to_string(offset) + ',' + std::to_string(width) + ',' + std::string(1, radix) + '}';
         CAPTURE(form);
         const auto made = generated("h-" + form + ".x", number);
         const std::int64_t value = std::int64_t{number} + offset;
@@ -195,9 +195,9 @@ TEST_CASE("$GENERATE writes numbers as printf does") {
         if (!made) continue;
         char expected[64];
         const auto v = static_cast<unsigned>(value);
-        if (base == 'd') std::snprintf(expected, sizeof expected, "h-%0*u.x", width, v);
-        else if (base == 'o') std::snprintf(expected, sizeof expected, "h-%0*o.x", width, v);
-        else if (base == 'x') std::snprintf(expected, sizeof expected, "h-%0*x.x", width, v);
+        if (radix == 'd') std::snprintf(expected, sizeof expected, "h-%0*u.x", width, v);
+        else if (radix == 'o') std::snprintf(expected, sizeof expected, "h-%0*o.x", width, v);
+        else if (radix == 'x') std::snprintf(expected, sizeof expected, "h-%0*x.x", width, v);
         else std::snprintf(expected, sizeof expected, "h-%0*X.x", width, v);
         REQUIRE(*made == expected);
     }
