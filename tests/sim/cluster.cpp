@@ -179,7 +179,7 @@ struct ClusterStory::Node::Process {
         const std::string title = service.title();
         if (auto wrong = malformed(plan, service, published); !wrong.empty())
             story.problems_ += n.name + " " + title + ": " + wrong + "\n";
-        n.answers[title].add(story.now(), plan, service, model, generation);
+        n.answers[title].add(story.now(), plan, service, published, generation);
         if (story.answered) story.answered(n.name, title, n.answers[title].now().text);
     }
 
