@@ -13,6 +13,8 @@
 #include <atomic>
 #include <cstdio>
 #include <fstream>
+#include <mutex>
+#include <utility>
 
 using namespace fairway::daemon;
 
@@ -168,9 +170,12 @@ namespace {
 struct Named {
     Scratch scratch;
     std::string path = (scratch.path / "s").string(), told;
+    std::mutex mutex;
+    std::string posted; ///< by the server's thread, until runs() moves it to `told`
     HttpServer server{listen_unix(path), [this](const HttpRequest& r) {
                           if (r.method == "POST") {
-                              told = r.path + r.body;
+                              const std::lock_guard lock(mutex);
+                              posted = r.path + r.body;
                               return HttpResponse{200, R"({"accepted":true,"message":"done","details":[]})"};
                           }
                           return HttpResponse{
@@ -179,8 +184,10 @@ struct Named {
             "datacenters":[{"name":"east"},{"name":"west"}]})"};
                       }};
     Ran runs(const std::string& words) {
-        told.clear();
-        return ctl("--socket " + path + " " + words);
+        Ran ran = ctl("--socket " + path + " " + words);
+        const std::lock_guard lock(mutex);
+        told = std::exchange(posted, {});
+        return ran;
     }
 };
 
