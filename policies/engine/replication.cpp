@@ -112,6 +112,8 @@ void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m,
         if (!r.testimony || r.testimony->after < seen.begun - *f.told_ago)
             r.testimony = Testimony{seen.begun - *f.told_ago, seen.ended - *f.told_ago};
     }
+    // It has followed another primary, so its position says nothing about the writes of this one (L16).
+    if (track.epoch() && m.follows_epoch > track.epoch()) return;
     const bool same_epoch = !f.epoch || !track.epoch() || f.epoch == track.epoch();
     const bool grew = r.read && m.position < f.position;
     if (same_epoch && track.note_received(*f.position) && grew) r.testimony = Testimony{*r.read, seen.ended};
@@ -175,6 +177,9 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
 MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
     const Facts& f = seen.facts;
     const bool primary = f.role == Role::primary, positions = reports_position(m.spec, f);
+    // A standby that receives nothing may report the epoch of an old checkpoint.
+    if (f.role == Role::standby && f.epoch)
+        m.follows_epoch = f.receives == false ? std::max(m.follows_epoch, f.epoch) : f.epoch;
     if (primary && positions) sample_primary(tracks, m, seen);
     if (primary) m.lag.reset();
     else measure_lag(m, seen, now);
@@ -191,7 +196,6 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     if (primary) r.awaits_standby = f.awaits_standby;
     r.stuck = commit_failure(m, f).empty() ? std::nullopt : std::optional(r.stuck.value_or(seen.ended));
     m.synchronous = f.synchronous;
-    if (f.role == Role::standby && f.epoch) m.follows_epoch = std::max(m.follows_epoch.value_or(0), *f.epoch);
     if (f.behind) m.lags.note(seen.ended, *f.behind);
     if (f.replicates == false) m.unlinked = m.unlinked.value_or(seen.ended);
     else if (f.replicates) m.unlinked.reset();

@@ -124,3 +124,25 @@ TEST_CASE("L16: a standby that still has the old primary's history is not promot
         if (a.id == "approval")
             CHECK(a.text.find("has not been seen replicating from the current primary") != std::string::npos);
 }
+
+TEST_CASE("L16: a standby that has followed a second primary is not promoted until it is rebuilt") {
+    for (const bool rebuilt : {false, true}) {
+        CAPTURE(rebuilt);
+        Drill s{sites(3, {{"shop", automatic}})};
+        s.runs(1min);
+        s.database("west").promote(); // eu follows the higher timeline, while clients keep writing in east
+        s.runs(5min);
+        REQUIRE(s.answers("shop") == "east");
+        s.kill("west");
+        s.runs(1min);
+        if (rebuilt) {
+            s.database("eu").promote_to(1);
+            s.database("eu").rejoin();
+        }
+        s.runs(5min);
+        s.kill("east");
+        s.runs(2min);
+        CHECK(s.runbook().text() == (rebuilt ? "fence east, promote eu" : ""));
+        CHECK(s.waiting_switch("shop").empty() == rebuilt);
+    }
+}

@@ -249,6 +249,7 @@ void Watch::judge_living(const Drawn& service, const Answer& answer) {
     if (story_.now() - faults_.last_misinformed() < surely_risen) return; // what is true, nobody can know
     if (story_.now() - faults_.last_drill() < surely_known) return; // the site it plays is as good as lost
     if (story_.now() - last_doubt_ < surely_known) return;          // silence counts anew from its end
+    if (story_.now() - faults_.stalled_until() < surely_known) return; // it did not probe in the stall
     bool living = false;
     std::set<std::string> good; // sites that work, or have failed for too short a time to be known
     for (const auto& site : settings_.sites) {
