@@ -29,9 +29,11 @@ class World(Cluster):
 
 @story("each node hears the others, and says who sees what")
 def _(world):
-    text = world.nodes["ns1"].ctl("status", "--votes")
+    ns1 = world.nodes["ns1"]
+    # A node is connected before its first probes have ended.
+    wait_until("all nodes have voted", lambda: "All nodes reach all 3 targets." in ns1.ctl("status", "--votes"), 15)
+    text = ns1.ctl("status", "--votes")
     check("ns1" in text and "this node" in text and text.count("connected") >= 2, text)
-    check("All nodes reach all 3 targets." in text, text)
     equal(world.answers("ns2"), world.all, "all sites are answered")
     check("cluster_certificate" in world.nodes["ns1"].alarms(), "the certificate that has ended is told")
     check("cluster_certificate" not in world.nodes["ns2"].alarms(), "the others have not")
