@@ -174,8 +174,7 @@ void Engine::State::set_due(ServiceIndex s, Instant due) {
 
 void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     if (services[s].due) dues.insert({*services[s].due, s});
-    if (services[s].running || services[s].rejoin_running) users.switching.insert(s);
-    else users.switching.erase(s);
+    note_moves(users, services[s]);
     if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
     share_switch(s, out, now);
     RecordSync(*this, out, now).share_frozen(services[s]);
@@ -273,7 +272,7 @@ Effects Engine::State::turns(Now now) {
     std::ranges::sort(todo); // the order of the configuration, whatever stirred them
     for (const ServiceIndex s : todo) {
         note_served(users, s, context(s, now));
-        if (services[s].running || services[s].rejoin_running) users.switching.insert(s); // restored, or begun by a command
+        note_moves(users, services[s]); // restored, or changed by a command
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group

@@ -53,10 +53,14 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
         votes.owes_announcement |= std::exchange(s.hooks_told, hooks) != hooks;
     }
     std::string is = gist(s);
-    for (EndpointState& e : s.endpoints)
-        if (std::exchange(e.hold_told, e.damping.suppressed) != e.damping.suppressed && e.damping.suppressed)
-            out.message.holds.push_back(
-                hold_of(s, static_cast<EndpointIndex>(&e - s.endpoints.data()), *model, now));
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        EndpointState& state = s.endpoints[e];
+        // Another failure extends the hold, and each node may see it end at another time.
+        const auto hold =
+            state.damping.suppressed ? std::optional(state.calm_since.value_or(Instant{})) : std::nullopt;
+        if (std::exchange(state.hold_told, hold) != hold && hold)
+            out.message.holds.push_back(hold_of(s, e, *model, now));
+    }
     if (is == s.switch_told) return;
     s.switch_told = std::move(is);
     out.message.switches.push_back({stored_switch(s, *model), now.wall});
@@ -130,6 +134,8 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
         auto is = switch_in(shared.record.fields);
         const auto known = votes.switches.find(service);
         const auto ahead = now.wall - shared.clock;
+        const auto copies = [&] { return votes.switches.count(service) + votes.rejoins.count(service); };
+        const std::size_t copies_before = copies();
         take_rejoin(from, service, rejoin_in(shared.record.fields), ahead);
         const auto index = model->find_titled(service);
         if (is) rename(*is, other_names);
@@ -145,6 +151,9 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
                 note_promotion(*index, is->to, is->promotion_begun, out, now);
             votes.switches.insert_or_assign(service, Assembly::Elsewhere{from, std::move(*is)});
         } else if (known != votes.switches.end() && known->second.node == from) votes.switches.erase(known);
+        // A node keeps one copy for each service, so the withdrawn one may have displaced that of this node.
+        if (index && copies() < copies_before && !gist(services[*index]).empty())
+            services[*index].switch_told.clear();
         stir(service);
     }
 }

@@ -100,7 +100,8 @@ bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const Servic
     const bool announces = c.votes->peers[other.node].announced.has_value();
     const auto rank = [&](const Switch& w, NodeIndex node) {
         const Ability ability = announces ? hooks_of(node, s, c).ability : Ability::able;
-        return std::tuple(announces && w.alone, w.next_step(), !w.waits(), ability, -static_cast<int>(node));
+        const bool advances = !w.waits() && (w.alone || ability != Ability::none || c.votes->cluster.etcd);
+        return std::tuple(announces && w.alone, w.next_step(), advances, ability, -static_cast<int>(node));
     };
     return rank(other.is, other.node) > rank(own, c.votes->self());
 }

@@ -9,6 +9,7 @@
 #include "policies/choose/all_down.hpp"
 #include "policies/service/service.hpp"
 #include "policies/service/shared_claim.hpp"
+#include "policies/service/shared_database.hpp"
 
 #include <algorithm>
 
@@ -208,7 +209,8 @@ AnswerPlan followers_plan(const Turn& t) {
     const auto list = candidates(t.s, t.c);
     if (t.s.followed && !t.s.endpoints[t.s.followed->endpoint].excluded)
         return only(list[t.s.followed->endpoint]);
-    const auto told = told_primary(t);
+    auto told = told_primary(t);
+    if (const auto precedent = told ? std::nullopt : precedent_for(t.s, t.c)) told = precedent->primary;
     if (told && !t.s.endpoints[*told].excluded) return only(list[*told]);
     const auto rank = [&](EndpointIndex e) {
         std::optional<Role> said;

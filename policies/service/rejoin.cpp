@@ -52,8 +52,12 @@ void end(Turn& t, std::string reason) {
 bool is_owed_by_another(const Turn& t, EndpointIndex e) {
     const auto last =
         std::find_if(t.s.ends.rbegin(), t.s.ends.rend(), [](auto& end) { return !end.of_rejoin; });
-    return last != t.s.ends.rend() && last->done && last->from == t.datacenter(e) &&
-           last->node != t.c.model.node.name;
+    if (last == t.s.ends.rend() || !last->done || last->from != t.datacenter(e)) return false;
+    // Two nodes that were apart may both have completed it. Neither may then rely on the other.
+    return std::ranges::none_of(t.s.ends, [&](const SwitchEnd& end) {
+        return end.done && !end.of_rejoin && end.instance == last->instance && end.id == last->id &&
+               end.node == t.c.model.node.name;
+    });
 }
 
 /// One site is waited for at a time. One that an earlier switch left takes the place if it is back first.

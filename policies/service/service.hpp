@@ -35,7 +35,7 @@ struct EndpointState : LastingEndpoint {
     bool last_resort = false;
     std::optional<Instant> calm_since; ///< begin of the unbroken run in which it has been ready
     std::optional<Instant> held_until{}; ///< other nodes of the cluster hold it out until then, because it flaps
-    bool hold_told = false;              ///< that this one does
+    std::optional<Instant> hold_told{};  ///< this one does, and has told them so for this `calm_since`
     /// It was healthy under an override, and has not been since that ended: its return is no flapping (L5).
     bool planned = false;
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
@@ -139,6 +139,7 @@ struct ServiceState : Lasting {
 struct DatabaseUsers {
     std::vector<std::set<ServiceIndex>> served; ///< by datacenter: no application of theirs fails there
     std::set<ServiceIndex> switching;           ///< had a switch, or a rejoin hook, at their last turn
+    std::set<ServiceIndex> moved;               ///< knew of a primary that Fairway has replaced
 };
 
 /// Everything a turn may look at.

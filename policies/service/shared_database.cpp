@@ -72,6 +72,15 @@ void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext&
     }
 }
 
+void note_moves(DatabaseUsers& users, const ServiceState& s) {
+    const auto note = [&](std::set<ServiceIndex>& those, bool is) {
+        if (is) those.insert(s.index);
+        else those.erase(s.index);
+    };
+    note(users.switching, s.running || s.rejoin_running);
+    note(users.moved, std::ranges::any_of(s.endpoints, [](auto& e) { return e.superseded || e.rejoined; }));
+}
+
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {
     std::vector<ServiceIndex> others;
     for (const ServiceState& o : c.all)
@@ -149,6 +158,17 @@ bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
         return outage.kind != Outage::Kind::none && outage.person.empty() &&
                automatic_is_off(other, its, claims).empty();
     });
+}
+
+std::optional<Precedent> precedent_for(const ServiceState& s, const ServiceContext& c) {
+    if (!c.users || s.followed) return std::nullopt;
+    for (const ServiceIndex index : c.users->moved) {
+        const ServiceState& other = c.all[index];
+        if (!other.followed || !share_database(s, c, other)) continue;
+        const auto there = c.model.services[index].endpoints[other.followed->endpoint].datacenter;
+        if (const auto e = c.service.endpoint_in(there)) return Precedent{&other, *e};
+    }
+    return std::nullopt;
 }
 
 std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c) {

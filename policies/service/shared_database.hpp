@@ -23,6 +23,9 @@ bool share_database(const ServiceState& s, const ServiceContext& c, const Servic
 /// Brings a service's part of DatabaseUsers::served up to date with its members.
 void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
 
+/// Brings a service's part of DatabaseUsers::switching and DatabaseUsers::moved up to date with its state.
+void note_moves(DatabaseUsers& users, const ServiceState& s);
+
 /// The other services of its database: they probe the same target, have the same `database`, or follow the
 /// same system without being known for its clones.
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
@@ -41,6 +44,14 @@ bool another_moves_it(const ServiceState& s, const ServiceContext& c);
 
 /// Where a service of the same database that sees its primary follows it, as an endpoint of this one (L15).
 std::optional<EndpointIndex> followed_by_another(const ServiceState& s, const ServiceContext& c);
+
+/// For a service that follows no primary yet: another service of the database whose primary Fairway has
+/// replaced, and the endpoint of this one where that service follows the new primary (L15).
+struct Precedent {
+    const ServiceState* of = nullptr;
+    EndpointIndex primary{};
+};
+std::optional<Precedent> precedent_for(const ServiceState& s, const ServiceContext& c);
 
 /// The names of the locks in etcd that a hook of the service needs (L28): one for each of the database's
 /// targets, so that nodes with different services agree, and those that release f05b147 takes.

@@ -1,5 +1,8 @@
 #include "policies/service/superseded.hpp"
 
+#include "policies/service/shared_claim.hpp"
+#include "policies/service/shared_database.hpp"
+
 #include <algorithm>
 
 namespace fairway::policies {
@@ -59,6 +62,20 @@ bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedCl
         }
     }
     return news;
+}
+
+void follow_precedent(Turn& t) {
+    const auto precedent = precedent_for(t.s, t.c);
+    if (!precedent) return;
+    const SharedClaim claim = shared_claim_of(*precedent->of, t.c.model);
+    if (t.c.votes && t.c.votes->claims.contains(claim.service)) return; // a newer record is about to apply
+    t.s.followed = Followed{precedent->primary, claim.epoch, claim.system, claim.counted_by};
+    take_supersessions(t.s, t.c, claim);
+    t.why = "the primary database is in " + claim.datacenter + ", where " + claim.service + " follows it";
+    Transition& said = t.say(Change::primary_followed, Severity::info, t.why);
+    said.to = said.datacenter = claim.datacenter;
+    if (t.c.votes) t.out.message.records.claims.push_back(shared_claim_of(t.s, t.c.model));
+    t.latched = t.news = true;
 }
 
 void end_supersessions(Turn& t) {

@@ -19,4 +19,7 @@ void end_supersessions(Turn& t);
 /// does not return. True: one has changed.
 bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedClaim& claim);
 
+/// A service that is added after a switch begins with the primary and the marks of its database.
+void follow_precedent(Turn& t);
+
 } // namespace fairway::policies

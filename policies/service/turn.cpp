@@ -159,12 +159,13 @@ static void expect_sound(const ServiceState& s, const ServiceContext& c) {
 /// True: a fresh claim of the followed site is confirmed.
 static bool follow_primary(Turn& t) {
     if (!t.c.service.follows_primary()) return false;
-    end_supersessions(t);
-    t.claims = claims_of(t.s, t.c);
     // The record of the other name servers goes before this one's first choice (L27).
     const bool asks = t.c.votes && !t.s.followed &&
                       (t.c.votes->asks(t.c.now.mono) || t.c.votes->claims.contains(t.c.service.title()));
     if (asks) t.due(t.c.votes->asks_until);
+    else if (!t.frozen) follow_precedent(t);
+    end_supersessions(t);
+    t.claims = claims_of(t.s, t.c);
     apply(t, judge_followed(t.s, t.c, t.claims, t.frozen || asks));
     apply(t, judge_presence(t.s, t.c, t.claims));
     apply(t, judge_followed_site(t.s, t.c, t.claims));

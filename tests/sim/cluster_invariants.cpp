@@ -153,7 +153,15 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         const auto other = b.answers.find(title);
         if (other == b.answers.end() || other->second.now().text == answers.now().text) continue;
         if (a.yaml != b.yaml || may_differ(a) || may_differ(b)) return;
-        const bool joins = time_.now() - std::max(a.awake_since, b.awake_since) < 5s;
+        const Duration together = time_.now() - std::max(a.awake_since, b.awake_since);
+        const bool joins = together < 5s;
+        // A move without a majority binds nobody (L27), so a node that was away runs `prepare` itself.
+        const Model& model = a.controller->engine().model();
+        const Service& service = model.services[*model.find_titled(title)];
+        const auto prepare = service.hooks.find(Hook::Step::prepare);
+        if (!service.follows_primary() && prepare != service.hooks.end() &&
+            together < 3s + prepare->second.timeout)
+            continue;
         must_end(joins ? 14 : 4, 2s, a.name + " and " + b.name + " answer " + title + " in two ways");
     }
 }

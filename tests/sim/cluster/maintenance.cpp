@@ -519,6 +519,34 @@ TEST_CASE("L13, L27: a replaced node knows which primary was superseded") {
     CHECK(s.command("ns1", Move{shop, "east", true}).message.find("has not rejoined") != std::string::npos);
 }
 
+TEST_CASE("G4, L15: a service that is added after a failover is not sent to the replaced primary") {
+    const std::string added = sites(3, {{"admin", automatic}, {"shop", automatic}});
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(30s);
+    s.kill("east");
+    s.runs(30s);
+    REQUIRE(served(s, "shop") == "west");
+    std::vector<std::string> answers;
+    s.answered = [&](const std::string&, const std::string& service, const std::string& answer) {
+        if (service.starts_with("admin") && answer != "undecided") answers.push_back(answer);
+    };
+    SUBCASE("by a reload, while only the replaced primary runs") {
+        s.revive("east");
+        s.runs(10s);
+        s.world().database("west").crash();
+        s.reload("ns3", added);
+    }
+    SUBCASE("on a node that was down with the replaced primary") {
+        s.reload("ns1", added);
+        s.revive("east");
+    }
+    s.runs(20s);
+    s.answered = nullptr;
+    INFO(s.journal());
+    REQUIRE_FALSE(answers.empty());
+    CHECK(std::ranges::count(answers, "west") == std::ssize(answers));
+}
+
 TEST_CASE("L28: every node's history has the steps and the approver of a switch, and who ended a drain") {
     ClusterStory s{sites(3, {{"shop", by_approval}, {"stats", weighted}}), nodes, with_etcd};
     s.runs(30s);

@@ -17,6 +17,22 @@ std::uint64_t number_in(const char* name, std::uint64_t otherwise) {
 
 } // namespace
 
+TEST_CASE("schedules that have found a fault") {
+    const std::map<std::uint64_t, std::string> found{
+        {202612260119, "a rollback that two nodes keep for the one that has lost its disk"},
+        {202612260299, "a hold for flapping that one node extends"},
+        {202612260588, "a service that is added while no primary runs"},
+        {202612261172, "a rejoin after a switch that two nodes have completed"},
+        {202612261458, "an approved switch on a node without the runbook"}};
+    for (const auto& [seed, what] : found) {
+        Trial trial(draw(seed));
+        trial.play();
+        INFO(what, "\n", trial.timeline());
+        CHECK(trial.violations().empty());
+        CHECK(trial.story().count("ns2", fairway::policies::Change::switch_obsolete) <= 2);
+    }
+}
+
 TEST_CASE("random clusters keep the guarantees through their maintenance") {
     const std::uint64_t first = number_in("FAIRWAY_CLUSTER_FIRST", 1),
                         count = number_in("FAIRWAY_CLUSTER_SEEDS", 4);

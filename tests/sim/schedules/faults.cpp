@@ -67,7 +67,8 @@ void Trial::watch_majority() {
         const auto since = story_.running_since(file.first);
         const Configuration& c = file.second;
         return !since || story_.now() - *since < 5s || c.setup.nodes.size() != schedule_.setup.nodes.size() ||
-               c.other_web_check != wanted_.other_web_check;
+               c.other_web_check != wanted_.other_web_check ||
+               (wanted_.added_service == wiki && c.added_service != wiki);
     };
     const auto cut =
         std::ranges::count_if(files_, [&](const auto& f) { return ledger_.is_cut(f.first, 10s); });

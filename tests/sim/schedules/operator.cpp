@@ -1,4 +1,4 @@
-// The operator of a trial, who works on any node and never gives a flag that waives a guarantee.
+// The operator of a trial, who works on any node. No flag that the operator gives excuses a violation.
 #include "tests/sim/schedules/trial.hpp"
 
 #include <algorithm>
@@ -18,6 +18,7 @@ bool Trial::command(const std::string& node, const std::string& text,
     const policies::CommandResult result = story_.command(node, std::move(what));
     ledger_.note(text + " on " + node + (result.accepted ? ": " : " is refused: ") + result.message);
     unanswered_ = result.message.find("has not responded. To check") != std::string::npos;
+    doubts_address_ = result.message.find("It may have a wrong address") != std::string::npos;
     return result.accepted;
 }
 
@@ -72,23 +73,32 @@ void Trial::visit() {
     const auto node = console("");
     if (!node) return;
     const policies::Report report = story_.report(*node);
-    for (const policies::ServiceReport& s : report.services)
-        if (s.running && s.running->waits())
-            order_switch(*node, "approve " + s.running->id, policies::Approve{s.running->id});
+    for (const policies::ServiceReport& s : report.services) {
+        if (!s.running || !s.running->waits()) continue;
+        // A node with an empty disk cannot tell a dead primary from a wrong address, so the operator checks
+        // it.
+        const bool verified = ledger_.disk_lost && doubts_address_ && !ledger_.primary->takes_writes();
+        order_switch(*node, "approve " + s.running->id + (verified ? " --accept-unknown" : ""),
+                     policies::Approve{.switch_id = s.running->id, .accept_unknown = verified});
+    }
     if (!agenda_.empty()) return;
     for (const Override& o : report.overrides)
         command(*node, "end of " + o.id, policies::EndOverride{o.scope, o.kind});
     rejoin_by_hand();
 }
 
-/// A rejoin that was still to come may be lost with a disk.
+/// A rejoin that was still to come may be lost with a disk, or with a node that is removed.
 void Trial::rejoin_by_hand() {
     const Database& primary = *ledger_.primary;
-    if (!ledger_.disk_lost || !primary.takes_writes() || story_.now() - last_act_ < 40s) return;
+    const bool may_be_lost =
+        ledger_.disk_lost || std::ranges::any_of(story_.runbook().runs(), [&](const Run& run) {
+            return ledger_.retired.contains(run.node);
+        });
+    if (!may_be_lost || !primary.takes_writes() || story_.now() - last_act_ < 40s) return;
     for (Database& d : primary.cluster().servers()) {
         if (&d == &primary || d.facts(story_.now()).upstream == primary.address) continue;
         ledger_.note("the operator makes " + d.site() + " a standby");
-        ++ledger_.counts["recovery: a rejoin by hand after a lost disk"];
+        ++ledger_.counts["recovery: a rejoin by hand after a lost disk or node"];
         d.rejoin();
     }
 }

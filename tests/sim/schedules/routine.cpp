@@ -14,7 +14,9 @@ void Trial::install(const std::string& node, const Event& e) {
         after(random_.between(100ms, 2s), [this, node] { bring_up(node), disturb(); });
     }
     // Nodes with different checks do not vote together, which status can report only afterwards (L28).
-    if (restarts || e.kind == Kind::change_check) disturb();
+    // Nor do those that have dropped a running node, which docs/cluster-operations.md says to stop first.
+    const bool drops_running = e.kind == Kind::remove_node && story_.running_since(e.node);
+    if (restarts || e.kind == Kind::change_check || drops_running) disturb();
     story_.reload(node, files_.at(node).yaml(), files_.at(node).nodes());
 }
 

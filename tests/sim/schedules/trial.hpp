@@ -92,6 +92,7 @@ class Trial {
     SimEtcd::Past snapshot_;
     std::string switched_service_ = shop;
     bool unanswered_ = false; ///< the latest command may have been carried out, although it was not confirmed
+    bool doubts_address_ = false; ///< the latest command was refused for a check that has never passed
     Moment minority_until_ = -1h;
 };
 
