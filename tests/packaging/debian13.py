@@ -65,7 +65,7 @@ for name in STORIES:
 
 @story("tests/unit/probes: the answers that those libraries take otherwise")
 def _(world):
-    world.run("meson", "setup", "build-unit", "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=48")
+    world.run("meson", "setup", "build-unit", "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=72")
     world.run("ninja", "-C", "build-unit", "tests/unit/probes_test", within=7200)
     world.run("build-unit/tests/unit/probes_test")
 

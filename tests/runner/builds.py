@@ -9,9 +9,9 @@ import sys
 from .processes import LOW_PRIORITY
 from .table import ROOT, Program
 
-# Up to 48 sources are compiled as one, which instantiates their templates once; a precompiled header then costs more than it saves.
+# Up to 72 sources are compiled as one, which instantiates their templates once; a precompiled header then costs more than it saves.
 # A warning ends these builds and no user's, whose compiler may know more warnings than ours.
-DEBUG = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=true", "-Db_staticpic=false", "-Dunity=on", "-Dunity_size=48"]
+DEBUG = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=true", "-Db_staticpic=false", "-Dunity=on", "-Dunity_size=72"]
 # No calls to std::move, and fewer garbage collections: together a sixth of g++'s time.
 QUICK_GCC = "-ffold-simple-inlines --param=ggc-min-heapsize=524288"
 # -g1 gives stack traces their lines. The checks null and alignment cost a third of the time, and a null pointer crashes without them, too.
