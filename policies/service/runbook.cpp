@@ -114,7 +114,9 @@ class Walk {
         case SwitchStep::awaiting_approval: return expire();
         case SwitchStep::await_role:
             if (!view_.role_arrived) return await_no_longer();
-            enter(SwitchStep::after_failover, "the database in " + s_.to + " is primary");
+            enter(SwitchStep::after_failover, view_.service.stateful
+                                                  ? "the database in " + s_.to + " is primary"
+                                                  : "traffic moves to " + s_.to);
             return true;
         case SwitchStep::announce: return announced();
         case SwitchStep::old_answers:
