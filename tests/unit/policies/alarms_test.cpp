@@ -29,7 +29,7 @@ alarms have transitions of their own, which are listed below. Where none of thes
 
     msg=alarm-raised id=212 subject=clock_wrong reason="The clock of this machine is 14 days ahead of ..."
 
-* Fairway looks for such changes every 2 s, and before it shows the alarms to anybody. A shorter alarm that nobody was shown may
+* Fairway checks for such changes every 2 s, and whenever the alarms are read. A shorter alarm that was never read may
   have no `alarm-raised` and no `alarm-cleared`.
 * If it finds the same change for more than five services, it reports one transition without a `service`. Its `evidence` lists the
   first 100 of them.
