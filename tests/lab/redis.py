@@ -4,13 +4,15 @@ import subprocess
 
 from .world import Failure, Process, wait_until
 
+# After a failover, a Sentinel may wait a second before it connects to the new master (sentinelReconnectInstance()).
+# With a shorter down-after-milliseconds, it then reports the new master as down.
 SENTINEL = """
 bind {address}
 port {port}
 dir {home}
 sentinel announce-ip {address}
 sentinel monitor shop {master} {master_port} 2
-sentinel down-after-milliseconds shop 700
+sentinel down-after-milliseconds shop 2000
 sentinel failover-timeout shop 3000
 """
 
