@@ -39,6 +39,7 @@ std::vector<std::string> DataWatch::look() {
     for (; runs_ < runbook.runs().size(); ++runs_) judge_run(runs_);
     judge_answers();
     see_witnesses();
+    see_denials();
     return std::exchange(found_, {});
 }
 
@@ -60,7 +61,11 @@ void DataWatch::judge_promotion(const Promotion& p) {
         last_reached_[p.old_primary] < p.run.begun - 2s && story_.world().site(p.run.from).alive;
     const bool slow_hooks =
         story_.program(Hook::Step::fence).takes + story_.program(Hook::Step::promote).takes > 4s;
-    if (fenced && !wrote_unseen && p.lost > most_lost + (slow_hooks ? 40s : 0s))
+    // Nor can Fairway know of the writes of a primary that reports that it accepts none (L16).
+    const auto denied = denied_up_to_.find(p.old_primary);
+    const Duration lost =
+        denied == denied_up_to_.end() ? p.lost : std::min(p.lost, p.old_primary->time_beyond(denied->second));
+    if (fenced && !wrote_unseen && lost > most_lost + (slow_hooks ? 40s : 0s))
         found_.push_back("G2: a failover lost too much" + what);
     if (fenced && cluster.synchronous && p.standby_passed_over && faults_.last_strike() < p.run.begun)
         found_.push_back("G2: a synchronous standby that had more was passed over" + what);
@@ -112,6 +117,15 @@ void DataWatch::judge_answers() {
                 story_.report(drawn.name).followed->datacenter == answer)
                 found_.push_back("G4: " + drawn.name + " went back to the replaced primary in " + answer);
     }
+}
+
+void DataWatch::see_denials() {
+    std::erase_if(denied_up_to_,
+                  [](const auto& d) { return d.first->role() != Role::primary && !d.first->fenced(); });
+    for (const std::string& site : settings_.sites)
+        for (const Target* t : story_.world().targets(site))
+            if (t->database && t->database->takes_writes() && t->says && t->says->outcome == Outcome::fail)
+                denied_up_to_[t->database] = t->database->position(story_.now());
 }
 
 void DataWatch::see_witnesses() {

@@ -21,6 +21,7 @@ class DataWatch {
     void judge_run(std::size_t index);
     void judge_answers();
     void see_witnesses();
+    void see_denials();
     const Service& service_of(const std::string& name) const;
     /// An operator has approved or requested something for a service of this database.
     bool commanded(const Cluster& cluster) const;
@@ -35,6 +36,8 @@ class DataWatch {
     /// By service: since when its application passes beside a primary from which a readable standby receives.
     std::map<std::string, std::pair<std::string, Moment>> witnessed_;
     std::map<const Database*, Moment> last_reached_; ///< when Fairway could last reach its site
+    /// How far a primary had written when it last reported, falsely, that it does not serve.
+    std::map<const Database*, std::uint64_t> denied_up_to_;
     std::vector<std::string> found_;
 };
 
