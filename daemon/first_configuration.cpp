@@ -79,7 +79,7 @@ Loaded load_copy(const fs::path& file, const std::vector<fs::path>& copies, cons
         if (!older.model || (lacking && !signs_them(*older.model, *lacking))) continue;
         older.other = why.ends_with('.') ? why : why + '.';
         add_sentence(older.other, "Fairway uses the configuration of " + day_of(copy, file) +
-                                      ", and no switch starts by itself");
+                                      ", and no switch starts automatically");
         add_sentence(older.other, key_faults(*older.model));
         add_sentence(older.other, "correct the file, then: fairwayctl reload");
         return older;

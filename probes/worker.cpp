@@ -259,7 +259,7 @@ void ProbeWorker::ProbeThread::look(MemberId id) {
 
 Task<Finding> ProbeWorker::ProbeThread::look_at(Member& m, Reason& silence) {
     if (open_ + tools_.closing.size() >= max_open_)
-        co_return because(Reason::local_limit, "too many looks at once");
+        co_return because(Reason::local_limit, "too many probes at once");
     const Counted counted(open_);
     if (const auto* ip = std::get_if<IpAddress>(&m.spec.target); ip || of_whole_site(m.spec)) {
         m.address = ip ? SocketAddress{*ip, m.spec.port} : SocketAddress{};
@@ -313,7 +313,7 @@ Task<void> ProbeWorker::ProbeThread::look_into(Finding& found, const Member& m, 
     Reason silence = Reason::internal;
     try {
         if (open_ + tools_.closing.size() >= max_open_) {
-            found = because(Reason::local_limit, "too many looks at once");
+            found = because(Reason::local_limit, "too many probes at once");
         } else {
             const Counted counted(open_);
             Task<Finding> looking = look_at_address(m, address, silence);

@@ -92,10 +92,9 @@ void read_reporting(const Mapping& m, Check& check, Binding& b) {
     if (!push) return;
     for (const std::string_view key : {"interval", "timeout", "retest"})
         if (m.has(key))
-            b.problems.error(
-                m.place_of(key),
-                "`" + std::string(key) +
-                    "` has no meaning for a check of type push, which asks nobody and takes reports");
+            b.problems.error(m.place_of(key),
+                             "`" + std::string(key) +
+                                 "` has no meaning for a check of type push, which only receives reports");
     for (const auto& [datacenter, file] : push->tokens) b.datacenter(datacenter, m.place_of("tokens"));
     check.timing.interval = check.timing.timeout = push->ttl / 3;
 }

@@ -98,19 +98,20 @@ void choose_for_two(const Mapping& m, const Cluster& c, Binding& b) {
         b.problems.warning(m.place(), "all name servers of the cluster are in " + c.nodes.front().datacenter +
                                           ", so together they see no more than one of them");
     if (places == 2 && !references && c.no_quorum == Cluster::NoQuorum::unsaid)
-        b.problems.error(m.place(),
-                         "with name servers in two datacenters a cut link looks like a dead site. Say "
-                         "`no_quorum: hold` (a silent site is not left) or `no_quorum: act` (it is), or give "
-                         "`self_doubt.references`, or a witness in a third place");
+        b.problems.error(
+            m.place(),
+            "with name servers in two datacenters, a network partition looks like the loss of a site. Set "
+            "`no_quorum: hold` (an unreachable site stays in the answers) or `no_quorum: act` (it is "
+            "removed), or add `self_doubt.references` or a witness in a third location");
     else if (places < 3)
         b.problems.warning(m.place(),
-                           "fewer than three datacenters have a name server. A witness in a third place "
-                           "(`role: witness`) tells a dead site from a cut link");
+                           "fewer than three datacenters have a name server. A witness in a third location "
+                           "(`role: witness`) distinguishes the loss of a site from a network partition");
     else if (!references && c.no_quorum == Cluster::NoQuorum::unsaid)
-        b.problems.warning(m.place(),
-                           "there are no `self_doubt.references`. If most datacenters die, the last name "
-                           "server takes itself for cut off and keeps answering them. Give a "
-                           "reference, or say `no_quorum: hold`");
+        b.problems.warning(
+            m.place(),
+            "there are no `self_doubt.references`. If most datacenters fail, the last name server assumes "
+            "that it is isolated and keeps them in the answers. Add a reference, or set `no_quorum: hold`");
 }
 
 /// The place of a member is known if it runs on the host of a name server. Otherwise its host is its place.
@@ -126,9 +127,10 @@ void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
     for (const auto& [place, there] : members) {
         if (2 * there <= c.etcd.endpoints.size()) continue;
         b.model.cluster.etcd.lost_with = place;
-        b.problems.warning(m.place(), "the etcd is lost if " + place +
-                                          " is lost, and no hook begins by itself "
-                                          "then. Name members in three datacenters");
+        b.problems.warning(
+            m.place(),
+            "etcd loses its quorum if " + place +
+                " is lost, and then no hook starts automatically. List members in three datacenters");
     }
 }
 
@@ -196,9 +198,10 @@ void review_cluster(const Binding& b, const Service& s, const Place& place) {
     const Cluster& c = b.model.cluster;
     const bool asks = s.follows_primary() && s.failover == Service::Failover::automatic && !s.hooks.empty();
     if (!c || !asks || places_of(c) != 2 || c.no_quorum == Cluster::NoQuorum::act) return;
-    b.problems.warning(place, "with name servers in two datacenters a cut link looks like a dead site. So "
-                              "Fairway asks a person, although "
-                              "`failover` is automatic. A witness in a third place changes that");
+    b.problems.warning(
+        place,
+        "with name servers in two datacenters, a network partition looks like the loss of a site. The "
+        "failover then needs approval, although `failover` is automatic. Add a witness in a third location");
 }
 
 } // namespace fairway::load

@@ -158,8 +158,8 @@ class TargetReader {
         each_check(*d_.service.stateful, [&](CheckIndex c, bool) { checks.insert(c); });
         for (CheckIndex c : checks) {
             if (e_.targets.contains(c))
-                b_.problems.error(place, "`stateful` and `targets` both say what `" +
-                                             b_.model.checks[c]->name + "` looks at");
+                b_.problems.error(place, "`stateful` and `targets` both set what `" +
+                                             b_.model.checks[c]->name + "` probes");
             else list(n, c);
         }
     }
@@ -179,7 +179,7 @@ bool has_health_targets(const Endpoint& e, const Draft& d) {
 std::string only_targets_advice(const Endpoint& e) {
     if (e.cname) return "remove `unchecked`, and give `targets` for each check";
     if (e.addresses.empty()) return "use no `unchecked`, and add a check that has no `targets` here";
-    return "say `unchecked` only at each address: `addresses: [{address: " + e.addresses.front().to_string() +
+    return "set `unchecked` only on each address: `addresses: [{address: " + e.addresses.front().to_string() +
            ", unchecked: true}]`";
 }
 
@@ -208,12 +208,12 @@ void check_coverage(const Endpoint& e, const Place& place, const Draft& d, Bindi
                     : e.addresses.front().to_string() +
                           (e.addresses.size() - e.unchecked_addresses.size() > 1 ? " and others" : "");
     if (!looked_at && has_health_targets(e, d))
-        b.problems.error(place, "no check looks at " + subject +
+        b.problems.error(place, "no check probes " + subject +
                                     ", because all have targets of their own. To " +
                                     (e.borrows() ? "probe the addresses as well, " : "probe only those, ") +
                                     only_targets_advice(e));
     else if (!looked_at)
-        b.problems.error(place, "no check looks at " + subject + ". Name one, or say `unchecked: true`");
+        b.problems.error(place, "no check probes " + subject + ". Add a `check`, or set `unchecked: true`");
     else if (!decides)
         b.problems.warning(place,
                            "the checks of " + subject + " only watch (`required: false`) and never decide");
@@ -245,10 +245,10 @@ void check_cname(const Endpoint& e, const Place& place, const Draft& d, Binding&
     if (d.service.application) each_check(*d.service.application, visit);
     if (d.service.stateful) each_check(*d.service.stateful, visit);
     if (!any || aimless)
-        b.problems.error(place, "no check can look at " + e.cname->to_string() +
-                                    ", which is answered as it is. " +
-                                    (e.targets.empty() ? "Give its `targets`, or say `unchecked: true`"
-                                                       : "Give `targets` for each check"));
+        b.problems.error(place, "no check can probe " + e.cname->to_string() +
+                                    ", which is returned as a CNAME. " +
+                                    (e.targets.empty() ? "Add `targets`, or set `unchecked: true`"
+                                                       : "Add `targets` for each check"));
 }
 
 void read_select(const Mapping& m, Endpoint& e) {

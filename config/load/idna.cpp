@@ -32,7 +32,7 @@ bool has_control(std::string_view text) {
     return std::any_of(text.begin(), text.end(), [](char c) { return (c >= 0 && c < ' ') || c == 0x7f; });
 }
 
-constexpr const char* control = "has a control character, which nobody sees: type the name anew";
+constexpr const char* control = "has an invisible control character: retype the name";
 
 } // namespace
 
@@ -51,7 +51,7 @@ std::optional<std::string> ascii_name(std::string_view text, std::string& why) {
     if (!why.empty()) return std::nullopt;
     if (is_ascii(text)) return std::string(text);
     if (const std::string odd = invisible_in(text); !odd.empty()) {
-        why = "has " + odd + ", which nobody sees: type the name anew";
+        why = "has " + odd + ", which is invisible: retype the name";
         return std::nullopt;
     }
     if (!is_utf8(text)) {
@@ -85,9 +85,8 @@ std::optional<Name> parse_host(std::string_view text, std::string& why) {
     const bool reverse = text.find(".arpa") != text.npos; // RFC 2317 has slashes there
     if (!why.empty()) return std::nullopt;
     if (text.find("://") != text.npos) why = "is a URL: write its host alone";
-    else if (text.find(':') != text.npos) why = "has a colon: a port is said by the check, not by the name";
-    else if (text.find_first_of(reverse ? " \t" : " \t/") != text.npos)
-        why = "has a blank or a slash: nobody can ask for it";
+    else if (text.find(':') != text.npos) why = "has a colon: set the port in the check";
+    else if (text.find_first_of(reverse ? " \t" : " \t/") != text.npos) why = "has a space or a slash";
     if (!why.empty()) return std::nullopt;
     return name;
 }

@@ -192,8 +192,7 @@ std::string JoinRules::refusal(const Join& j) const {
     if (!rule_for(j)) return "no rule of `kubernetes.services` allows it";
     const auto own = own_.find(j.service);
     if (own == own_.end()) return {};
-    if (!own->second.open)
-        return "the configuration has this service, and does not say `kubernetes: join` there";
+    if (!own->second.open) return "the configuration has this service, but without `kubernetes: join`";
     const auto endpoint = own->second.endpoints.find(j.object.cluster);
     return endpoint == own->second.endpoints.end() ? "" : taken(j.object.cluster, endpoint->second);
 }

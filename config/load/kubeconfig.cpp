@@ -25,8 +25,7 @@ class KubeconfigReader {
     bool read(const Node& root, const std::string& wanted, KubernetesCluster& out) {
         const std::string context = wanted.empty() ? text(root, "current-context") : wanted;
         if (context.empty())
-            return fault(root,
-                         "this kubeconfig has no `current-context`. Say which one is meant with `context`");
+            return fault(root, "this kubeconfig has no `current-context`. Select one with `context`");
         const Node* c = named(root, "contexts", "context", context);
         const Node* cluster = c ? named(root, "clusters", "cluster", text(*c, "cluster")) : nullptr;
         const Node* user = cluster ? named(root, "users", "user", text(*c, "user")) : nullptr;

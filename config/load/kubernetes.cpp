@@ -17,7 +17,7 @@ void read_directly(const Mapping& m, KubernetesCluster& c) {
     if (c.server.empty() || c.token_file.empty())
         m.problems().error(m.place(),
                            "this cluster needs a `kubeconfig`, or `server` and `token_file`; or "
-                           "only an `external_dns_token_file`, if ExternalDNS tells its addresses");
+                           "only an `external_dns_token_file`, if ExternalDNS sends its addresses");
 }
 
 KubernetesCluster read_cluster(const Node& n, std::string name, Binding& b) {
@@ -82,7 +82,7 @@ void read_object(const Mapping& endpoint, std::string_view datacenter, Endpoint&
     const auto cluster = std::ranges::find(b.model.kubernetes, datacenter, &KubernetesCluster::name);
     if (cluster == b.model.kubernetes.end() || (!cluster->watched && !record))
         b.problems.error(n->place(), "`kubernetes` has no cluster in " + std::string(datacenter) +
-                                         ". Say how it is reached: `kubernetes: {" + std::string(datacenter) +
+                                         ". Add one: `kubernetes: {" + std::string(datacenter) +
                                          ": {kubeconfig: FILE}}`");
     for (const std::string_view other : {"addresses", "cname", "alias"})
         if (endpoint.has(other))

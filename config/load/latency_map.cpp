@@ -183,7 +183,7 @@ class Reader {
 
     static std::string odd(std::string_view line) {
         const std::string name = invisible_in(line);
-        return name.empty() ? name : "; the line has " + name + ", which nobody sees";
+        return name.empty() ? name : "; the line has " + name + ", which is invisible";
     }
 
     std::optional<char> separator_;

@@ -25,10 +25,10 @@ struct Hint {
 };
 constexpr Hint hints[] = {
     {"services.*.endpoints.*", "priority",
-     "The policy says which datacenter comes first: `policy: {type: active_passive, order: [FIRST, "
+     "The policy sets the order of the datacenters: `policy: {type: active_passive, order: [FIRST, "
      "SECOND]}`"},
     {"services.*.endpoints.*", "order",
-     "The policy says which datacenter comes first: `policy: {type: active_passive, order: [FIRST, "
+     "The policy sets the order of the datacenters: `policy: {type: active_passive, order: [FIRST, "
      "SECOND]}`"},
 };
 

@@ -7,7 +7,7 @@ namespace {
 
 std::string with_invisible(std::string_view text) {
     const std::string odd = invisible_in(text);
-    return odd.empty() ? odd : " (with " + odd + ", which nobody sees)";
+    return odd.empty() ? odd : " (with " + odd + ", which is invisible)";
 }
 
 } // namespace

@@ -62,7 +62,7 @@ std::string program_fault(const std::string& path) {
     if (stat(path.c_str(), &s) != 0) return errno == ENOENT ? "there is no such file" : std::strerror(errno);
     if (S_ISDIR(s.st_mode)) return "it is a directory";
     if (!S_ISREG(s.st_mode)) return "it is no regular file"; // nobody waits for what a pipe would say
-    if (!executable(path)) return "it cannot be executed: say chmod +x to it";
+    if (!executable(path)) return "it cannot be executed: run chmod +x on it";
     const std::string line = first_line(path);
     if (line.starts_with("\xef\xbb\xbf"))
         return "it begins with a byte-order mark, so that its #! is not seen: save it without";

@@ -49,9 +49,9 @@ void objectives_are_possible(const Service& s, const ServiceNotes& notes, Bindin
         b.problems.warning(notes.name, "there is an `rpo`, but no `stateful` check reports a lag");
     if (!s.objectives.rto) return;
     if (person)
-        b.problems.warning(notes.name,
-                           "there is an `rto`, but `failover: approval` waits for a person, and nobody "
-                           "can promise how long that takes");
+        b.problems.warning(
+            notes.name,
+            "there is an `rto`, but `failover: approval` waits for an operator, which has no time limit");
     Duration detection{};
     for (const auto* tier : {&s.application, &s.stateful})
         if (*tier)
@@ -60,9 +60,10 @@ void objectives_are_possible(const Service& s, const ServiceNotes& notes, Bindin
                 detection = std::max(detection, t.interval + t.fall * t.timeout + (t.fall - 1) * t.retest);
             });
     if (detection + s.ttl.max > *s.objectives.rto)
-        b.problems.warning(notes.name, "an `rto` of " + to_string(*s.objectives.rto) + " is less than it takes to notice that a site is silent (" +
-                                           to_string(detection) + ") and until clients forget the old answer (" +
-                                           to_string(s.ttl.max) + ")");
+        b.problems.warning(notes.name, "an `rto` of " + to_string(*s.objectives.rto) +
+                                           " is less than the time to detect an unreachable site (" +
+                                           to_string(detection) + ") plus the TTL (" + to_string(s.ttl.max) +
+                                           ")");
     if (failure_domains(s, b.model) < 2)
         b.problems.warning(notes.name,
                            "there is an `rto`, but only one failure domain. So nothing could take over");
@@ -79,9 +80,11 @@ void silence_needs_a_witness(const Service& s, const ServiceNotes& notes, Bindin
         for (const Endpoint& e : other.endpoints)
             if (e.datacenter != *b.model.node.datacenter) foreign.insert(e.datacenter);
     if (foreign.size() >= 2) return;
-    b.problems.warning(notes.name, "failover is automatic, but this name server checks only one other datacenter. If "
-                                   "that falls silent, it waits for your approval, because a cut link looks the same. "
-                                   "Add `self_doubt.references`, or a third datacenter");
+    b.problems.warning(
+        notes.name,
+        "failover is automatic, but this name server checks only one other datacenter. If that one is "
+        "unreachable, the failover needs approval, because a network partition looks the same. "
+        "Add `self_doubt.references`, or a third datacenter");
 }
 
 /// L15: a database has one switch at a time, whichever service began it; a group moves all that use it.
@@ -114,10 +117,10 @@ void one_runs_the_runbook(const Service& s, const ServiceNotes& notes, Binding& 
     const bool runs = std::holds_alternative<ActivePassive>(s.policy) &&
                       s.failover == Service::Failover::automatic && !s.hooks.empty();
     if (!runs || !zone || b.zones[*zone].name_servers < 2 || b.model.node.runbook || b.model.cluster) return;
-    b.problems.error(
-        notes.name,
-        "failover is automatic, and there are several name servers without a `cluster`. Each of them would run the "
-        "hooks. Say `node: {runbook: true}` on exactly one, or `failover: approval`");
+    b.problems.error(notes.name,
+                     "failover is automatic, and there are several name servers without a `cluster`. Each of "
+                     "them would run the "
+                     "hooks. Set `node: {runbook: true}` on exactly one, or `failover: approval`");
 }
 
 void negative_ttl(const Service& s, const ServiceNotes& notes, Binding& b) {
@@ -177,14 +180,15 @@ void self_doubt(Binding& b) {
     const Place place = b.node_datacenter.line ? b.node_datacenter : Place{b.file};
     if (foreign == 1)
         b.problems.warning(
-            place, "this name server checks only one other datacenter, and has no `self_doubt.references`. If that "
-                   "datacenter falls silent, Fairway leaves it, although this name server may be cut off itself");
+            place,
+            "this name server checks only one other datacenter, and has no `self_doubt.references`. If that "
+            "datacenter is unreachable, Fairway removes it from the answers, although this name server may "
+            "be the isolated one");
     else if (b.model.node.datacenter && all >= 3)
         b.problems.warning(
-            place,
-            "this name server stands in one of " + std::to_string(all) +
-                " datacenters, and has no `self_doubt.references`. "
-                "When its own line is cut, all others fall silent, and nothing tells whose fault it is");
+            place, "this name server is in one of " + std::to_string(all) +
+                       " datacenters, and has no `self_doubt.references`. "
+                       "It cannot distinguish its own isolation from the loss of all other datacenters");
 }
 
 /// L4: when both sites time out, this name server may be the one that is cut off. Reported for the first service.

@@ -193,7 +193,7 @@ TransferSettings read_transfer(const Node& n, Diagnostics& problems) {
     m.read("allow", out.allow);
     if (!out.on() && !m.has("secondaries") && !m.has("allow"))
         problems.error(n.place(),
-                       "`transfer` does not say who may take the zone. Add `secondaries` or `allow`");
+                       "`transfer` allows no server to transfer the zone. Add `secondaries` or `allow`");
     std::string path;
     if (!m.read("key", path)) return out;
     out.keys = read_keys(*m.get("key"), path, problems);

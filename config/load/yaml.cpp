@@ -227,7 +227,7 @@ std::string cause(std::string_view content, const YAML::Mark& mark) {
     for (const int near : {mark.line, mark.line - 1, mark.line + 1}) // `key:` and such a blank begin a text
         if (near >= 0)
             if (const std::string odd = invisible_in(line_of(content, near)); !odd.empty())
-                return at_line(near) + "has " + odd + ", which nobody sees";
+                return at_line(near) + "has " + odd + ", which is invisible";
     return {};
 }
 

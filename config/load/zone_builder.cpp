@@ -140,7 +140,7 @@ void ZoneBuilder::check_services(const std::map<Name, Place>& services) {
         for (Name n = service; !cuts.empty() && n.labels() > name_.labels(); n = n.parent())
             if (cuts.contains(n))
                 problems_.error(place, service.to_string() + " lies under the delegation " + n.to_string() +
-                                           ", so nobody would ask for it here");
+                                           ", so no query for it arrives here");
 }
 
 /// RFC 2181 section 5: a record that occurs twice is one.

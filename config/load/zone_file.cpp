@@ -140,7 +140,7 @@ class ZoneReader {
     void fail(const ZoneEntry& e, std::string message) {
         ++errors_;
         if (const std::string odd = invisible_in(e.text); !odd.empty() && message.find(odd) == message.npos)
-            message += "; the line has " + odd + ", which nobody sees";
+            message += "; the line has " + odd + ", which is invisible";
         zone_.problems().error(place_of(e), std::move(message));
     }
 

@@ -105,7 +105,7 @@ std::optional<std::string> secret_in(const std::string& path, std::string& why) 
     if (!file.ok()) return std::nullopt;
     const std::string secret(take_line(text).value_or(""));
     if (const std::string odd = invisible_in(secret); !odd.empty()) {
-        why = "its first line has " + odd + ", which nobody sees";
+        why = "its first line has " + odd + ", which is invisible";
         return std::nullopt;
     }
     return secret;

@@ -104,7 +104,7 @@ class Follower {
         if (!continues && !full) {
             polls_ = 0;
             poll_after(0s);
-            return "it is being read anew after a restore";
+            return "it is being read again after a restore";
         }
         history_ = answer.history;
         revision_ = answer.revision;

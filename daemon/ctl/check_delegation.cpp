@@ -97,9 +97,10 @@ int run_check_delegation(Context& c) {
         return complain(c, why);
     const auto parent = ask_parent(q);
     if (!parent)
-        return complain(
-            c, "no name server of the parent zone of " + q.zone + " responds. Name one with --parent ADDRESS",
-            unreachable);
+        return complain(c,
+                        "no name server of the parent zone of " + q.zone +
+                            " responds. Specify one with --parent ADDRESS",
+                        unreachable);
     const auto views = ask_servers(c, q, *parent);
     auto found = faults(*parent, views, std::time(nullptr));
     if (std::string limits = ask_secondary_limits(c, q.zone); !limits.empty())

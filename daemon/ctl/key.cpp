@@ -138,9 +138,10 @@ int step(Context& c, const std::string& what, const std::string& path, load::Key
         return complain(c, why);
     const auto around = look_around(c, zone, q, longest_ttl);
     if (!around)
-        return complain(
-            c, "no name server of the parent zone of " + q.zone + " responds. Name one with --parent ADDRESS",
-            unreachable);
+        return complain(c,
+                        "no name server of the parent zone of " + q.zone +
+                            " responds. Specify one with --parent ADDRESS",
+                        unreachable);
     const Step s = what == "roll" ? roll(file, *around, algorithm) : remove(file, *around);
     if (s.write)
         if (const int failed = save(c, path, file, zone)) return failed;

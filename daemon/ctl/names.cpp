@@ -70,7 +70,7 @@ std::optional<Meant> meant(Context& c, const std::string& word, const Names& nam
     for (std::size_t i = 0; i < std::min(found.size(), enough); ++i)
         all += (all.empty() ? "" : ", ") + found[i];
     c.terminal.error("`" + word + "` can mean " + all + (found.size() > enough ? " and others" : "") +
-                     ". Name one of them in full");
+                     ". Use the full name");
     return std::nullopt;
 }
 

@@ -48,7 +48,7 @@ void check_remote_files(const ControlSettings& settings, Diagnostics& problems) 
     const auto now = std::chrono::system_clock::now();
     if (ends && *ends < now + certificate_ends_soon)
         problems.warning({settings.cert_file}, "control.tls: this certificate " +
-                                                   std::string(*ends < now ? "has ended at " : "ends at ") +
+                                                   std::string(*ends < now ? "expired at " : "expires at ") +
                                                    to_string(*ends));
     try {
         Tokens::read(settings.tokens_file);

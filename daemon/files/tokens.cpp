@@ -81,7 +81,7 @@ Tokens Tokens::read(const std::filesystem::path& file) {
                             ? "a line has the form NAME TOKEN"
                             : "a line has the form NAME TOKEN, with a blank between them");
         if (const std::string odd = invisible_in(*line); !odd.empty())
-            throw wrong("the line has " + odd + ", which nobody sees");
+            throw wrong("the line has " + odd + ", which is invisible");
         if (e.token.starts_with("commands=") || e.token.starts_with("services="))
             throw wrong("the token of " + e.name + " is missing before its limits");
         if (const std::string why = read_token_limits(words, e.permissions); !why.empty()) throw wrong(why);

@@ -23,7 +23,7 @@ inline std::string service_state(const std::string& state, bool critical) {
     if (state == "serving" && critical) return "serving, at risk";
     constexpr std::array<std::pair<std::string_view, std::string_view>, 8> plain{
         {{"undecided", "starting"},
-         {"held: not judged yet", "not probed yet"},
+         {"held: not judged yet", "no verdict yet"},
          {"held: two primaries", "split brain"},
          {"held: no primary", "no primary"},
          {"partial failure", "application down"},
@@ -43,7 +43,7 @@ inline std::string site_state(const std::string& state) {
          {"excluded", "out of rotation"},
          {"braked", "unhealthy, in rotation"},
          {"suppressed", "flapping"},
-         {"undecided", "not probed yet"}}};
+         {"undecided", "no verdict yet"}}};
     for (const auto& [word, words] : plain)
         if (state == word) return std::string(words);
     return state;

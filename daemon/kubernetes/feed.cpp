@@ -43,7 +43,7 @@ bool Feed::line(std::string_view json, Instant now) {
     if (!e || e->type == Type::error) {
         broken_off_ = true;
         start_anew(); // whatever else it said is not known
-        fail(!e                   ? "its watch says what is no event"
+        fail(!e                   ? "its watch sent an invalid event"
              : e->message.empty() ? "its watch ends with an error"
                                   : e->message,
              now, ++anew_);

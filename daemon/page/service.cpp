@@ -75,7 +75,7 @@ std::string tier(Readiness r) {
                                            : Mood::idle,
                  r == Readiness::ready     ? "healthy"
                  : r == Readiness::unready ? "unhealthy"
-                                           : "not probed yet");
+                                           : "no verdict yet");
 }
 
 /// A second primary is wrong, however well its checks pass.

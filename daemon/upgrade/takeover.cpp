@@ -48,7 +48,7 @@ std::shared_ptr<Takeover> Takeover::from_environment() {
 TakeoverMessage Takeover::hear(std::string_view word, std::chrono::milliseconds most) {
     for (;;) {
         auto m = link_.hear(most);
-        if (!m) throw std::runtime_error("the fairwayd whose place we take is gone, or says nothing");
+        if (!m) throw std::runtime_error("the previous fairwayd has exited or does not respond");
         if (m->word() == word) return std::move(*m);
         for (auto& fd : m->descriptors) sockets_.push_back(std::move(fd));
     }

@@ -88,11 +88,9 @@ AnswerPlan all_down(const Model& model, const Service& service, std::span<const 
 
 std::string all_down_text(const Service& service) {
     using Mode = OnAllDown::Mode;
-    const bool one_at_a_time = std::holds_alternative<ActivePassive>(service.policy);
     const auto deed = [&]() -> std::string {
         switch (service.on_all_down.mode) {
-        case Mode::as_if_all_up:
-            return one_at_a_time ? "keeps answering as if they were up" : "keeps answering with all of them";
+        case Mode::as_if_all_up: return "keeps answering as if they were up";
         case Mode::last_good: return "keeps answering with the last healthy ones";
         case Mode::all: return "answers with all of them";
         case Mode::fixed: return "answers with the static fallback addresses";

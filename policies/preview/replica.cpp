@@ -127,8 +127,10 @@ Report Replica::runs() {
     std::vector<Observation> batch; // made once: it takes megabytes in a large installation
     batch.reserve(seen_.size());
     for (const Seen& s : seen_) {
-        const Observation refusal{
-            .member = s.last.member, .outcome = Outcome::fail, .reason = Reason::refused};
+        const Observation refusal{.member = s.last.member,
+                                  .outcome = Outcome::fail,
+                                  .reason = Reason::refused,
+                                  .detail = "simulated by what-if"};
         batch.push_back(s.lost ? refusal : s.last);
     }
     for (unsigned i = 0; i < most_fall; ++i) look(batch, 250ms); // what fails is looked at again at once

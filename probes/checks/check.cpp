@@ -50,8 +50,8 @@ Finding beside_certificate(Finding found, std::optional<WallTime> ends, const Tl
     const bool over = left <= Duration::zero();
     found.reason = over ? Reason::expired_certificate : Reason::expiring_certificate;
     found.detail =
-        printable(found.detail + (over ? ", its certificate has ended at " + fairway::to_string(*ends)
-                                       : ", the certificate ends in " + brief(left)));
+        printable(found.detail + (over ? ", its certificate expired at " + fairway::to_string(*ends)
+                                       : ", the certificate expires in " + brief(left)));
     return found;
 }
 

@@ -157,7 +157,7 @@ Task<Finding> look(const EtcdCheck& check, Look at) {
     facts.synchronous = true;
     std::string well;
     if (is_refused(status)) {
-        well = "healthy, and does not tell its role: " + refusal(status);
+        well = "healthy, but does not report its role: " + refusal(status);
     } else {
         if (!status.json) co_return status.problem;
         if (!status.number("/raftTerm")) co_return not_understood("not the status of an etcd member");

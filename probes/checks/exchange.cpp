@@ -54,8 +54,9 @@ Task<std::optional<Finding>> hear(Stream& stream, std::string& came, Reason& sil
         Task<Heard> reading = stream.read();
         const Heard more = co_await reading;
         if (more.reason != Reason::ok) wrong = because(more.reason, more.detail);
-        else if (more.text.empty() && came.empty()) wrong = because(Reason::closed, "ended without a word");
-        else if (more.text.empty()) wrong = because(Reason::body_mismatch, "it said: " + came);
+        else if (more.text.empty() && came.empty())
+            wrong = because(Reason::closed, "closed without a response");
+        else if (more.text.empty()) wrong = because(Reason::body_mismatch, "response: " + came);
         silence = Reason::timeout_body;
         came += more.text;
         if (!wrong && came.size() > window) wrong = because(Reason::oversize_body, "not in the first 64 KiB");

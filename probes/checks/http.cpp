@@ -91,7 +91,7 @@ std::optional<WallTime> clock_of(const HttpAnswer& answer) {
 Finding no_match(const HttpCheck& check, const HttpAnswer& answer, std::string what) {
     if (!answer.encoding.empty())
         what += ": its encoding is " + answer.encoding +
-                ", which cannot be read here (say Accept-Encoding: gzip)";
+                ", which cannot be read here (set Accept-Encoding: gzip)";
     if (!answer.cut) return because(Reason::body_mismatch, what);
     return because(Reason::oversize_body,
                    what + " in the first " + std::to_string(check.body_window) + " bytes");

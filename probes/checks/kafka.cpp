@@ -144,7 +144,7 @@ std::optional<Finding> hear(const std::vector<KafkaMinimum>& minima, Cluster& c)
 std::string described(const Cluster& c) {
     std::string text = "brokers up: " + std::to_string(c.up) + " of " + std::to_string(c.nodes.size()) + ", ";
     text += "controller " + std::to_string(*c.controller);
-    if (!c.seen_all) return text + ", too many partitions to look at each: name `topics`";
+    if (!c.seen_all) return text + ", too many partitions to check each: set `topics`";
     text += ", partitions: " + std::to_string(c.partitions);
     if (c.offline) text += ", without a leader: " + std::to_string(c.offline);
     if (c.few) text += ", below min.insync.replicas: " + std::to_string(c.few);

@@ -383,7 +383,7 @@ void hear_group_channels(MysqlAnswer a, Said& said) {
 Finding judge(Said said) {
     if (said.over) return std::move(*said.over);
     if (!said.weakness.empty()) return degraded(Reason::lag, said.weakness, std::move(said.facts));
-    const char* what = !said.facts.role                   ? "read-only, follows nobody"
+    const char* what = !said.facts.role                   ? "read-only, has no replication source"
                        : said.facts.role == Role::primary ? "primary"
                                                           : "standby";
     return pass(what, std::move(said.facts));

@@ -126,7 +126,7 @@ Task<Finding> look(const PatroniCheck& check, Look at) {
         co_return by_table(patroni_answers, "no lock", "runs as a primary without the leader lock", facts);
     }
     if (a.is("/cluster_unlocked")) {
-        const std::string said = detail_of(a, primary) + ", nobody holds the leader lock";
+        const std::string said = detail_of(a, primary) + ", no member holds the leader lock";
         co_return degraded(Reason::no_quorum, said, facts);
     }
     co_return beside_certificate(pass(detail_of(a, primary), facts), a.certificate_ends,

@@ -44,7 +44,7 @@ Nodes nodes_of(const ApiAnswer& a) {
 
 std::string reason_in(const ApiAnswer& a) {
     const std::string reason = a.text("/reason");
-    return reason.empty() ? "it says " + a.text("/status") : reason;
+    return reason.empty() ? "it reports " + a.text("/status") : reason;
 }
 
 constexpr const char* health = "/api/health/checks/";

@@ -61,7 +61,7 @@ Finding judge_server(std::string_view said) {
     facts.quorum = facts.synchronous = true;
     if (mode == "leader" || mode == "standalone") facts.role = Role::primary;
     else if (mode == "follower" || mode == "observer") facts.role = Role::standby;
-    else if (mode != "read-only") return not_understood("it said: " + std::string(said));
+    else if (mode != "read-only") return not_understood("response: " + std::string(said));
     if (facts.role) return pass(std::string(mode), std::move(facts));
     facts.quorum = false; // cut off from the others, it shows what it last knew
     facts.read_only = true;

@@ -61,10 +61,7 @@ KeyPairProblem wrong_with(const std::string& certificate, const std::string& key
     const bool fit = c && k && X509_check_private_key(c.get(), k.get()) == 1;
     ERR_clear_error();
     if (!c) return {false, no_certificate(certificate)};
-    if (!k && asked)
-        return {
-            true,
-            "this key has a passphrase, which nobody is there to type; `openssl pkey -in FILE` takes it off"};
+    if (!k && asked) return {true, "this key has a passphrase; remove it with `openssl pkey -in FILE`"};
     if (!k) return {true, "this is no private key in PEM"};
     if (!fit) return {true, "this key belongs to another certificate"};
     return {};

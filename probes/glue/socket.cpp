@@ -114,7 +114,7 @@ void refused_by_proxy(Connection& c, const SocketAddress& proxy, int status) {
     c.socket = Descriptor();
     c.proxy_failed = status < 500 || status > 599;
     c.proxy_says = "the proxy " + proxy.to_string() +
-                   (status ? " says " + std::to_string(status) : " does not speak HTTP");
+                   (status ? " responds with " + std::to_string(status) : " does not speak HTTP");
 }
 
 Task<Connection> connect_by_proxy(Loop& loop, SocketAddress to, SocketAddress proxy,

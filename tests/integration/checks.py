@@ -34,7 +34,7 @@ CHECKS = {
     "http1_kept": ("type: http, port: $plain, path: /kept, reuse: true", "pass", "ok", "HTTP 200"),
     "http1_moved": ("type: http, port: $plain, path: /moved", "fail", "redirect", "/healthz"),
     "http1_follow": ("type: http, port: $plain, path: /moved, redirects: 1", "pass", "ok", "after 1 redirect"),
-    "https2": ("type: https, port: $tls, path: /healthz, http_version: 2, tls: {ca: ca.pem}", "pass", "expiring_certificate", "ends in"),
+    "https2": ("type: https, port: $tls, path: /healthz, http_version: 2, tls: {ca: ca.pem}", "pass", "expiring_certificate", "expires in"),
     "https_name": ("type: https, port: $tls, sni: other.test, tls: {ca: ca.pem}", "fail", "wrong_name", "other.test"),
     "https_system": ("type: https, port: $tls", "fail", "bad_certificate", "certificate"),
     "https_no_own": ("type: https, port: $mutual, path: /healthz, tls: {ca: ca.pem}", "fail", "wrong_status", "HTTP 400"),

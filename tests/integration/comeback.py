@@ -79,7 +79,7 @@ def _(world):
     fairway.start()
     equal(fairway.addresses(WWW), ["192.0.2.1"], "www")
     severity, text = alarm(fairway, "configuration")
-    check(severity == "critical" and "nonsense" in text and "no switch starts by itself" in text, text)
+    check(severity == "critical" and "nonsense" in text and "no switch starts automatically" in text, text)
     equal(fairway.ctl("failover", WWW, "--to", "west") and fairway.addresses(WWW), ["192.0.2.2"], "a person's switch")
     fairway.configure(CONFIG.replace("192.0.2.2", "192.0.2.3"))
     fairway.reload()

@@ -169,7 +169,7 @@ def _(world):
     world.east.kill()
     world.sees("db", "fail", "refused", "", world.east)
     world.west.sql("STOP SLAVE; RESET SLAVE ALL")
-    last = world.sees("db", "pass", "ok", "follows nobody", world.west)
+    last = world.sees("db", "pass", "ok", "no replication source", world.west)
     check("role" not in last["facts"], last["facts"])
     world.west.sql("SET GLOBAL read_only = 0")
     wait_until("the new primary's site is answered", lambda: world.fairway.addresses(SHOP) == [world.west.address], 10)

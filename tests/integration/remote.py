@@ -289,7 +289,7 @@ def _(world):
     check("remote_certificate" not in world.fairway.alarms(), "one of 90 days")
     certificate(world.home, 5, days=3)
     said = world.fairway.try_ctl("check-config", world.fairway.config)
-    check(said.returncode == 0 and "this certificate ends at" in said.stdout + said.stderr, said.stdout + said.stderr)
+    check(said.returncode == 0 and "this certificate expires at" in said.stdout + said.stderr, said.stdout + said.stderr)
     world.fairway.reload()
     wait_until("the alarm", lambda: "remote_certificate" in world.fairway.alarms(), 10)
     certificate(world.home, 6)

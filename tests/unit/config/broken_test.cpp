@@ -110,7 +110,7 @@ const Row rows[] = {
     {"signed without a key", "zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.53]}, dnssec: ^{}}}\n",
      "`key` is missing"},
     {"transfer to nobody", "zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.53]}, transfer: ^{}}}\n",
-     "does not say who may take the zone"},
+     "allows no server to transfer the zone"},
     {"secondary without an address",
      "zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.53]}, transfer: {secondaries: ^[ns2]}}}\n",
      "must be a list of addresses"},
@@ -208,7 +208,7 @@ const Row rows[] = {
     {"cname that no check can look at",
      service("    policy: weighted\n    application: web\n"
              "    endpoints: {^east: {cname: lb.example.net.}, west: {addresses: [198.51.100.1]}}\n"),
-     "No check can look at lb.example.net, which is answered as it is. Give its `targets`, or say "
+     "No check can probe lb.example.net, which is returned as a CNAME. Add `targets`, or set "
      "`unchecked: true`"},
     {"cname that is no name",
      service("    policy: weighted\n    unchecked: true\n    endpoints: {east: {cname: ^a..b}}\n"),
@@ -226,7 +226,7 @@ const Row rows[] = {
      "`alias` names shop.gtm.example.com, which is this service itself"},
     {"alias that nothing looks at",
      service("    policy: weighted\n    endpoints: {^east: {alias: lb.example.net.}}\n"),
-     "No check looks at the addresses of lb.example.net. Name one, or say `unchecked: true`"},
+     "No check probes the addresses of lb.example.net. Add a `check`, or set `unchecked: true`"},
     {"cname beside other records",
      "zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.1]}, records: [\"shop TXT x\"]}}\n"
      "datacenters: {east: {}}\nservices:\n  ^shop.gtm.example.com: {policy: weighted, unchecked: true,"
@@ -307,11 +307,11 @@ const Row rows[] = {
      with_policy("    application: web\n    endpoints: {^east: {addresses: [192.0.2.1], weight: 0}}\n"),
      "Every endpoint has weight 0, so nothing could be answered"},
     {"address without a check", with_policy("    endpoints: {^east: {addresses: [192.0.2.1]}}\n"),
-     "No check looks at 192.0.2.1. Name one, or say `unchecked: true`"},
+     "No check probes 192.0.2.1. Add a `check`, or set `unchecked: true`"},
     {"address whose check looks elsewhere",
      with_policy("    application: web\n    endpoints: {^east: {addresses: [192.0.2.1], targets: {web: "
                  "[\"10.0.0.1\"]}}}\n"),
-     "No check looks at 192.0.2.1, because all have targets of their own"},
+     "No check probes 192.0.2.1, because all have targets of their own"},
     {"unchecked and checked", with_policy("    application: web\n    ^unchecked: true\n" + two_sites),
      "`unchecked: true` and `application` exclude each other: give one of them"},
     {"targets of a check that is not used",

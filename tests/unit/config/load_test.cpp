@@ -496,7 +496,8 @@ TEST_CASE("check-config warns of what will hurt later") {
          "No branch names the endpoint in `west`, so it is never answered"},
         {service("    policy: sticky\n    application: web\n    endpoints: {east: {addresses: [192.0.2.1]}, "
                  "west: {addresses: [198.51.100.1, \"2001:db8::1\"]}}\n"),
-         "East has no IPv6 address, but others have one. So its clients get IPv6 from the next datacenter in their "
+         "East has no IPv6 address, but others have one. So its clients get IPv6 from the next datacenter in "
+         "their "
          "order"},
         {service("    policy: active_passive\n    ramp: {steps: [10%]}\n" + web),
          "`ramp` has no effect under the policy active_passive"},
@@ -511,13 +512,14 @@ TEST_CASE("check-config warns of what will hurt later") {
         {service("    policy: active_passive\n    objectives: {rpo: 5s}\n    stateful: web\n" + web),
          "There is an `rpo`, but no `stateful` check reports a lag"},
         {service("    policy: weighted\n" + web) + "rules: {min_datacenters: 5}\n",
-         "`min_datacenters` is 5, and there are only 3 datacenters. So only the first site that fails leaves"},
+         "`min_datacenters` is 5, and there are only 3 datacenters. So only the first site that fails "
+         "leaves"},
         {service("    policy: latency\n" + web), "knows nothing of clients"},
         {service("    policy: weighted\n    failback: manual\n" + web), "`failback` has no effect"},
         {service("    policy: active_passive\n    on_no_primary: hold\n" + web),
          "`on_no_primary` has no effect"},
         {service("    policy: weighted\n" + web) + "node: {datacenter: east}\n",
-         "This name server stands in one of 3 datacenters, and has no `self_doubt.references`"},
+         "This name server is in one of 3 datacenters, and has no `self_doubt.references`"},
         {"datacenters: {east: {}, west: {}}\nnode: {datacenter: east}\n",
          "only one other datacenter, and has no `self_doubt.references`"},
         {"datacenters: {west: {}}\n", "only one other datacenter"},
@@ -532,7 +534,8 @@ TEST_CASE("check-config warns of what will hurt later") {
          "60s}}}\ndatacenters: {east: {}, west: {}}\n"
          "checks: {web: {type: http}}\nservices:\n  w.a.example:\n    policy: weighted\n" +
              web,
-         "fairway.yaml:1:91: warning: Negative answers of a.example are kept for 1m, which is longer than answers of "
+         "fairway.yaml:1:91: warning: Negative answers of a.example are kept for 1m, which is longer than "
+         "answers of "
          "w.a.example (10s)"},
         {service("    policy: weighted\n    application: {check: web, required: false}\n" + two_sites),
          "only watch (`required: false`) and never decide"},

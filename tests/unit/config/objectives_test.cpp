@@ -39,12 +39,12 @@ TEST_CASE("objectives, ramp and lost_share are read; nothing is asked of a servi
 }
 
 TEST_CASE("objectives that no state of the world could keep to are said when the configuration is read") {
-    CHECK(warns(with("    objectives: {rto: 15s}\n"), "less than it takes to notice that a site is silent"));
-    CHECK_FALSE(warns(with("    objectives: {rto: 19s}\n"), "less than it takes"));
+    CHECK(warns(with("    objectives: {rto: 15s}\n"), "less than the time to detect an unreachable site"));
+    CHECK_FALSE(warns(with("    objectives: {rto: 19s}\n"), "less than the time"));
     CHECK(warns(with("    objectives: {rpo: 5s}\n"), "nothing reports a lag"));
     CHECK(warns(with("    objectives: {rto: 60s}\n    failover: approval\n", "active_passive"),
-                "waits for a person"));
-    CHECK_FALSE(warns(with("    objectives: {rto: 60s}\n", "active_passive"), "waits for a person"));
+                "waits for an operator"));
+    CHECK_FALSE(warns(with("    objectives: {rto: 60s}\n", "active_passive"), "waits for an operator"));
 }
 
 namespace {

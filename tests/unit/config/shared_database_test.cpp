@@ -38,7 +38,7 @@ bool told(const std::string& yaml, const std::string& text) {
 } // namespace
 
 TEST_CASE("L15: a node that looks at one other datacenter is told that silence there asks a person") {
-    const std::string text = "a cut link looks the same";
+    const std::string text = "a network partition looks the same";
     const std::string home = "node: {datacenter: east}\n";
     CHECK(told(two_services("east: {}, west: {}", home, ""), text));
     CHECK_FALSE(told(two_services("east: {}, west: {}", "", ""), text)); // it sees both from outside

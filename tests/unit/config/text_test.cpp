@@ -71,7 +71,7 @@ TEST_CASE("a secret is the first line of its file, without what nobody typed") {
     }
     files.write("t", "s3cret\xc2\xa0\n");
     CHECK_FALSE(secret_in(files.path("t"), why));
-    CHECK(why == "its first line has a no-break space (U+00A0), which nobody sees");
+    CHECK(why == "its first line has a no-break space (U+00A0), which is invisible");
 }
 
 TEST_CASE("what may be shown is UTF-8 without control characters, and turns nothing around") {

@@ -71,13 +71,13 @@ TEST_CASE("a service outside of ASCII is served under the name that browsers ask
 
 TEST_CASE("a name that nobody can ask for is refused with the cause") {
     const std::pair<const char*, const char*> rows[] = {
-        {"www\xc2\xa0.gtm.example.com", "has a no-break space (U+00A0), which nobody sees"},
+        {"www\xc2\xa0.gtm.example.com", "has a no-break space (U+00A0), which is invisible"},
         {"www\xe2\x80\x8b.gtm.example.com", "has a zero-width space (U+200B)"},
         {"http://www.gtm.example.com", "is a URL: write its host alone"},
         {"www.gtm.example.com:443", "has a colon"},
-        {"my shop.gtm.example.com", "has a blank or a slash"},
+        {"my shop.gtm.example.com", "has a space or a slash"},
         {"m\xfcnchen.gtm.example.com", "is not in UTF-8"},
-        {"\\x1b[32mwww.gtm.example.com", "has a control character, which nobody sees"},
+        {"\\x1b[32mwww.gtm.example.com", "has an invisible control character"},
     };
     for (const auto& [name, why] : rows) {
         const Loaded loaded = with_service(name);
@@ -437,7 +437,7 @@ TEST_CASE("a hook that cannot be run is refused with the reason, and is never ru
     CHECK(with("#!/usr/bin/env no-such-program\n", 0755).find("no-such-program, which is nowhere in PATH") !=
           std::string::npos);
     CHECK(with("\xef\xbb\xbf#!/bin/sh\n", 0755).find("a byte-order mark") != std::string::npos);
-    CHECK(with("#!/bin/sh\n", 0644).find("it cannot be executed: say chmod +x to it") != std::string::npos);
+    CHECK(with("#!/bin/sh\n", 0644).find("it cannot be executed: run chmod +x on it") != std::string::npos);
     std::filesystem::remove(files.path("hook.sh"));
     Diagnostics problems;
     CHECK(load::load(files.path("fairway.yaml"), problems)); // the model can be made

@@ -162,7 +162,7 @@ TEST_CASE("every broken line of a zone file is reported with its line") {
          "192.0.2.10"},
         {"x A 2001:db8::1", "`2001:db8::1` is of the other family: its type is AAAA"},
         {"x A 192.0.2.1\xc2\xa0", "a no-break space (U+00A0)"},
-        {"x\xc2\xa0 A 192.0.2.1", "has a no-break space (U+00A0), which nobody sees"},
+        {"x\xc2\xa0 A 192.0.2.1", "has a no-break space (U+00A0), which is invisible"},
         {"x MX 10 a..b", "The MX record is wrong: `a..b` is not a domain name"},
         {"x ALIAS lb.example.net.",
          "ALIAS is no type of DNS: to answer the addresses of another name here, make x.a.example "

@@ -83,7 +83,7 @@ TEST_CASE("a copy has every file but those with secrets, and is served when the 
     CHECK(first.model->control.tokens_file == (home.file.parent_path() / "tokens").string());
     REQUIRE(first.model->services.size() == 1);
     CHECK(first.model->services[0].failover == Service::Failover::approval);
-    CHECK(first.other.find("no switch starts by itself") != std::string::npos);
+    CHECK(first.other.find("no switch starts automatically") != std::string::npos);
     CHECK_FALSE(first.files); // what is older is not kept as the newest
 }
 

@@ -173,7 +173,7 @@ TEST_CASE("etcd: with authentication the status wants a token, which is kept; wi
     const Observation stranger = once(EtcdCheck{}, server.port());
     CHECK_SEEN(stranger, pass, auth_failure); // it works, and its last known role stays
     CHECK(stranger.facts.to_string() == "quorum=yes");
-    CHECK(stranger.detail == "healthy, and does not tell its role: etcdserver: user name is empty");
+    CHECK(stranger.detail == "healthy, but does not report its role: etcdserver: user name is empty");
 }
 
 TEST_CASE("etcd: /health alone tells an alarm and a lost majority, too") {
