@@ -491,6 +491,9 @@ class Grouping {
         if (const auto dead = dead_.find(home);
             dead != dead_.end() && taken_out_before(home, dead->second.since))
             return site(home, dead->second);
+        if (const auto primary = unreadable_.find(a.datacenter);
+            a.id == AlarmId::unreadable && primary != unreadable_.end())
+            return *primary->second;
         const bool fenced = is_pooler_of_fenced(a);
         const std::string id = a.datacenter.empty()          ? "node-" + a.id
                                : fenced                      ? "database-" + a.datacenter + "-fenced"
@@ -536,6 +539,7 @@ class Grouping {
             if (text.starts_with(split_brain)) text.insert(split_brain.size() - 1, " in " + r.name);
             s.database = &open("database-" + (known.empty() ? r.name : known) + "-" + a.id, text, a.since,
                                a.datacenter);
+            if (a.id == AlarmId::database_unreadable) unreadable_.try_emplace(a.datacenter, s.database);
             return of_kind(*s.database, a);
         }
         if (!is_one_of(a, of_runbook)) {
@@ -607,6 +611,7 @@ class Grouping {
     std::map<std::string, Dead, std::less<>> dead_;           ///< by datacenter
     std::vector<Incident*> acts_;                             ///< as Report::overrides
     std::unordered_map<const MemberReport*, Incident*> targets_;
+    std::map<std::string, Incident*> unreadable_; ///< by datacenter: a primary that rejects the probes
     std::map<const Incident*, std::set<std::string>> first_; ///< what has to be done before an approval
     std::map<std::string, Incident> found_;                  ///< by id
 };

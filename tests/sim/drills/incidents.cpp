@@ -3,10 +3,12 @@
 
 #include "tests/sim/drill.hpp"
 
+#include <algorithm>
 #include <set>
 
 using namespace fairway::sim;
 using namespace std::chrono_literals;
+using fairway::Reason;
 using fairway::policies::Incident;
 using fairway::policies::Severity;
 
@@ -51,6 +53,20 @@ TEST_CASE(
         CAPTURE(a.service);
         CHECK(a.incident == "datacenter-east");
     }
+}
+
+TEST_CASE("incidents: a primary that rejects the probes is one incident, and such a standby is another") {
+    Drill s{evening};
+    s.runs(5min);
+    s.target(db_east, saying::about_us(Reason::not_admitted));
+    s.runs(1min);
+    REQUIRE(s.alarm("unreadable"));
+    REQUIRE(troubles(s.report()).size() == 1);
+    CHECK(troubles(s.report()).front().severity == Severity::critical);
+    s.target_works(db_east);
+    s.target(db_west, saying::about_us(Reason::not_admitted));
+    s.runs(1min);
+    CHECK(std::ranges::count(troubles(s.report()), "database-west-unreadable", &Incident::id) == 1);
 }
 
 TEST_CASE("incidents: one application that fails is told as what it is") {
