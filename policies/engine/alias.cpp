@@ -364,7 +364,7 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
 /// The same services, endpoints and checks; other addresses, and so other members.
 void Engine::State::rebind(Now now) {
     model = with_addresses(configured, aliases);
-    bind_members();
+    bind_members(now);
     convene(now);
     for (ServiceIndex s : std::exchange(realiased, {})) mark(s);
 }

@@ -222,6 +222,7 @@ Effects Engine::State::settle(Now now) {
         out.append(turns(now));
         review_aliases(out, now); // a deleted object's site may have been left by now
     }
+    std::ranges::move(std::exchange(outdated, {}), std::back_inserter(out.members));
     return out;
 }
 
@@ -355,8 +356,6 @@ Effects Engine::start(Now now) {
     state_->review_freezes(out, now);
     state_->mark_all();
     out.append(state_->settle(now));
-    // Too old for this start is too old for the next, however soon it comes.
-    std::ranges::move(std::exchange(state_->outdated, {}), std::back_inserter(out.members));
     out.plans.clear(); // every plan is new to the world, whatever it is
     for (ServiceIndex s = 0; s < state_->services.size(); ++s) out.plans.push_back(s);
     return out;

@@ -4,6 +4,7 @@
 #include "policies/service/answered_before.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
 namespace fairway::policies {
 
@@ -54,6 +55,11 @@ RoleTrack grown_old(const RoleTrack& t) {
     return old;
 }
 
+/// Replaces a record whose verdict is no longer kept current, so that no later restart takes it for recent.
+MemberRecord without_verdict(const MemberRecord& r) {
+    return {.key = r.key, .decided = false, .named = r.named, .proved = r.proved};
+}
+
 /// How far down in its service's order an endpoint stands: first looks are taken in that order (L20).
 unsigned rank_of(const Service& service, EndpointIndex e) {
     const auto* p = std::get_if<ActivePassive>(&service.policy);
@@ -90,7 +96,7 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
 
 } // namespace
 
-void Engine::State::bind_members() {
+void Engine::State::bind_members(Now now) {
     std::vector<MemberState> old_members = std::exchange(members, {});
     auto bound = std::make_shared<Binding>(bind(*model));
     auto tells = std::make_shared<std::vector<Member>>();
@@ -132,6 +138,9 @@ void Engine::State::bind_members() {
     told = std::move(tells);
     std::ranges::fill(slot_of, -1);
     for (std::size_t i = 0; i < members.size(); ++i) slot_of[members[i].id] = static_cast<std::int32_t>(i);
+    for (const MemberState& m : old_members)
+        if (slot_of[m.id] < 0 && m.health.works.verdict != Readiness::undecided)
+            outdated.push_back(without_verdict(record_of(m, now)));
     for (ServiceIndex s = 0; s < model->services.size(); ++s)
         for (const BoundEndpoint& e : binding->services[s]) depend(members, e, s);
 
@@ -151,7 +160,7 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
                           bool reload) {
     configured = std::move(next);
     adopt_aliases(restored, now);
-    bind_members();
+    bind_members(now);
     forget_tracks();
     convene(now);
     review_names();
@@ -213,9 +222,6 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (r == written.end()) r = written.find(service.name.to_string()); // its families were together
         if (r != written.end()) policies::restore(s, r->second->fields, *model, now, other_names, &plans);
     }
-    if (!warm)
-        for (const MemberRecord& r : restored.members)
-            outdated.push_back({.key = r.key, .decided = false, .named = r.named, .proved = r.proved});
 
     std::unordered_map<std::string, const MemberRecord*> known;
     std::unordered_map<std::string, const MemberRecord*> roles;
@@ -226,6 +232,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (r.named) roles.emplace(place_in(r.key), &r);
     }
     const WallTime alive = restored.alive.value_or(now.wall);
+    std::unordered_set<const MemberRecord*> in_use;
     for (MemberState& m : members) {
         auto it = known.find(m.spec.key());
         if (it == known.end()) { // written when both tiers had one key
@@ -244,6 +251,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
             continue;
         }
         const MemberRecord& r = *it->second;
+        in_use.insert(&r);
         if (r.named) remember_role(m.health.claim, *r.named, now, alive);
         m.health.proved = r.proved;
         if (!warm || !r.decided) continue;
@@ -256,6 +264,8 @@ void Engine::State::restore(const Restored& restored, Now now) {
         m.health.excused = r.excused;
         if (r.up) m.health.last_pass = now.mono; // a witness (L4): it passed less than a minute ago
     }
+    for (const MemberRecord& r : restored.members)
+        if (!warm || (r.decided && !in_use.contains(&r))) outdated.push_back(without_verdict(r));
     for (MemberSlot slot = 0; slot < votes.polls.size(); ++slot) {
         by_own_eyes(slot);
         // The cluster may have had it up, and then its return would count as flapping. The votes decide anew.

@@ -87,7 +87,7 @@ struct Engine::State {
     std::vector<Instant> group_pauses;               ///< by group: until when results wait for its next turn
     DatabaseUsers users;
     mutable PlanCache plans; ///< of `model`
-    std::vector<MemberRecord> outdated;              ///< restored, but too old to be a truth
+    std::vector<MemberRecord> outdated;              ///< to be stored without their verdicts
     std::optional<DrillState> drill;                 ///< the one under way, or the last
     Instant started{};
     bool warm = false;
@@ -104,7 +104,7 @@ struct Engine::State {
                const Model* old_model, bool reload = true);
     void take_over(ModelPtr next, bool reload, Effects& out, Now now);
     void restore(const Restored& restored, Now now);
-    void bind_members(); ///< to `model`; what is known keeps its history
+    void bind_members(Now now); ///< to `model`; what is known keeps its history
 
     // ---- stepping (engine.cpp)
     void take(const Observation& seen, Effects& out, Now now);

@@ -144,6 +144,28 @@ TEST_CASE("L20: what is kept because the new checks have never passed is kept by
     CHECK_FALSE(s.alarm("checks_never_passed"));
 }
 
+TEST_CASE(
+    "L20: a target that returns to the configuration does not bring back the verdict that it left with") {
+    const auto with_eu = sites(3, {{"www", weighted}}), without_eu = sites(2, {{"www", weighted}});
+    Drill s{with_eu};
+    s.runs(1min);
+    REQUIRE(s.answers("www") == "east+eu+west");
+    const auto restart_with = [&](const std::string& yaml) {
+        s.kill_daemon();
+        s.reload(yaml);
+        s.start();
+    };
+    s.application("eu", saying::refused());
+    SUBCASE("it left by a reload") { s.reload(without_eu); }
+    SUBCASE("it left by a restart") { restart_with(without_eu); }
+    s.runs(1h);
+    const auto returned = s.now();
+    restart_with(with_eu);
+    s.runs(1min);
+    CHECK(s.answers("www") == "east+west");
+    CHECK_FALSE(s.named("www", "eu", returned));
+}
+
 TEST_CASE("L20: new checks have passed, and then all sites fail: on_all_down applies, and nobody is told "
           "SERVFAIL") {
     const auto checked = [](const std::string& path) {
