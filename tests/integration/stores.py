@@ -124,7 +124,7 @@ def _(world):
     east, west = world.patroni.members
     with world.fairway.watch(SHOP) as watch:
         world.patroni.switchover(to=west)
-        wait_until("west is answered", lambda: world.fairway.addresses(SHOP) == [west.address], 30)
+        watch.until(west.address, 30)
     equal([answer for _, answer in watch.changes[SHOP]], [east.address, west.address], "answers")
     world.sees("patroni", west, "pass", "ok", "role=primary", "epoch=2")
     world.sees("patroni", east, "pass", "ok", "role=standby", within=60)  # stopped, rewound, started
