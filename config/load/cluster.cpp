@@ -129,7 +129,7 @@ void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
         b.model.cluster.etcd.lost_with = place;
         b.problems.warning(
             m.place(),
-            "etcd loses its quorum if " + place +
+            "the etcd cluster loses its quorum if " + place +
                 " is lost, and then no hook starts automatically. List members in three datacenters");
     }
 }

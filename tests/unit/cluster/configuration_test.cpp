@@ -145,8 +145,8 @@ TEST_CASE("a cluster is warned of missing references, an etcd in one place, and 
                     "  etcd: {endpoints: ['https://ns1.example.net:2379', 'https://" + second +
                         ".example.net:2379', 'https://[2001:db8::9]:2379']}\n");
     };
-    CHECK(warns(etcd("ns3"), "etcd loses its quorum if east is lost"));
-    CHECK_FALSE(warns(etcd("ns2"), "etcd loses its quorum"));
+    CHECK(warns(etcd("ns3"), "etcd cluster loses its quorum if east is lost"));
+    CHECK_FALSE(warns(etcd("ns2"), "etcd cluster loses its quorum"));
     const auto probed = [](const std::string& interval) {
         return Loaded("node: {name: ns1}\nzones: {example.com: {nameservers: {ns1: [192.0.2.53]}}}\n"
                       "datacenters: {east: {}}\nchecks: {web: {type: tcp, port: 80, interval: " +
