@@ -117,7 +117,7 @@ def kafkas():
     yield broker("a configuration that we may not see", {}, "unknown", "auth_failure", "the topic orders: TOPIC_AUTHORIZATION_FAILED", errors={CONFIGS: 29})
     yield broker("a cluster that we may not describe", {}, "unknown", "auth_failure", "DescribeQuorum: CLUSTER_AUTHORIZATION_FAILED", errors={QUORUM: 31})
     yield broker("no topics at all", {}, "pass", "ok", "partitions: 0", "quorum=yes", topics={})
-    yield broker("too many partitions to be asked for", {}, "pass", "ok", "name `topics`", "epoch=7", topics={"orders": whole * 9000})
+    yield broker("too many partitions to be asked for", {}, "pass", "ok", "set `topics`", "epoch=7", topics={"orders": whole * 9000})
     yield broker("too many partitions, and a topic that matters", {"topics": "payments"}, "pass", "ok", "quorum=yes",
                  topics={"orders": whole * 9000, "payments": whole})
     yield broker("a broker that has heard of none", {}, "fail", "starting", brokers=(), topics={})
