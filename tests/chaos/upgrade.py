@@ -34,7 +34,7 @@ def upgrade(release: Release, first: tuple[str, ...], last: tuple[str, ...]) -> 
     # The old hook rejoin refuses a primary that runs. The operator does not follow the advice of status to end the freeze.
     setup = Setup(autostart=False, reaction=math.inf, cluster=ClusterSetup(etcd_auth=True, old=True))
     schedule = Schedule(f"{'-'.join(first)}-first", setup, events)
-    outcome, = run_campaign("postgresql", [schedule], options.build.resolve(), ROOT / "packaging/examples/runbook", 1, True, (release.programs, release.hooks))
+    outcome, = run_campaign("postgresql", [schedule], options.build.resolve(), ROOT / "packaging/runbooks", 1, True, (release.programs, release.hooks))
     history, verdict = outcome.history, outcome.verdict
     if not history or not verdict:
         raise Failure("the schedule could not be run")

@@ -54,7 +54,7 @@ class World:
                 self.start_target(name, site, "primary" if site == "east" else "standby")
         self.hook_log, self.hook = lab.directory / "hooks.log", lab.directory / "hook"
         self.hook_log.touch()
-        self.hook.write_text(HOOK.format(log=self.hook_log, common=ROOT / "packaging/examples/runbook/postgresql/common.sh"))
+        self.hook.write_text(HOOK.format(log=self.hook_log, common=ROOT / "packaging/runbooks/postgresql/common.sh"))
         self.hook.chmod(0o755)
         self.urls = {name: f"{lab.address(10 + n)}:{lab.free_port(lab.address(10 + n))}" for n, name in enumerate(PLACES)}
         self.members: list[str] = []

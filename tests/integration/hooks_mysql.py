@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The hooks of examples/runbook/mysql on three servers, with a client that writes. With the argument `mysql`: MySQL instead of MariaDB."""
+"""The hooks of packaging/runbooks/mysql on three servers, with a client that writes. With the argument `mysql`: MySQL instead of MariaDB."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The hooks of examples/runbook/patroni on three clusters, one of them with two members, with a client that writes."""
+"""The hooks of packaging/runbooks/patroni on three clusters, one of them with two members, with a client that writes."""
 
 from __future__ import annotations
 

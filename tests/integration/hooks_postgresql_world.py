@@ -21,7 +21,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, Skip, check, equal, wait_until  # noqa: E402
 
 Rows = set[int]
-SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/examples/runbook/postgresql"
+SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/runbooks/postgresql"
 BIN = max(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4]), default="")
 USER = pwd.getpwnam("postgres") if BIN and os.geteuid() == 0 else pwd.getpwuid(os.geteuid())
 AS_USER = ["setpriv", f"--reuid={USER.pw_uid}", f"--regid={USER.pw_gid}", "--clear-groups"] if os.geteuid() == 0 else []

@@ -22,7 +22,7 @@ class Runbook:
         self.home = lab.directory / "runbook"
         self.variable = f"FAIRWAY_{product.upper()}"
         self.settings = ""
-        shutil.copytree(ROOT / "packaging/examples/runbook" / product, self.home)
+        shutil.copytree(ROOT / "packaging/runbooks" / product, self.home)
         become = f"setpriv --reuid={user} --regid={user} --clear-groups" if os.geteuid() == 0 else ""
         ssh = self.home / "ssh"
         ssh.write_text(f'#!/bin/bash\ncd /\nif [ -e "{self.home}/error-$1" ]; then cat "{self.home}/error-$1" >&2; exit 255; fi\n'

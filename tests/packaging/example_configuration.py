@@ -126,7 +126,7 @@ class Files:
         if shipped := re.search(r"(?:^|/)((?:recipes|examples)/.+)", name):
             return PACKAGING / shipped[1]
         if shipped := re.fullmatch(r"/etc/fairway/((?:postgresql|mysql|patroni)/.+\.sh)", name):
-            return PACKAGING / "examples" / "runbook" / shipped[1]
+            return PACKAGING / "runbooks" / shipped[1]
         if fixed := next((file for end, file in {".ca": "ca.pem", "dnssec.key": "zone.key", ".kubeconfig": "east.kubeconfig"}.items()
                           if key.endswith(end)), None):
             return self.home / fixed

@@ -6,7 +6,7 @@ import subprocess
 
 from packages import PACKAGING, CHECKS, HEAD, SHOP, Fairwayd, check, equal, shop, story, tell, two_sites, wait_until, words
 
-SCRIPTS = PACKAGING / "examples" / "runbook" / "postgresql"
+SCRIPTS = PACKAGING / "runbooks" / "postgresql"
 QUICK = "defaults: {check: {rise: 2, hold_down: 1s}}\n"  # the rejoined standby may take over soon
 HOOKS = """
 failover: approval
