@@ -1,17 +1,11 @@
 # shellcheck shell=bash disable=SC2034
 # Sourced by every hook: reads the configuration, and runs the functions of machine.sh on the database machines.
 declare -A host data client server start address port fact
-remote=() administrators=(root mysql) replication_user='' replication_password='' replication_options=''
+administrators=(root mysql) replication_user='' replication_password='' replication_options=''
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 configuration=${FAIRWAY_MYSQL:-/etc/fairway/mysql.conf}
-
-fail() { echo "$*" >&2; exit 1; }
-# For promote and failback: the target is still a standby. For rejoin: the site cannot be reached, and is unchanged.
-refuse() { echo "$*" >&2; exit 113; }
-
-[ -r "$configuration" ] || fail "cannot read $configuration: create it from sites.conf"
-# shellcheck source=sites.conf
-. "$configuration"
+# shellcheck source=shared.sh
+. "$here/shared.sh"
 
 from=${FAIRWAY_FROM:-} to=${FAIRWAY_TO:?is the datacenter to go to} no_loss=${FAIRWAY_NO_LOSS:-}
 [ "$from" != "$to" ] || fail "$to is both the old and the new site"

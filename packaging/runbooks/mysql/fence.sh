@@ -13,7 +13,4 @@ at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss" || status=$
 ((status != 0)) || { echo "$said"; exit 0; }
 ((status == SILENT || status == HUNG)) || fail "$said"
 [ -z "$no_loss" ] || fail "$said; a planned switch cuts nothing off"
-declare -F cut_off >/dev/null || fail "$said, and $configuration has no cut_off: make sure that the server is off"
-echo "$said"
-cut_off "$from" || fail "$from could not be cut off: make sure that its server is off"
-echo "cut off $from"
+fence_by_cut_off "$said"

@@ -480,5 +480,5 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
             -NBe 'SHOW GRANTS' 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
     [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
 
-    [ -z "$mariadb" ] || sql "$(find_privileged) SELECT DISTINCT CONCAT('$site: a fence locks the account ', User, '@', Host) FROM mysql.fairway_admins"
+    [ -z "$mariadb" ] || sql "$(find_privileged) SELECT DISTINCT CONCAT('FAIRWAY_WARNING=$site: a fence locks the account ', User, '@', Host) FROM mysql.fairway_admins"
 }

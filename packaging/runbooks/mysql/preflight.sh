@@ -12,5 +12,5 @@ must "$to" 25 preflight "${address[$from]}" "${port[$from]:-3306}"
 { look "$to" && look "$from"; } || fail "$said"
 ! is "$to" id "${fact[$from.id]}" || fail "$from and $to have the same server identifier: change one"
 [[ ${fact[$from.semi]} != ON || -n ${fact[$to.semi]} ]] || fail "$to cannot be a semi-synchronous primary: load the plugin there"
-declare -F cut_off >/dev/null || echo "$configuration has no cut_off: a machine that does not answer cannot be fenced"
+report_cut_off
 echo "$from and $to are ready for a switch"

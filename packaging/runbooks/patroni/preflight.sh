@@ -16,10 +16,10 @@ for site in "$from" "$to"; do
         other=$([ "$site" = "$from" ] && echo "$to" || echo "$from")
         at_all "$site" 20 preflight "${stream_host[$other]}" "$stream_port" || fail "$said"
     else
-        echo "$configuration has no host[$site]: after a failover with lost writes, $site has to be rejoined by hand"
+        echo "FAIRWAY_WARNING=$configuration has no host[$site]: after a failover with lost writes, $site has to be rejoined by hand"
     fi
 done
 [ "$(of_leader "$from" database_system_identifier)" = "$(of_leader "$to" database_system_identifier)" ] || fail "$from and $to are different database systems"
 { is_standby "$to" && ! is_fenced "$to" && is_recovering "$to"; } || fail "$to is not a running standby cluster: run rejoin.sh $to $from"
-declare -F cut_off >/dev/null || echo "$configuration has no cut_off: a site that does not answer cannot be fenced"
+report_cut_off
 echo "$from and $to are ready for a switch"

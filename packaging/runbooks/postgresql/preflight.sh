@@ -5,8 +5,8 @@ set -euo pipefail
 [[ $from ]] || fail "FAIRWAY_FROM must name the datacenter of the primary."
 [[ $keep_wal_mb =~ ^[0-9]+$ ]] || fail "keep_wal_mb in $configuration must be a number."
 
-declare -F cut_off >/dev/null || echo "There is no cut_off in $configuration: a failover from an unreachable machine needs an operator."
 problems=''
 limit=$((deadline / 2)) at "$from" preflight preflight "$to" "${conninfo[$to]}" || problems=$problem
 at "$to" preflight preflight "$from" "${conninfo[$from]}" || problems+=${problems:+ }$problem
+report_cut_off
 [[ ! $problems ]] || fail "$problems"
