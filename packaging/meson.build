@@ -49,9 +49,38 @@ install_subdir('examples', install_dir: doc)
 install_subdir('recipes', install_dir: doc)
 install_subdir('../docs', install_dir: doc)
 
-# The pages link to examples and recipes as they lie in the repository.
-foreach folder : ['examples', 'recipes']
-  install_symlink(folder, pointing_to: '..' / folder, install_dir: doc / 'packaging')
+# The hooks are programs. The examples have them too, with the settings, as whole files: older instructions copy such a folder to /etc.
+foreach product : ['postgresql', 'patroni', 'mysql']
+  programs = prefix / 'libexec' / 'fairway' / product # fairwayd looks here, whatever libexecdir is
+  example = doc / 'examples' / 'runbook' / product
+  foreach place : [programs, example]
+    install_subdir('runbooks' / product, strip_directory: true, exclude_files: ['shared.sh', 'sites.conf'], install_dir: place)
+    install_data('runbooks/shared.sh', install_dir: place)
+  endforeach
+  install_data('runbooks' / product / 'sites.conf', install_dir: example)
+endforeach
+
+# install_subdir would replace each symbolic link with a copy.
+fs = import('fs')
+deployments = meson.current_source_dir() / 'deployments'
+linked = {'examples': 'examples', 'recipes': 'recipes', 'runbooks': 'examples/runbook'}
+if fs.is_dir(deployments)
+  links = []
+  foreach link : run_command('find', deployments, '-type', 'l', '-printf', '%P\\n', check: true).stdout().split()
+    target = run_command('realpath', '--relative-base', deployments, deployments / link, check: true).stdout().strip()
+    if not fs.is_absolute(target) # what is outside of the deployments is copied
+      target = run_command('realpath', '--relative-to', fs.parent(deployments / link), deployments / link, check: true).stdout().strip()
+      install_symlink(fs.name(link), pointing_to: target, install_dir: doc / 'deployments' / fs.parent(link))
+      links += link
+    endif
+  endforeach
+  install_subdir('deployments', exclude_files: links, install_dir: doc)
+  linked += {'deployments': 'deployments'}
+endif
+
+# The pages link to these folders as they lie in the repository.
+foreach folder, place : linked
+  install_symlink(folder, pointing_to: '..' / place, install_dir: doc / 'packaging')
 endforeach
 # Names of pages that other people's files and notes may hold.
 pages = {
