@@ -5,8 +5,9 @@ import random
 import shutil
 import time
 
-from nodes import ALL, FIRST, NODES, SITES, Nodes, unchanged
+from nodes import ALL, FIRST, NODES, SITES, WEB, Nodes, unchanged
 from places import wait_until
+from lab.network import RESET
 from report import Row, check
 
 SILENT, REFUSED = 9.0, 2.8  # s, as promised for one name server
@@ -124,8 +125,7 @@ def n_etcd(world, row):
 def n_refused(world, row):
     """Refused by one datacenter: its firewall lets one name server alone not in, and nothing moves"""
     watches = [node.watch(ALL, FIRST, every=0.05) for node in world.nodes.values()]
-    world.country.place("east").command("nft", "add", "rule", "inet", "drill", "input", "ip", "saddr", "10.77.0.52", "tcp", "dport", 8080,
-                                        "reject", "with", "tcp", "reset")
+    world.country.place("ns2").cut(world.country.place("east"), action=RESET, ports=[WEB])
     alarm = wait_until("it is told who does not see what", lambda: world.alarm("ns1", "seen_differently"), 30, every=0.1)
     check("ns2" in alarm, alarm)
     row.note(f"the alarm was raised after {time.monotonic() - row.fault:.1f} s")

@@ -3,6 +3,7 @@
 import time
 
 from places import wait_until
+from lab.network import lose
 from three import APPLICATION, NAME, Galera, Raft
 from report import Row, check
 
@@ -119,7 +120,7 @@ def f1():
         wait_until("all are fit", lambda: len(world.fit()) == 3, 60, every=0.1)
         row.begin()
         lost = moves(world)
-        control.cut(east, loss=30)
+        control.cut(east, action=lose(30))
         time.sleep(20)
         control.heal()
         row.note(f"{moves(world) - lost} answer changes with packet loss")

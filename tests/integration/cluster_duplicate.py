@@ -1,12 +1,10 @@
 #!/usr/bin/python3
 """Two machines with one node.name, and the events that must not be mistaken for that. Each machine is a network namespace."""
 
-import os
-import subprocess
 import time
 
-from compat_world import enter_namespace
-from world import HEAD, Fairwayd, Lab, Process, check, equal, needs_namespaces, story, tell, wait_until
+from world import HEAD, Fairwayd, Lab, check, equal, needs_namespaces, story, tell, wait_until
+from lab.network import Network, disconnect, inside
 from lab.pki import authority, certificate
 
 CONFIG = HEAD + """
@@ -22,37 +20,25 @@ cluster:
 ROUTER = "10.9.0.254"
 
 
-def run(*commands: str, by: tuple[str, ...] = ()) -> None:
-    for command in commands:
-        subprocess.run([*by, *command.split()], check=True)
-
-
 class Machine(Fairwayd):
-    def __init__(self, lab: Lab, number: int, node: str) -> None:
-        self.ip, self.link = f"10.9.0.{number}", f"machine{number}"
-        pid = Process(lab, self.link, ["unshare", "--net", "sleep", "infinity"]).pid
-        wait_until("the namespace exists", lambda: os.readlink(f"/proc/{pid}/ns/net") != os.readlink("/proc/self/ns/net"), 5)
-        self.enter = ("nsenter", f"--net=/proc/{pid}/ns/net")
-        run(f"ip link add {self.link} type veth peer name eth0 netns {pid}", f"ip link set {self.link} up",
-            f"ip route add {self.ip} dev {self.link} src {ROUTER}", f"ip -6 addr add fd00:{number}::fe/64 dev {self.link} nodad")
-        run("ip link set lo up", "ip link set eth0 up", f"ip addr add {self.ip} dev eth0", f"ip route add default via {ROUTER} dev eth0 onlink",
-            f"ip -6 addr add fd00:{number}::1/64 dev eth0 nodad", f"ip -6 route add default via fd00:{number}::fe", by=self.enter)
+    def __init__(self, lab: Lab, network: Network, number: int, node: str) -> None:
+        self.network, self.ip, self.machine = network, f"10.9.0.{number}", f"machine{number}"
+        network.add(self.machine, self.ip, f"fd00:{number}::1")
         super().__init__(lab, CONFIG, name=f"fairwayd-{number}", me=node, pki=lab.directory, ns2="10.9.0.2", dns=f"{self.ip}:53",
                          http=f"{self.ip}:9553")
         self.http = (self.ip, 9553)
 
     def boot(self) -> None:
-        self.start(by=self.enter)
+        with inside(self.machine):
+            self.start()
 
     def lose_power(self) -> None:
         """No packet closes its connections."""
-        run(f"ip route replace blackhole {self.ip}")
-        run("ip route replace blackhole default", by=self.enter)
+        self.network.filter(self.machine, disconnect([self.machine]))
         self.kill()
 
-    def restore_routes(self) -> None:
-        run(f"ip route replace {self.ip} dev {self.link} src {ROUTER}")
-        run(f"ip route replace default via {ROUTER} dev eth0 onlink", by=self.enter)
+    def reconnect(self) -> None:
+        self.network.filter(self.machine, [])
 
     def duplicates(self) -> dict[str, str]:
         return {a["id"]: a["text"] for a in self.status()["alarms"] if a["id"].startswith("duplicate_name_")}
@@ -68,14 +54,11 @@ class Machine(Fairwayd):
 class World:
     def __init__(self, lab: Lab) -> None:
         needs_namespaces()
-        for setting in ("ipv4/ip_forward", "ipv6/conf/all/forwarding"):
-            with open(f"/proc/sys/net/{setting}", "w") as file:
-                file.write("1")
-        run(f"ip addr add {ROUTER} dev lo")
+        network = Network(ROUTER)
         authority(lab.directory)
         for node in ("ns1", "ns2"):
             certificate(lab.directory, node)
-        self.ns1, self.ns2, self.second_ns1, self.second_ns2 = (Machine(lab, n, node) for n, node in enumerate(("ns1", "ns2") * 2, 1))
+        self.ns1, self.ns2, self.second_ns1, self.second_ns2 = (Machine(lab, network, n, node) for n, node in enumerate(("ns1", "ns2") * 2, 1))
 
 
 @story("a node that is alone, restarts, upgrades, changes the address family or moves raises no alarm", stop=True)
@@ -103,7 +86,7 @@ def _(world: World) -> None:
 
 @story("two machines that connect under one name: both of them and the other node name the two addresses")
 def _(world: World) -> None:
-    world.ns1.restore_routes()
+    world.ns1.reconnect()
     world.ns1.boot()
     for node in (world.ns2, world.ns1, world.second_ns1):
         node.wait_alarm("ns1", world.ns1, world.second_ns1)
@@ -133,5 +116,4 @@ def _(world: World) -> None:
 
 
 if __name__ == "__main__":
-    enter_namespace()
     tell(World)

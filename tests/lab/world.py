@@ -44,6 +44,15 @@ def wait_until(what, condition, within, every=0.02):
         time.sleep(every)
 
 
+def run(*words: object, text: str = "", user: str | None = None) -> str:
+    """Runs a program with `text` as its input, as `user` if we are root, and returns its output. An error is a Failure."""
+    command = [*(["runuser", "-u", user, "--"] if user and os.geteuid() == 0 else []), *map(str, words)]
+    result = subprocess.run(command, input=text, capture_output=True, text=True, cwd="/", timeout=180, env={**os.environ, "LC_ALL": "C"})
+    if result.returncode:
+        raise Failure(f"{' '.join(command)}: {result.stdout[-1500:]}{result.stderr[-1500:]}")
+    return result.stdout
+
+
 def needs_root():
     if os.geteuid() != 0:
         raise Skip("needs root")
