@@ -3,9 +3,10 @@
 import time
 from collections.abc import Callable
 
+from lab.network import inside
 from lab.web import Request, WebServer
 
-from .network import address, inside
+from .network import address
 
 PORT = 8080
 

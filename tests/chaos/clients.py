@@ -7,9 +7,10 @@ import time
 from collections.abc import Callable
 
 from lab import Silence, ask
+from lab.network import inside
 
 from .history import CLIENT, SERVICES, Answer, History, Read, Sample, Write
-from .network import PLACES, address, inside
+from .network import PLACES, address
 from .store import PADDING, Refused, Session, Store
 
 ZONE = "gtm.example.com"

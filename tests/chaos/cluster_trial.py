@@ -4,11 +4,13 @@ import pathlib
 import threading
 import time
 
+from lab.world import run
+
 from .cluster import Cluster
 from .cluster_events import ClusterEvents
 from .events import Events
 from .name_server import Fairway
-from .network import MEMBERS, NODES, run
+from .network import MEMBERS, NODES
 from .store import wait_for
 from .trial import Trial
 

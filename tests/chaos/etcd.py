@@ -9,9 +9,10 @@ import shutil
 from collections.abc import Mapping
 
 from lab import Failure
+from lab.world import run
 
 from . import processes
-from .network import address, run
+from .network import address
 from .store import wait_for
 
 CLUSTER_NAME = "chaos"

@@ -10,10 +10,11 @@ import sys
 import time
 from dataclasses import dataclass
 
+from lab.world import run
+
 from . import processes
 from .cluster_trial import ClusterTrial
 from .history import History
-from .network import run
 from .schedule import Schedule
 from .store import Store
 from .trial import LIMIT, Trial

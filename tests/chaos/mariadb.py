@@ -6,10 +6,11 @@ import signal
 
 import pymysql  # type: ignore[import]
 from lab import Failure
+from lab.world import run
 
 from . import processes
 from .history import CLIENT_TIMEOUT
-from .network import address, run
+from .network import address
 from .store import Refused, Session, Store, wait_for
 
 SETTINGS = {

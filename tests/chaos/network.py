@@ -3,8 +3,7 @@
 import threading
 
 from lab import network
-from lab.network import DROP, RESET, Rule, disconnect, inside, namespace, partition, throttle  # noqa: F401
-from lab.world import run  # noqa: F401
+from lab.network import DROP, RESET, Rule, disconnect, partition, throttle
 
 from .history import Fault
 

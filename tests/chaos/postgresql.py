@@ -6,9 +6,10 @@ import pathlib
 import signal
 
 from lab import Failure
+from lab.world import run
 
 from . import processes
-from .network import address, run
+from .network import address
 from .postgresql_session import PostgresqlSession
 from .store import Session, Store, wait_for
 

@@ -8,10 +8,13 @@ import threading
 import time
 from collections.abc import Callable
 
+from lab.network import inside
+from lab.world import run
+
 from . import processes
 from .history import Fault, History, site_of
 from .name_server import POWER_SWITCH_PORT
-from .network import MEMBERS, OFF, ROUTER, Network, inside, run
+from .network import MEMBERS, OFF, ROUTER, Network
 from .store import Store
 
 

@@ -8,7 +8,7 @@ import subprocess
 import time
 from collections.abc import Iterable
 
-from .network import inside, namespace
+from lab.network import inside, namespace
 
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
 

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from typing import Protocol
 
 from lab import Failure
+from lab.world import run
 
 from . import processes
-from .network import run
 from .schedule import Setup
 
 PADDING = 300  # bytes in each row, so that a slowed link falls behind
