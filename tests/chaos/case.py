@@ -1,18 +1,21 @@
 """Hand-made histories for the tests of the judge."""
 
+import math
+from collections import Counter
 from typing import TypeVar
 
 from lab import equal
 
 from .history import CLIENT, SHORT, Answer, Command, Fault, History, HookRun, Page, Promise, Read, Request, Sample, Write
 from .judge import Verdict, judge
+from .promotions import find_promotions, is_rightful, primary_at
 
 Self = TypeVar("Self", bound="Case")
 END = 60
 
 
 class Case:
-    """A history from 0 to `end` s with the short timing: G2 allows 6 s, and G6 13 s plus the hooks."""
+    """A history from 0 to `end` s with the short timing: G2 allows 6 s, and G6 13 s plus at most 20 s of hooks."""
 
     def __init__(self, *sites: str, synchronous: bool = False, end: float = END) -> None:
         self.history = History(sites or ("east", "west"), SHORT, synchronous, end=end)
@@ -37,12 +40,16 @@ class Case:
         self.history.commands.append(Command(tuple(line.split()), start, end, status, offered=line.startswith("approve")))
         return self
 
-    def takes_over(self: Self, at: float, has_until: float = END, until: float = END) -> Self:
-        """West begins to accept writes. Of the earlier ones it has those sent before `has_until`."""
+    def takes_over(self: Self, at: float, has_until: float = END, until: float = END, site: str = "west") -> Self:
+        """The site begins to accept writes. Of the earlier ones it has those sent before `has_until`."""
         rows = frozenset(w.row for w in self.history.writes if w.sent < min(at, has_until))
-        self.history.reads.append(Read("west", at + 0.05, rows))
-        self.writes("west", at, until)
-        self.history.final["west"] = rows | {w.row for w in self.history.writes if w.site == "west"}
+        self.history.reads.append(Read(site, at + 0.05, rows))
+        self.writes(site, at, until)
+        self.history.final[site] = rows | {w.row for w in self.history.writes if w.site == site}
+        return self
+
+    def stops_replicating(self: Self, site: str) -> Self:
+        self.history.final[site] = frozenset()
         return self
 
     def promised(self: Self, at: float, ready: bool = True) -> Self:
@@ -63,7 +70,18 @@ class Case:
         self.history.after.append(Sample("ns", service, site, self.history.end, self.history.end))
         return self
 
+    def _complete_tables(self) -> None:
+        """Unless a test has stated otherwise, the primary has kept its writes and every standby has the primary's rows."""
+        history, promotions = self.history, find_promotions(self.history)
+        primary, lost = primary_at(history, promotions, math.inf), {w for p in promotions for w in p.lost}
+        rows = history.final.get(primary, frozenset(w.row for w in history.writes if w not in lost and is_rightful(history, promotions, w)))
+        if promotions[1:] and promotions[-2].new in history.final and primary not in history.final:  # it has been replaced since `takes_over`
+            history.final[promotions[-2].new] = rows
+        for site in history.sites:
+            history.tables.setdefault(site, {"orders": Counter((row,) for row in history.final.setdefault(site, rows))})
+
     def is_found(self, expected: str, what: str) -> Verdict:
+        self._complete_tables()
         self.history.answers.sort(key=lambda answer: answer.at)
         verdict = judge(self.history)
         equal(" ".join(sorted({v.guarantee for v in verdict.violations})), expected, what)

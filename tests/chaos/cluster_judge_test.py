@@ -117,8 +117,8 @@ def _(lab: Lab) -> None:
     back().fault("crash", "east", 40, 41).runs("ns2", "prepare", 45, 46).is_found("", "the primary has failed since")
     healthy().suffers("ns3", "node_wipe", 10, 12).runs("ns3", "prepare", 13, 14).is_found("G8", "a node was replaced")
     healthy().given("ns1", "drain www east", 10, 1).runs("ns3", "prepare", 10.5, 11).is_found("G8", "another service was drained")
-    healthy().given("ns1", "switch shop --to west", 10, 3).runs("ns2", "prepare", 25, 26).is_found("", "the command has lost its node")
-    healthy().given("ns1", "switch shop --to west", 10, 1).runs("ns2", "prepare", 25, 26).is_found("G8", "the command has reported that nothing moves")
+    healthy().given("ns1", "switch shop --to west", 10, 3).suffers("ns1", "kill", 10.1, 12).runs("ns2", "prepare", 25, 26).is_found("", "the command has lost its node")
+    healthy().given("ns1", "switch shop --to west", 10, 1).runs("ns2", "prepare", 25, 26).is_found("G8 SWITCH", "the command has reported that nothing moves")
     healthy().runs("ns2", "unfence", 25, 26).is_found("G8", "unfence without a fence")
     healthy().runs("ns2", "rejoin", 25, 26, source="west").is_found("G8", "rejoin without a promotion")
 
@@ -174,6 +174,27 @@ def _(lab: Lab) -> None:
     frozen().answers("mail", "west", 45, 46, ("ns1",)).is_found("G8", "a node starts with another answer")
     frozen().given("ns2", "unfreeze mail", 40).answers("mail", "west", 41).is_found("", "it was ended")
     frozen("shop").is_found("G8", "a frozen service fails over")
+
+
+@story("SWITCH: routine work does not keep a switchover from moving the primary")
+def _(lab: Lab) -> None:
+    def refused(step: str) -> ClusterCase:
+        case = healthy().given("ns1", "switch shop --to west", 30, 1)
+        case.history.work.append((29, step))
+        return case
+    equal(switched().is_found("", "it moves").switchovers, 1, "switchovers")
+    refused("change_check reaches ns2").is_found("SWITCH", "a check is being changed")
+    refused("change_check reaches ns2").given("ns2", "freeze mail", 20).is_found("SWITCH", "another service is frozen")
+    refused("change_check reaches ns2").suffers("ns2", "etcd_cut", 25, 35).is_found("", "a node does not reach etcd")
+    refused("rename reaches ns2").is_found("", "the nodes have different names for a datacenter")
+
+
+@story("NOTE: only a fault of its own node explains a rejoin that was lost")
+def _(lab: Lab) -> None:
+    def lost(node: str) -> ClusterCase:
+        return switched().runs("ns2", "rejoin", 14, 15, None).suffers(node, "node_power", 15, 20).stops_replicating("east")
+    lost("ns2").is_found("", "its node lost power")
+    lost("ns3").is_found("NOTE", "another node did")
 
 
 @story("PAGES: a node that is listed before it runs may cause one page, and other planned work none")

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 
 from . import processes
+from .anchors import has_occurred
 from .history import Fault, History, Promise
 from .name_server import Fairway, NameServer
 from .network import OFF
@@ -16,6 +17,7 @@ from .store import Store
 
 ANCHOR_PATIENCE = 22  # an event whose anchor has not occurred so many seconds after the start begins anyway
 ANCHOR_STEPS = {"fence": ("fence", "failback"), "promote": ("promote", "failback")}
+GATE = "gate-fence"  # see logged-hook
 
 
 def sleep_until(condition: Callable[[], object], seconds: float) -> None:
@@ -37,6 +39,9 @@ class Events:
     def carry_out(self, event: Event) -> None:
         if event.anchor == "boot":
             sleep_until(lambda: self.power.boots, ANCHOR_PATIENCE + 5)
+        elif event.anchor == "before_fence":
+            (self.store.logs / GATE).touch()
+            sleep_until(lambda: has_occurred(self.history, "fence"), 3 * ANCHOR_PATIENCE)
         elif event.anchor:
             sleep_until(lambda: any(h.step in ANCHOR_STEPS[event.anchor] for h in self.history.hooks), ANCHOR_PATIENCE)
         time.sleep(event.at)
@@ -73,7 +78,8 @@ class Events:
 
     def _fault(self, event: Event, site: str) -> None:
         if event.kind == "power" and not self.history.machines:
-            self.history.promises.append(Promise(time.time(), self.server.promises_failover()))
+            ready = self.server.promises_failover()
+            self.history.promises.append(Promise(time.time(), ready))
         fault, stopped = self.power.begin(event.kind, site), []
         if event.kind == "crash":
             self.store.crash(site, briefly=event.lasts < 6)
@@ -88,7 +94,11 @@ class Events:
             self.store.set_read_only(site, True)
         elif event.kind == "kill" and isinstance(self.server, NameServer):
             self.server.kill()
-        sleep_until(lambda: event.role == "primary" and self._replaced(fault), event.lasts)
+        if event.anchor == "before_fence":
+            begun = time.time()
+            sleep_until(lambda: sum(w.sent > begun for w in self.history.writes[-20:]) >= 5, 20)
+            (self.store.logs / GATE).unlink()
+        sleep_until(lambda: has_occurred(self.history, event.until) if event.until else event.role == "primary" and self._replaced(fault), event.lasts)
         if event.kind not in ("kill", "restart"):
             self._wait_for_page()
         self._heal(fault, stopped)

@@ -2,12 +2,16 @@
 
 import dataclasses
 import math
+from collections import Counter
 from dataclasses import dataclass, field
 
 CLIENT = "client"     # the writer that resolves the service by DNS; a local writer has the name of its site
 CLIENT_TIMEOUT = 2.0  # after which a writer gives up a connection
 SERVICES = ("shop", "www", "mail")  # shop follows the primary. www (all healthy sites) and mail (active/passive) need a cluster or `on_call`.
 RENAMED = "2"         # a rollout renames the datacenter east to east2
+HOOK_TIME = 20.0      # what G6 allows the shipped `fence` and `promote` together
+
+Tables = dict[str, Counter[tuple]]  # how often each table of a database has each row
 
 
 def site_of(name: str) -> str:
@@ -169,6 +173,7 @@ class History:
     promises: list[Promise] = field(default_factory=list)
     stalls: list[tuple[float, float]] = field(default_factory=list)  # from when to when the test itself got no CPU
     final: dict[str, frozenset[int]] = field(default_factory=dict)   # the rows of each database that answered at the end
+    tables: dict[str, Tables] = field(default_factory=dict)          # and all its tables
     withheld: list[str] = field(default_factory=list)                # commands with --accept-* that the operator was left with
     pages: list[Page] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)
@@ -176,6 +181,7 @@ class History:
     after: list[Sample] = field(default_factory=list)                # and at the end
     on_call: bool = False                                            # the test has waited for pages and their resolutions
     unseen: tuple[str, ...] = ()                                     # the faults that the configured checks cannot show
+    hook_time: float = HOOK_TIME                                     # G6 adds Patroni's loop_wait to it
     # Only of a cluster:
     machines: dict[str, str] = field(default_factory=dict)           # the datacenter of each node and etcd member
     samples: list[Sample] = field(default_factory=list)

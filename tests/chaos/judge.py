@@ -1,4 +1,4 @@
-"""The judge: a pure function from a history to a verdict on G1 to G9 (docs/guarantees.md), the final state and the number of pages.
+"""The judge: a pure function from a history to a verdict on G1 to G9 (docs/guarantees.md), switchovers, the final state and the number of pages.
 
 It knows none of Fairway's rules. Where a time is uncertain it takes the bound that favors Fairway, so a slow machine can hide a
 violation but cannot produce one. The operator never passes --accept-* and the fence is always required, so the exceptions for those do not arise.
@@ -9,14 +9,12 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from . import answer_rules, hook_rules, page_rules, recovery_rules
+from . import answer_rules, final_rules, hook_rules, loss_rules, page_rules, recovery_rules, switch_rules
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Promise, Write
 from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, rejoined_at, target_of
 from .violation import NODE_DOWN, REPLICATION, SLACK, Violation, concerns
 
-PAUSE = 0.5   # a longer time between two writes is no time "of writes" (G2)
-FINAL = 3.0   # the last seconds of a history show its final state
-KNOWN = 9.0   # after so long status must allow for a node that is down or cannot reach etcd (G6)
+KNOWN = 9.0  # after so long status must allow for a node that is down or cannot reach etcd (G6)
 
 
 @dataclass
@@ -28,7 +26,7 @@ class Verdict:
     stray: int          # acknowledged by a replaced primary
     longest_gap: float  # between two successful writes of the client
     promises: int       # how often G6 applied
-    waits: bool         # writes have not resumed, and status asks for an --accept-* flag
+    switchovers: int    # how often SWITCH applied
     notes: list[str]    # states that no guarantee excludes, but that an operator would have to repair
     overrides: int      # how many drains and freezes of a cluster were judged
     calm: float         # for how many seconds no answer of a cluster was allowed to change
@@ -39,14 +37,14 @@ class Verdict:
 def judge(history: History) -> Verdict:
     promotions = find_promotions(history)
     stray = [w for w in history.writes if not is_rightful(history, promotions, w)]
-    vanished = _vanished(history, promotions)
+    vanished = loss_rules.find_vanished(history, promotions)
     promises = [_promise(history, promotions, f) for f in history.faults if f.kind == "power"]
-    resumed = any(w.writer == CLIENT and w.acknowledged >= history.end - FINAL for w in history.writes)
-    # To accept the claim of a replaced primary is no way out of an outage that has healed.
     primary = primary_at(history, promotions, math.inf)
-    waits = not resumed and any("--accept-claim" not in command or primary in command.split() for command in history.withheld)
-    violations = [*_g1(history, promotions), *_g2(history, promotions, vanished), *_g3_writes(history, promotions, stray), *_g3_hooks(history),
-                  *_g5(history, promotions), *(v for _, v in promises if v), *_final_state(history, stray, resumed or waits)]
+    switchovers = switch_rules.healthy_switchovers(history, promotions)
+    notes = [*final_rules.find_notes(history, promotions), *loss_rules.isolation_notes(history, promotions)]
+    violations = [*_g1(history, promotions), *loss_rules.loss_is_bounded(history, promotions, vanished), *_g3_writes(history, promotions, stray),
+                  *_g3_hooks(history), *_g5(history, promotions), *(v for _, v in promises if v), *switch_rules.switchovers_move(history, promotions, switchovers),
+                  *final_rules.one_primary_serves(history, stray), *final_rules.tables_are_equal(history, primary), *final_rules.notes_are_expected(history, notes)]
     overrides = answer_rules.find_overrides(history) if history.machines else []
     calm = answer_rules.calm_periods(history, "shop") if history.machines else []
     if history.machines:
@@ -54,14 +52,14 @@ def judge(history: History) -> Verdict:
                        *answer_rules.answers_stay(history), *answer_rules.overrides_hold(history, overrides)]
     else:
         violations += _g4(history, promotions)
-    emergencies, notes = page_rules.find_emergencies(history, history.end), list(_notes(history, promotions, stray))
+    emergencies = page_rules.find_emergencies(history, history.end)
     healed = recovery_rules.has_healed(history)
-    violations += [*page_rules.emergencies_page(emergencies), *page_rules.pages_are_few(history), *recovery_rules.traffic_returns(history, primary, waits)]
-    if history.on_call and healed and resumed and not (notes or history.withheld or recovery_rules.flapped(history)):
+    violations += [*page_rules.emergencies_page(emergencies), *page_rules.pages_are_few(history), *recovery_rules.traffic_returns(history, primary)]
+    if history.on_call and healed and final_rules.has_resumed(history) and not (notes or history.withheld or recovery_rules.flapped(history)):
         violations += page_rules.pages_are_resolved(history)
     times = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT), history.end]
     return Verdict(sorted(violations, key=lambda v: v.at), promotions, len(history.writes), sum(len(p.lost) for p in promotions) + len(vanished),
-                   len(stray), _longest_gap(times), sum(applies for applies, _ in promises), waits, notes,
+                   len(stray), _longest_gap(times), sum(applies for applies, _ in promises), len(switchovers), [note.text for note in notes],
                    len(overrides), sum(end - start for start, end in calm), [e.paged - e.start for e in emergencies if e.is_judged], healed)
 
 
@@ -71,61 +69,13 @@ def _longest_gap(times: Iterable[float]) -> float:
 
 def _g1(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
     for p in promotions:
-        if p.cause == "planned" and p.lost and p.measured:
+        if p.lost and all(q.cause == "planned" for q in (*p.unread, p)):
             yield Violation("G1", p.run.start, f"the planned switch from {p.old} to {p.new} lost {len(p.lost)} acknowledged writes")
     for c in history.commands:
         if asks_for_switch(c) and c.status == 0 and "--no-wait" not in c.words:
             primaries = {primary_at(history, promotions, c.start), *(p.new for p in promotions if c.start <= p.run.start <= c.end)}
             if target_of(history, c) not in primaries:
                 yield Violation("G1", c.end, f"`{' '.join(c.words)}` exited with 0, but {target_of(history, c)} was not promoted")
-
-
-def seconds_of(writes: list[Write]) -> float:
-    """For how long the database was accepting these writes, at least."""
-    ordered = sorted(writes, key=lambda w: w.sent)
-    total = sum(min(b.sent - a.sent, PAUSE) for a, b in itertools.pairwise(ordered))
-    return max(0, min(total, ordered[-1].sent - min(w.acknowledged for w in ordered))) if ordered else 0
-
-
-def _g2(history: History, promotions: list[Promotion], vanished: list[Write]) -> Iterator[Violation]:
-    limit = history.timing.max_lag + 2 * history.timing.interval + history.timing.timeout
-    for p in promotions:
-        if p.cause != "automatic" or not p.measured:
-            continue
-        failover = f"the automatic failover from {p.old} to {p.new} lost"
-        if seconds_of([w for w in p.lost if not _written_unseen(history, p, w)]) > limit:
-            yield Violation("G2", p.run.start, f"{failover} {seconds_of(p.lost):.1f} s of writes ({len(p.lost)}); the limit is {limit:g} s")
-        elif confirmed := [w for w in p.lost if _on_reachable_standby(history, promotions, p, w)]:
-            yield Violation("G2", p.run.start, f"{failover} {len(confirmed)} writes that a reachable synchronous standby had confirmed")
-    if vanished:
-        yield Violation("G2", vanished[0].acknowledged, f"{len(vanished)} acknowledged writes are missing at the end, and no promotion lost them")
-
-
-def _written_unseen(history: History, promotion: Promotion, write: Write) -> bool:
-    """G2's exception: neither the name server nor a standby reached the primary, which looks like a power loss until the fence.
-
-    It does not hold if the replication had visibly broken two probes before the partition.
-    """
-    partitions = history.faults_during(write.sent, write.acknowledged, ("partition",), promotion.old)
-    warned = 2 * history.timing.interval + history.timing.timeout
-    return any(not any(f.kind == "cut" and f.site == promotion.new and f.start < partition.start - warned and f.end > partition.start for f in history.faults)
-               for partition in partitions)
-
-
-def _on_reachable_standby(history: History, promotions: list[Promotion], promotion: Promotion, write: Write) -> bool:
-    """Some standby has each synchronous commit. Clients cannot tell which one, so all of them must have been reachable."""
-    if not history.synchronous:
-        return False
-    for earlier in promotions:  # a promotion may relax synchronous replication until the old primary has rejoined
-        if earlier.run.start < write.acknowledged and earlier is not promotion and rejoined_at(history, earlier) > write.sent:
-            return False
-    return not any(history.faults_during(write.sent - RECOVERY, promotion.run.end, OUTAGES, site) for site in history.sites if site != promotion.old)
-
-
-def _vanished(history: History, promotions: list[Promotion]) -> list[Write]:
-    rows = history.final.get(primary_at(history, promotions, math.inf))
-    explained = {w for p in promotions for w in p.lost}
-    return [w for w in history.writes if rows is not None and w.row not in rows and w not in explained and is_rightful(history, promotions, w)]
 
 
 def _g3_writes(history: History, promotions: list[Promotion], stray: list[Write]) -> Iterator[Violation]:
@@ -199,14 +149,18 @@ def _node_sees_database(history: History, site: str, start: float, end: float) -
 
 
 def allowed_outage(history: History, start: float, end: float) -> float:
-    """G6's time: detection, the hooks' own run time, the TTL, and a margin.
+    """G6's time: detection, the run time of the hooks, the TTL, and a margin. `fence` and `promote` get at most their stated time.
 
     The margin is two probe intervals (to confirm the failure, and to see the new role), the client's timeout, SLACK, and the time for which the machine stalled.
     """
-    timing = history.timing
-    spans = [(h.start, h.end) for h in history.hooks if h.step in ("prepare", "fence", "promote")] + history.stalls
-    busy = sum(max(0, min(b, end) - max(a, start)) for a, b in spans)
-    return timing.detection + busy + timing.ttl + 2 * timing.interval + CLIENT_TIMEOUT + SLACK
+    def duration(spans: Iterable[tuple[float, float]]) -> float:
+        return sum(max(0, min(b, end) - max(a, start)) for a, b in spans)
+
+    def run_time(*steps: str) -> float:
+        return duration((h.start, h.end) for h in history.hooks if h.step in steps)
+
+    timing, hooks = history.timing, run_time("prepare") + min(run_time("fence", "promote"), history.hook_time)
+    return timing.detection + hooks + timing.ttl + 2 * timing.interval + CLIENT_TIMEOUT + SLACK + duration(history.stalls)
 
 
 def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tuple[bool, Violation | None]:
@@ -240,26 +194,3 @@ def _is_second_fault(history: History, fault: Fault, loss: Fault, promise: Promi
     if not fault.machine:
         return fault is not loss and fault.overlaps(promise.at - SLACK, until) and (fault.kind, fault.site) != ("cut_off", loss.site)
     return history.machines[fault.machine] != loss.site and promise.at - KNOWN < fault.start < until and fault.end > promise.at - SLACK
-
-
-def _final_state(history: History, stray: list[Write], resumed_or_waits: bool) -> Iterator[Violation]:
-    if not resumed_or_waits:
-        yield Violation("END", history.end, "every fault has healed and the operator has run what status offers, but writes have not resumed")
-    reached = {site for a in history.answers if a.at >= history.end - FINAL for site in a.sites}
-    for site in sorted({w.site for w in stray if w.sent >= history.end - FINAL and (w.writer == CLIENT or w.site in reached)}):
-        yield Violation("END", history.end, f"clients write to {site}, which is not the primary that was promoted last")
-
-
-def _notes(history: History, promotions: list[Promotion], stray: list[Write]) -> Iterator[str]:
-    primary = primary_at(history, promotions, math.inf)
-    newest = max((w.row for w in history.writes if w.site == primary and w.acknowledged < history.end - FINAL), default=None)
-    for site in history.sites:
-        if any(w.site == site and w.sent >= history.end - FINAL for w in stray):
-            yield f"{site} is still writable"
-        elif site != primary and newest is not None and newest not in history.final.get(site, ()):
-            yield f"{site} does not replicate"
-    for p in promotions:
-        if p.cause == "automatic" and (unseen := [w for w in p.lost if _written_unseen(history, p, w)]):
-            yield f"{p.old} wrote for {seconds_of(unseen):.1f} s while it was isolated"
-    if any(c.offered and c.status == 2 for c in history.commands):
-        yield "status offered an invalid command"

@@ -4,15 +4,18 @@
 import math
 import pathlib
 import sys
+from collections import Counter
+from collections.abc import Callable
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from chaos.case import END, Case  # noqa: E402
-from chaos.history import Answer, Page, Write  # noqa: E402
+from chaos.history import Answer, Page, Tables, Write  # noqa: E402
+from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import awaits_page  # noqa: E402
 from chaos.pager import page_of  # noqa: E402
 from chaos.schedule import FAULTS, ROUTINE, STORES, draw  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
-from lab import Lab, check, equal, story, tell  # noqa: E402
+from lab import Lab, equal, story, tell  # noqa: E402
 
 
 def switchover(status: int = 0) -> Case:
@@ -38,7 +41,7 @@ def _(lab: Lab) -> None:
 @story("G1: a switch that stops exits non-zero and is rolled back")
 def _(lab: Lab) -> None:
     def refused(status: int) -> Case:
-        case = Case().writes("east", 0, 21).command("switch shop --to west", 20, 25, status)
+        case = Case().writes("east", 0, 21).command("switch shop --to west", 20, 25, status).fault("cut", "west", 20.5, 23)
         return case.hook("fence", 20.5, 21.5, no_loss=True).hook("promote", 22, 23, 113, no_loss=True)
     equal(refused(1).hook("unfence", 23, 24).writes("east", 24, END).is_found("", "rolled back").promotions, [], "promotions")
     refused(0).hook("unfence", 23, 24).writes("east", 24, END).is_found("G1", "exit status 0")
@@ -51,12 +54,45 @@ def _(lab: Lab) -> None:
     power_loss().takes_over(28, has_until=13.5).is_found("G2", "6.5 s")
     power_loss().command("approve to-west", 23, 23.1).takes_over(28, has_until=5).is_found("", "an operator approved it")
     power_loss().command("approve to-west", 23, 23.1, 1).takes_over(28, has_until=5).is_found("G2", "the approval was refused")
-    power_loss().command("switch shop --to west", 10, 11, 1).takes_over(28, has_until=5).is_found("G2", "an earlier switchover was refused")
+    power_loss().fault("stall", "west", 5, 30).command("switch shop --to west", 10, 11, 1).takes_over(28, has_until=5).is_found("G2", "an earlier switchover was refused")
     idle = Case().writes("east", 0, 6).writes("east", 19, 20).fault("power", "east", 20, END).hook("fence", 24, 26).hook("promote", 26, 27)
     idle.takes_over(28, has_until=5).is_found("", "2 s of writes, 15 s apart")
     gone = power_loss().takes_over(28)
     gone.history.final["west"] -= {3}
     gone.is_found("G2", "a write vanishes later")
+
+
+@story("G2: two failovers lose at most twice as much, also if nobody could read the first target")
+def _(lab: Lab) -> None:
+    def twice(has_until: float) -> Case:
+        case = power_loss("east", "west", "north").fault("power", "west", 27, 40)
+        case.hook("fence", 31, 33, source="west", target="north").hook("promote", 33, 34, source="west", target="north")
+        return case.takes_over(35, has_until, site="north")
+    twice(8.5).is_found("", "11.5 s")
+    twice(7.5).is_found("G2", "12.5 s")
+
+
+def isolated(*sites: str, fence: float = 25, synchronous: bool = False) -> Case:
+    """The name server loses east at 20 s. East writes until the end of the fence, which takes 2 s."""
+    case = Case(*sites, synchronous=synchronous).writes("east", 0, fence + 2).fault("partition", "east", 20, 45)
+    return case.hook("fence", fence, fence + 2).hook("promote", fence + 2, fence + 3)
+
+
+@story("G2: a primary is isolated only if it loses the name server and every standby at the same time")
+def _(lab: Lab) -> None:
+    def lost(case: Case, has_until: float = 20) -> Case:
+        return case.takes_over(40, has_until)
+    three = "east", "west", "north"
+    equal(lost(isolated().fault("stall", "west", 20, 45)).is_found("", "both links fail").notes, ["east wrote for 6.9 s while it was isolated"], "notes")
+    lost(isolated(*three).fault("cut", "east", 20, 45)).is_found("", "it loses both standbys")
+    lost(isolated(*three).fault("cut", "west", 20, 45).fault("power", "north", 5, 45)).is_found("", "the other standby is down")
+    lost(isolated()).is_found("G2", "the standby still reaches it")
+    lost(isolated().fault("slow", "west", 20, 45)).is_found("G2", "the link to the standby is only slow")
+    lost(isolated(*three).fault("stall", "west", 20, 45)).is_found("G2", "another standby still reaches it")
+    lost(isolated().fault("stall", "west", 16, 45), 16).is_found("G2", "the replication had visibly stalled before")
+    lost(isolated(fence=30).fault("stall", "west", 20, 45)).is_found("", "11.9 s, of which 7 s are the detection and the fence")
+    lost(isolated(fence=32).fault("stall", "west", 20, 45)).is_found("G2", "13.9 s")
+    lost(isolated(synchronous=True).fault("stall", "west", 20, 45)).is_found("G2", "synchronous replication prevents the loss")
 
 
 @story("G2: it loses nothing that a reachable synchronous standby has")
@@ -65,6 +101,8 @@ def _(lab: Lab) -> None:
     power_loss(*three, synchronous=True).takes_over(28).is_found("", "nothing is lost")
     power_loss(*three, synchronous=True).fault("stall", "west", 19, 30).takes_over(28, has_until=19).is_found("G2", "north was passed over")
     power_loss(*three, synchronous=True).fault("partition", "north", 21, 30).takes_over(28, has_until=19).is_found("", "north was unreachable")
+    power_loss(*three, synchronous=True).fault("partition", "north", 14, 16).takes_over(28, has_until=19).is_found("G2", "north was reachable again")
+    power_loss(synchronous=True).fault("partition", "west", 18, 22).takes_over(28, has_until=19).is_found("G2", "the promoted standby had confirmed them")
 
 
 @story("G3: the old primary accepts no write during or after a promotion")
@@ -76,9 +114,11 @@ def _(lab: Lab) -> None:
     late.takes_over(23).is_found("", "a write before the fence whose acknowledgement was noticed late")
     Case().writes("east", 0, 22).hook("failback", 20, 25).takes_over(23).is_found("", "before the fence inside failback")
     Case().writes("east", 0, 22).hook("failback", 20, 25).takes_over(23).writes("east", 24, 24.2, "east").is_found("G3", "after the promotion inside failback")
-    killed = Case().writes("east", 0, 20).hook("fence", 20, 21).hook("promote", 21, 22, None).hook("unfence", 23, 24).writes("east", 24, END)
-    killed.is_found("", "a promotion that was killed in time")
-    killed.writes("west", 25, 26, "west").is_found("END G3", "a promotion that was killed, and completed")
+
+    def killed() -> Case:
+        return Case().writes("east", 0, 20).hook("fence", 20, 21).hook("promote", 21, 22, None).hook("unfence", 23, 24).writes("east", 24, END)
+    killed().is_found("", "a promotion that was killed in time")
+    killed().writes("west", 25, 26, "west").is_found("END G3", "a promotion that was killed, and completed")
 
 
 @story("G3: a primary that boots after cut_off is neither a violation nor a loss, until it has rejoined")
@@ -140,6 +180,19 @@ def _(lab: Lab) -> None:
     Case().writes("east", 0, 20).promised(19.9).fault("power", "east", 20, 25).writes("east", 38, END).is_found("", "the site only rebooted")
 
 
+@story("G6: fence and promote get at most their stated time")
+def _(lab: Lab) -> None:
+    def slow(step: str, seconds: float) -> Case:
+        case, at = Case(end=90).writes("east", 0, 20).promised(19.9).fault("power", "east", 20, 80), 25.0
+        for each in ("prepare", "fence", "promote"):
+            case.hook(each, at, at := at + (seconds if each == step else 1))
+        return case.takes_over(at + 1, until=90)
+    slow("promote", 19).is_found("", "20 s together")
+    slow("promote", 40).is_found("G6", "promote stalls")
+    slow("fence", 40).is_found("G6", "fence stalls")
+    slow("prepare", 40).is_found("", "prepare is the operator's")
+
+
 def long_outage(until: float = 100) -> Case:
     """From 10 s. With 5 s for the detection, the page is due at 75 s."""
     return Case(end=120).writes("east", 0, 10).fault("crash", "east", 10, until).writes("east", until, 120)
@@ -193,9 +246,7 @@ def _(lab: Lab) -> None:
         return case
     on_call().paged(110, "").is_found("", "resolved")
     on_call().is_found("PAGES", "not resolved")
-    broken = on_call()
-    broken.history.final["west"] = frozenset()
-    broken.is_found("", "the standby needs repair")
+    on_call().stops_replicating("west").is_found("NOTE", "the standby needs repair")
 
 
 @story("only the firing critical alerts of a message count for G7")
@@ -234,18 +285,82 @@ def _(lab: Lab) -> None:
     drained().command("undrain west", 30, 30.1).is_found("G9", "the drain has ended")
 
 
-@story("at the end writes resume on one primary, or status asks for an --accept-* flag")
+@story("SWITCH: on a healthy system a switchover moves the primary")
+def _(lab: Lab) -> None:
+    def refused(status: int = 1) -> Case:
+        return Case().writes("east", 0, END).command("switch shop --to west", 40, 41, status)
+
+    def stalled(case: Case) -> Case:
+        case.history.stalls.append((38, 40))
+        return case
+    equal(switchover().takes_over(23).is_found("", "it moves").switchovers, 1, "switchovers")
+    switchover(status=3).takes_over(23).is_found("", "it moves without its command")
+    refused().is_found("SWITCH", "it is refused")
+    refused(4).is_found("SWITCH", "it never ends")
+    refused().command("reload", 40.5, 40.6).is_found("SWITCH", "a reload is no obstacle")
+    refused().fault("stall", "west", 10, 15).is_found("SWITCH", "a fault healed long ago")
+    refused().fault("stall", "west", 42, 45).is_found("SWITCH", "a fault follows")
+    refused().command("drain west --reason work", 5, 5.1).command("undrain west", 10, 10.1).is_found("SWITCH", "a drain ended long ago")
+    stalled(refused()).hook("fence", 40.1, 40.2, 1).hook("unfence", 40.3, 40.4).is_found("SWITCH", "a stall does not explain a failed hook")
+    equal(refused().fault("stall", "west", 30, 35).is_found("", "a fault has just healed").switchovers, 0, "switchovers")
+    refused().command("drain west --reason work", 5, 5.1).is_found("", "the target is drained")
+    refused().fault("power", "west", 2, 4).fault("power", "west", 8, 10).is_found("", "the target has flapped")
+    stalled(refused()).is_found("", "the machine stalled")
+    Case().writes("east", 0, END).command("failback shop", 40, 41, 1).is_found("", "the target is the primary")
+    switchover().takes_over(23).hook("rejoin", 24, 26).command("failback shop", 45, 46, 1).is_found("SWITCH", "a failback is refused")
+    switchover().takes_over(23).hook("rejoin", 24, 40).command("failback shop", 45, 46, 1).is_found("", "the target has just rejoined")
+
+
+@story("END: at the end clients write, and only one database accepts writes")
 def _(lab: Lab) -> None:
     def stuck(*withheld: str) -> Case:
         case = power_loss().takes_over(28, until=50)
         case.history.withheld = list(withheld)
         return case
     stuck().is_found("END", "no write and no offer")
-    check(stuck("approve to-east --accept-unknown").is_found("", "an approval is withheld").waits, "it is reported as waiting")
-    stuck("failover shop --to east --accept-claim").is_found("END", "only the replaced primary is offered")
-    split = power_loss().takes_over(28).writes("east", 41, END, "east")
-    equal(split.is_found("", "DNS does not name the second primary").notes, ["east is still writable"], "notes")
+    stuck("approve to-east --accept-unknown").is_found("END", "status asks the operator to accept a risk")
+    power_loss().takes_over(28).writes("east", 41, END, "east").is_found("END", "DNS does not name the second primary")
     power_loss().writes("west", 27, END, "west").writes("east", 41, END).is_found("END", "the client has stayed with the replaced primary")
+
+
+@story("NOTE: a database replicates at the end, unless a fault has left its rejoin to the operator")
+def _(lab: Lab) -> None:
+    def rejoin(status: int) -> Case:
+        return power_loss().takes_over(28).hook("rejoin", 41, 44, status).stops_replicating("east")
+
+    def third() -> Case:
+        return power_loss("east", "west", "north").takes_over(28).stops_replicating("north")
+    power_loss().takes_over(28).stops_replicating("east").is_found("NOTE", "rejoin never ran")
+    rejoin(1).is_found("NOTE", "rejoin failed after a boot")
+    rejoin(1).fault("crash", "east", 50, 52).is_found("NOTE", "a fault followed")
+    rejoin(0).fault("crash", "east", 42, 43).is_found("NOTE", "rejoin reported success")
+    rejoin(113).fault("power", "east", 42, 46).is_found("NOTE", "a refused rejoin was not retried")
+    equal(rejoin(1).fault("power", "east", 42, 46).is_found("", "it lost power during rejoin").notes, ["east does not replicate"], "notes")
+    rejoin(1).fault("crash", "west", 42, 43).is_found("", "the new primary crashed during rejoin")
+    rejoin(1).fault("power", "east", 42, 46).hook("rejoin", 50, 52).is_found("NOTE", "a second rejoin reported success")
+    third().is_found("NOTE", "a further standby was not redirected")
+    third().fault("power", "north", 25, 35).is_found("", "it was down during the promotion")
+    third().fault("power", "north", 35, 45).is_found("NOTE", "it was down later")
+    Case().writes("east", 0, END).fault("stall", "west", 10, 20).stops_replicating("west").is_found("NOTE", "replication did not resume")
+    Case().writes("east", 0, END).command("approve nothing", 10, 10.1, 2).is_found("NOTE", "status offered an invalid command")
+
+
+@story("TABLES: a database that replicates has the primary's tables, duplicates counted")
+def _(lab: Lab) -> None:
+    def rejoined(site: str, change: Callable[[Tables], object]) -> Case:
+        case = power_loss().takes_over(28).hook("rejoin", 41, 44)
+        case.history.tables[site] = {"orders": Counter((row,) for row in case.history.final["west"])}
+        change(case.history.tables[site])
+        return case
+    rejoined("east", lambda tables: None).is_found("", "they are equal")
+    rejoined("east", lambda tables: tables["orders"].pop((3,))).is_found("TABLES", "an old row is missing")
+    rejoined("east", lambda tables: tables["orders"].update([(-1,)])).is_found("TABLES", "a divergent row has survived")
+    rejoined("east", lambda tables: tables["orders"].update([(3,)])).is_found("TABLES", "a row was applied twice")
+    rejoined("east", lambda tables: tables.update(other=Counter())).is_found("TABLES", "it has another table")
+    both = rejoined("west", lambda tables: tables["orders"].update([(3,)]))
+    both.history.tables["east"] = both.history.tables["west"]
+    both.is_found("TABLES", "both have a row twice")
+    equal([v.guarantee for v in judge(Case().writes("east", 0, 1).history).violations if v.guarantee == "TABLES"], ["TABLES"], "the primary cannot be read")
 
 
 @story("the operator finds commands inside sentences")

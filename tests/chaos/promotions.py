@@ -18,7 +18,7 @@ class Promotion:
     handover: float  # from then on the old primary must not accept writes
     cause: str       # planned, approved or automatic
     lost: list[Write] = field(default_factory=list)
-    measured: bool = True  # False: `lost` may belong to an earlier promotion, whose target nobody could read
+    unread: list["Promotion"] = field(default_factory=list)  # the preceding ones whose target nobody could read: `lost` includes their losses
 
     @property
     def new(self) -> str:
@@ -104,15 +104,15 @@ def is_rightful(history: History, promotions: list[Promotion], write: Write) -> 
 
 def _attribute_losses(history: History, promotions: list[Promotion]) -> None:
     kept = [w for w in history.writes if is_rightful(history, promotions, w)]
-    measured = True
+    unread: list[Promotion] = []
     for promotion, next_start in zip(promotions, [p.run.start for p in promotions[1:]] + [math.inf]):
         rows = next((r.rows for r in history.reads if r.site == promotion.new and promotion.run.start < r.at < next_start), None)
         if rows is None and next_start == math.inf:
             rows = history.final.get(promotion.new)
         if rows is None:
-            measured = measured and promotion.cause == "planned"
+            unread.append(promotion)
             continue
         earlier = [w for w in kept if w.sent <= promotion.handover and (w.site != promotion.new or w.acknowledged < promotion.run.start)]
-        promotion.lost, promotion.measured, measured = [w for w in earlier if w.row not in rows], measured, True
+        promotion.lost, promotion.unread, unread = [w for w in earlier if w.row not in rows], unread, []
         gone = set(promotion.lost)
         kept = [w for w in kept if w not in gone]

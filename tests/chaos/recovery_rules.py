@@ -13,11 +13,15 @@ def _scope(command: Command) -> tuple[str, ...]:
     return command.words[1:command.words.index("--reason")] if "--reason" in command.words else command.words[1:]
 
 
+def override_ended(history: History, override: Command) -> float:
+    return min((c.end for c in history.commands if c.words[0] == f"un{override.words[0]}" and _scope(c) == _scope(override) and c.status == 0
+                and c.start > override.start), default=math.inf)
+
+
 def has_healed(history: History) -> bool:
     """Every fault has healed, and every drain or freeze that may have been accepted has been ended."""
     overrides = [c for c in history.commands if c.words[0] in ("drain", "freeze") and c.status != 1]
-    return all(f.end < math.inf for f in history.faults) and all(
-        any(c.words[0] == f"un{o.words[0]}" and _scope(c) == _scope(o) and c.status == 0 and c.start > o.start for c in history.commands) for o in overrides)
+    return all(f.end < math.inf for f in history.faults) and all(override_ended(history, o) < math.inf for o in overrides)
 
 
 def flapped(history: History) -> set[str]:
@@ -49,9 +53,8 @@ def displaced(history: History, answers: list[Sample], primary: str) -> Iterator
             yield s, expected
 
 
-def traffic_returns(history: History, primary: str, waits: bool) -> Iterator[Violation]:
-    """`waits`: shop needs an --accept-* flag, so its switch has not ended."""
+def traffic_returns(history: History, primary: str) -> Iterator[Violation]:
     for s, expected in displaced(history, history.after, primary) if has_healed(history) else ():
         stalled = any(start < s.asked < end + history.timing.detection for start, end in long_stalls(history))
-        if not (waits if s.service == "shop" else stalled):
+        if s.service == "shop" or not stalled:
             yield Violation("G9", s.asked, f"everything has healed, but {s.node} answers {s.service} with {s.site or 'nothing'} instead of {expected}")

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from .history import History
-from .judge import Verdict, seconds_of
+from .judge import Verdict
+from .loss_rules import seconds_of
 from .schedule import Schedule
 from .violation import NODE_DOWN
 
@@ -38,8 +39,8 @@ def describe(store: str, outcome: Outcome) -> str:
     if not verdict or not history:
         return f"{head} | ERROR\nFAILED the test itself; logs: {outcome.logs}\n  " + "\n  ".join((outcome.logs / "test.log").read_text().splitlines()[-8:])
     promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
-    result = f"VIOLATES {' '.join(outcome.guarantees)}" if verdict.violations else "waits for --accept-*" if verdict.waits else "ok"
-    line = (f"{head} | {promotions}{', G6 applied' if verdict.promises else ''} | {_pages(history, verdict)} | "
+    result = f"VIOLATES {' '.join(outcome.guarantees)}" if verdict.violations else "ok"
+    line = (f"{head} | {promotions}{', G6 applied' if verdict.promises else ''}{', SWITCH applied' if verdict.switchovers else ''} | {_pages(history, verdict)} | "
             f"{verdict.acknowledged} acknowledged, {verdict.lost} lost, {verdict.stray} on a replaced primary, "
             f"longest gap {verdict.longest_gap:.1f} s | {outcome.seconds:.0f} s, {outcome.cpu:.1f} s CPU | {'; '.join([result, *verdict.notes])}")
     if not verdict.violations:
@@ -112,13 +113,13 @@ def summary(store: str, outcomes: list[Outcome]) -> str:
     failed = [o.schedule.name for o in outcomes if o.failed]
     return "\n".join([
         f"{store}: {len(outcomes)} schedules, {sum(bool(v.promotions) for v in verdicts)} with a promotion "
-        f"({causes['automatic']} automatic, {causes['approved']} approved, {causes['planned']} planned); G6 applied {sum(v.promises for v in verdicts)} times",
+        f"({causes['automatic']} automatic, {causes['approved']} approved, {causes['planned']} planned); "
+        f"G6 applied {sum(v.promises for v in verdicts)} times, and SWITCH {sum(v.switchovers for v in verdicts)} times",
         f"{sum(v.acknowledged for v in verdicts)} writes acknowledged, {sum(v.lost for v in verdicts)} lost, {sum(v.stray for v in verdicts)} on a replaced primary",
         f"{sum(pages)} pages, at most {max(pages, default=0)} in a schedule; G7 applied {len(delays)} times, and the slowest page took {max(delays, default=0):.0f} s; "
         f"G9 applied {sum(v.healed for v in verdicts)} times",
         *_cluster_summary(outcomes),
-        f"{sum(v.waits for v in verdicts)} wait for an --accept-* flag, {sum(bool(v.notes) for v in verdicts)} leave something to repair, "
-        f"{len(outcomes) - len(verdicts)} could not be run",
+        f"{sum(bool(v.notes) for v in verdicts)} leave something to repair, {len(outcomes) - len(verdicts)} could not be run",
         "violations: " + (", ".join(f"{guarantee} in {count}" for guarantee, count in sorted(violated.items())) or "none")
         + (f"; failed: {' '.join(failed)}" if failed else ""),
         f"a schedule took {sum(o.seconds for o in outcomes) / len(outcomes):.0f} s and {sum(o.cpu for o in outcomes) / len(outcomes):.1f} s of CPU time on average"])

@@ -54,7 +54,10 @@ class Setup:
 
 @dataclass(frozen=True)
 class Event:
-    """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot. A cluster has more: see anchors.py."""
+    """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot. A cluster has more: see anchors.py.
+
+    With the anchor `before_fence` the fence waits until the fault has begun and the primary has accepted further writes.
+    """
 
     kind: str
     role: str = ""    # primary, standby or last (the last standby), resolved when the event begins
@@ -149,5 +152,9 @@ FIXED = {schedule.name: schedule for schedule in (
     Schedule("short-lagging-switchover", Setup(slots=True), (Event("stall", "standby", 0, 5), Event("switchover", "standby", 1))),
     Schedule("short-killed-daemon", Setup(pgbouncer=True, deep_check=True), (Event("crash", "primary", 0, 20), Event("kill", lasts=0.5, anchor="promote"))),
     Schedule("short-firewall", Setup(), (Event("firewall", "primary", 0, 13), Event("upgrade", at=3))),
+    Schedule("short-switchover", Setup(), (Event("switchover", "standby"),)),
+    Schedule("short-partition", Setup(), (Event("partition", "primary", 0, 60),)),
+    # The standby misses the last writes, after Fairway has seen it catch up. Only the proof of `promote` prevents their loss.
+    Schedule("short-unproven-switchover", Setup(), (Event("switchover", "standby", 1), Event("cut", "standby", 0, 60, "before_fence", until="decided"))),
 )}
 SHORT_NAMES = [name for name in FIXED if name.startswith("short-")]

@@ -13,9 +13,9 @@ from lab import Failure
 from . import application, page_rules, pager, recovery_rules
 from .clients import Clients
 from .events import Events
+from .final_rules import FINAL, left_behind
 from .history import CLIENT, History
 from .hook_log import HookLog
-from .judge import FINAL
 from .name_server import Fairway, NameServer
 from .network import NAME_SERVER, Network
 from .power import Power
@@ -23,8 +23,10 @@ from .promotions import find_promotions, primary_at
 from .schedule import Schedule
 from .scripted_operator import Operator
 from .store import Store, wait_for
+from .tables import record_tables
 
-LIMIT = 420  # for a whole schedule, which hooks that hang can prolong
+LIMIT = 420     # for a whole schedule, which hooks that hang can prolong
+RECONNECT = 75  # a standby gives up a silent connection after 60 s (wal_receiver_timeout, slave_net_timeout)
 
 
 class Trial:
@@ -76,9 +78,8 @@ class Trial:
         self.clients.stopped.set()
         for writer in writers:
             writer.join()
+        record_tables(self.store, history, self._replicating())
         for site in history.sites:
-            if (rows := self.store.ask(site, "SELECT id FROM orders")) is not None:
-                history.final[site] = frozenset(row for row, in rows)
             if (log := self.store.data(site) / "startup.log").exists():  # of a server that a hook has started
                 shutil.copy(log, self.store.logs / f"{site}-startup.log")
         self.server.save_status()
@@ -126,10 +127,16 @@ class Trial:
         recent = [w for w in history.writes[-200:] if w.sent > now - FINAL]
         if not any(w.writer == CLIENT for w in recent) or len({w.site for w in recent}) > 1:
             return quiet > history.timing.no_primary_hold + (self.patience - 15 if self.operator.withheld else self.patience)
-        replicated = all(self.store.ask(site, f"SELECT 1 FROM orders WHERE id = {recent[0].row}") for site in history.sites)
+        lagging = {site for site in history.sites if not self.store.ask(site, f"SELECT 1 FROM orders WHERE id = {recent[0].row}")}
         if quiet < page_rules.DEADLINE + history.timing.ttl and self._is_recovering(now):
             return False
-        return (replicated and not self.operator.due) or quiet > history.timing.ttl + 12
+        return not (lagging or self.operator.due) or quiet > (RECONNECT if lagging & self._replicating() else history.timing.ttl + 12)
+
+    def _replicating(self) -> set[str]:
+        """The primary, and the sites that are worth waiting for."""
+        history = self.history.snapshot()
+        promotions = find_promotions(history)
+        return set(history.sites) - left_behind(history, promotions) - recovery_rules.left_to_repair(history) | {primary_at(history, promotions, math.inf)}
 
     def _is_recovering(self, now: float) -> bool:
         """Traffic has yet to return, or a page has yet to be resolved."""

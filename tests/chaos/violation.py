@@ -13,7 +13,7 @@ VISIBLE = (*OUTAGES, *REPLICATION, "read_only", "blind")  # faults that probes c
 
 @dataclass(frozen=True)
 class Violation:
-    guarantee: str  # G1 to G9, END for the final state, or PAGES for the number of pages
+    guarantee: str  # G1 to G9, or a further rule of docs/guarantees.md: SWITCH, END, TABLES, NOTE or PAGES
     at: float
     text: str
 
