@@ -17,6 +17,113 @@ else
     . "$configuration"
 fi
 
+# ---- The sites and the time
+
+hooks_directory=${BASH_SOURCE[0]%/*}
+from=${FAIRWAY_FROM:-} to=${FAIRWAY_TO:?must name the target datacenter} no_loss=${FAIRWAY_NO_LOSS:-}
+[[ $from != "$to" ]] || fail "The old primary and the target are both $to: name two datacenters."
+
+find_others() { # SITE...
+    local site
+    others=()
+    for site; do [[ $site == "$from" || $site == "$to" ]] || others+=("$site"); done
+}
+
+left() { echo $((${FAIRWAY_SECONDS_LEFT:-600} - SECONDS)); }
+
+# Prints a number of seconds, or what remains of this hook's time after a reserve if that is less.
+at_most() { # SECONDS RESERVE
+    local seconds=$(($(left) - $2))
+    echo $((seconds > $1 ? $1 : seconds > 1 ? seconds : 1))
+}
+
+hook() { FAIRWAY_SECONDS_LEFT=$(left) "$hooks_directory/$1.sh" "${@:2}"; } # NAME [ARGUMENT...]
+
+# ---- The remote call
+
+# Only its messages show why ssh has exited with 255, so it must not be quiet. A script of that name is a wrapper, not ssh.
+is_ssh=''
+if [[ /${remote[0]:-} == */ssh ]] && path=$(type -P "${remote[0]}") && LC_ALL=C read -r -n 4 magic <"$path" && [[ $magic == ?ELF ]]; then
+    is_ssh=1 words=("${remote[0]}" -o LogLevel=ERROR)
+    for word in "${remote[@]:1}"; do [[ $word == -q ]] || words+=("$word"); done
+    remote=("${words[@]}")
+fi
+
+# Runs a command on a machine, and passes standard input on. The command must enforce the time limit, too, so that nothing is still
+# running when the next hook starts on another name server. It must first print "@reached 1": what precedes that is from ssh.
+# Lines "@NAME VALUE" go to the associative array `fact`. The others are printed, and kept in $said.
+# On failure $problem is a sentence about NAME, and $outcome is one of:
+#   unreachable  the machine does not respond      closed  it responds, but accepts no ssh connection
+#   hung         the call did not end in time      failed  anything else, including every local cause
+remote_call() { # NAME HOST SECONDS COMMAND
+    local end=$((SECONDS + $3 + 1)) stream caller line messages=''
+    fact=() said='' outcome=failed
+    exec {stream}< <(
+        "${remote[@]}" "$2" "$4" <&0 2>&1 &
+        trap 'kill $! 2>/dev/null' TERM
+        wait $! && status=0 || status=$?
+        printf '\n@status %s\n' "$status" 2>/dev/null
+    )
+    caller=$!
+    while [[ ! ${fact[status]:-} ]] && ((SECONDS < end)) && IFS= read -r -t $((end - SECONDS)) -u "$stream" line; do
+        line=${line%$'\r'}
+        if [[ $line =~ ^@([a-z_]+)\ (.*) ]]; then
+            fact[${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
+        elif [[ $line && ${fact[reached]:-} ]]; then
+            said+=${said:+$'\n'}$line
+            echo "$line"
+        elif [[ $line ]]; then
+            messages+=${messages:+ }$line
+        fi
+    done
+    exec {stream}<&-
+    [[ ${fact[status]:-} ]] || kill "$caller" 2>/dev/null || true
+    [[ ${fact[status]:-} != 0 || ! ${fact[reached]:-} ]] || return 0
+    classify "$1" "$2" "$messages"
+    return 1
+}
+
+classify() { # NAME HOST MESSAGES_OF_SSH
+    local status=${fact[status]:-124} last=${said##*$'\n'}
+    local dead='(connect to host .*|connect failed): (Connection timed out|Operation timed out|No route to host|Host is down|Network is unreachable)'
+    dead+='|timed out during banner exchange|Connection to .* timed out|Timeout, server .* not responding'
+    local closed='Connection (refused|reset|closed)|closed by remote host|Broken pipe|System is booting up'
+    if [[ ${fact[reached]:-} ]]; then
+        case $status in
+        124 | 137 | 255) outcome=hung problem="$1: the machine stopped responding or ran out of time${fact[doing]:+ while ${fact[doing]}}." ;;
+        *) problem="$1: a command failed with status $status${last:+ ($last)}. Fix the cause and run the hook again." ;;
+        esac
+    elif ((status == 124)); then
+        outcome=hung problem="$1: the machine did not respond in time${3:+ ($3)}."
+    elif [[ $status == 255 && ($3 =~ $dead || ! $3$is_ssh) ]]; then
+        outcome=unreachable problem="$1: the machine is unreachable${3:+ ($3)}."
+    else
+        [[ $status != 255 || ! $3 =~ $closed ]] || outcome=closed
+        problem="$1: cannot run commands on $2 (status $status${3:+: ${3:0:400}}). Check remote and host in $configuration."
+    fi
+}
+
+# Statuses of run_on_machine. Any other failure has a cause that cutting off the machine would not fix.
+SILENT=69 HUNG=70
+
+# Runs a function of the product's machine.sh, and returns its status. $said is its output, or the problem with the call.
+# The script goes through standard input, so that no command line shows a password.
+run_on_machine() { # NAME HOST SECONDS ASSIGNMENTS FUNCTION [ARGUMENT...]
+    local -A fact
+    local seconds
+    seconds=$(at_most "$3" 1)
+    remote_call "$1" "$2" "$seconds" "timeout $seconds bash -s" >/dev/null < <(
+        exec 2>/dev/null
+        printf '{\necho "@reached 1"\n%s\n%s\n' "$4" "$(<"$hooks_directory/machine.sh")"
+        printf '%q ' "${@:5}"
+        printf '\n} </dev/null\n'
+    ) && return
+    [[ $outcome != failed || ! ${fact[reached]:-} ]] || return "${fact[status]}"
+    said=${problem%.}
+    [[ ${fact[status]:-} != 0 ]] || said="remote in $configuration does not pass its standard input to $1"
+    case $outcome in unreachable) return "$SILENT" ;; hung) return "$HUNG" ;; *) return 1 ;; esac
+}
+
 # ---- cut_off: a function of the settings, or the path of a program
 
 is_program() { [[ $1 == /* && -f $1 && -x $1 ]]; }
@@ -32,11 +139,10 @@ has_cut_off() {
 
 # The last resort of a fence. Ends the hook.
 fence_by_cut_off() { # CAUSE
-    local program=$cut_off advice="make sure that the databases of $from are off"
-    has_cut_off || fail "${1%.}, and $lack: $advice"
-    ! declare -F cut_off >/dev/null || program=cut_off
+    has_cut_off || fail "${1%.}, and $lack: make sure that the databases of $from are off"
     echo "$1"
-    "$program" "$from" || fail "${1%.}, and cut_off failed: $advice"
+    if declare -F cut_off >/dev/null; then cut_off "$from"; else "$cut_off" "$from"; fi ||
+        fail "${1%.}, and cut_off failed: make sure that the databases of $from are off"
     echo "cut off $from"
     exit 0
 }

@@ -26,6 +26,7 @@ DEAD = "ssh: connect to host 10.1.0.7 port 22: Connection timed out"
 
 class World:
     def __init__(self, lab: Lab) -> None:
+        self.lab = lab
         self.client = installed("mysql-client", "mysql") / "mysql" if ORACLE else "/usr/bin/mariadb"
         port = lab.free_port(*(lab.address(n) for n in (1, 2, 3)))
         self.servers = {site: (MySQL if ORACLE else MariaDB)(lab, site, lab.address(n), port, n) for n, site in enumerate(SITES, 1)}
@@ -111,7 +112,9 @@ def _(w: World) -> None:
     w.hooks.ssh_fails("north", DEAD)
     output = w.hooks.run("preflight", "east", "west")
     w.hooks.ssh_fails("north", None)
-    check(ORACLE or ("app@%" in output and "plain@" not in output), f"the accounts that a fence locks: {output}")
+    check(ORACLE or ("FAIRWAY_WARNING=east: a fence locks the account app@%" in output and "plain@" not in output),
+          f"the accounts that a fence locks: {output}")
+    w.hooks.check_cut_off_forms("east", "west")
     equal(w.stored("east") + w.stored("west"), "", "stored state")
     w.hooks.run("preflight", "east", "west", 1, "cannot log in", more="replication_password=wrong")
 
@@ -121,6 +124,10 @@ def _(w: World) -> None:
     for more in ('client[east]+=x', "data[east]=/nonexistent", "server[east]=/nonexistent", "remote=(/nonexistent)", "client[east]=/nonexistent",
                  'server[east]=${server[west]}', 'client[east]=${client[west]}'):
         w.hooks.run("fence", "east", "west", 1, more=more)
+    address = w.servers["east"].address
+    closed = w.lab.free_port(address)
+    w.hooks.run("fence", "east", "west", 1, "Connection refused", more=f"remote=(ssh -q -F none -p {closed}) host[east]={address}")
+    w.hooks.run("fence", "east", "west", 1, "standard input", more=f"remote=(bash -c '{w.hooks.home}/ssh \"$@\" </dev/null' -)")
     w.hooks.ssh_fails("east", "Host key verification failed.")
     w.hooks.run("fence", "east", "west", 1, "Host key")
     w.hooks.ssh_fails("east", DEAD)
@@ -188,7 +195,7 @@ def _(w: World) -> None:
     w.settle("west", "north")
     w.crash("west")
     w.hooks.ssh_fails("west", DEAD)
-    w.hooks.run("fence", "west", "east")
+    w.hooks.run("fence", "west", "east", more=w.hooks.cut_off_program())
     check(w.hooks.was_cut_off(), "west is cut off")
     w.hooks.run("promote", "west", "east")
     w.has("east", writer)

@@ -7,6 +7,7 @@ import base64
 import json
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import urllib.request
@@ -100,6 +101,14 @@ class World:
 def _(w: World) -> None:
     before = w.config(w.east), w.config(w.west)
     w.hooks.run("preflight", "east", "west", more="api[north]=http://${stream_host[north]}:1")
+    w.hooks.check_cut_off_forms("east", "west")
+    w.hooks.run("preflight", "east", "west", says="FAIRWAY_WARNING=", more=NO_SHELL)
+    without_jq = w.hooks.home / "without-jq"
+    without_jq.mkdir()
+    (without_jq / "curl").symlink_to(str(shutil.which("curl")))
+    for step in ("preflight", "fence"):
+        w.hooks.run(step, "east", "west", 1, "jq is missing", more=f"PATH={without_jq}")
+    w.hooks.run("fence", "east", "west", 1, "jq cannot read", more="jq() { return 2; }")
     for more in ("data[west2]=/nonexistent", "replication=user=nobody", "curl_options=()"):
         w.hooks.run("preflight", "east", "west", 1, more=more)
     for more in ("curl_options=(--user lab:wrong)", "api[east]=${api[east]/http/https}", "curl() { return 127; }",
@@ -107,11 +116,25 @@ def _(w: World) -> None:
         w.hooks.run("fence", "east", "west", 1, more=more)
     w.hooks.ssh_fails("east1", "Host key verification failed.")
     w.hooks.run("fence", "east", "west", 1, "Host key", more="api[east]=${api[east]%:*}:1")
+    w.hooks.ssh_fails("east1", "kex_exchange_identification: Connection closed by remote host")
+    w.hooks.run("fence", "east", "west", 1, "closed by", more="api[east]=${api[east]%:*}:1")
     w.hooks.ssh_fails("east1", None)
     w.hooks.run("rejoin", "east", "west", 1, "not a primary", superseded=1)
     w.hooks.run("promote", "east", "west", 113, "not fenced", no_loss=1)
     equal((w.config(w.east), w.config(w.west)), before, "the configurations")
     check(not w.hooks.was_cut_off() and w.accepts_write(w.east), "east is untouched")
+
+
+@story("keys of the same name elsewhere in the configuration do not hide a primary from the fence", stop=True)
+def _(w: World) -> None:
+    w.patch(w.east, notes={"pause": True, "standby_cluster": {"restore_command": "false"}, "fairway_token": 99})
+    w.hooks.run("preflight", "east", "west")
+    w.hooks.run("fence", "east", "west", more=NO_SHELL, no_loss=1, token=1)
+    check(not w.accepts_write(w.east), "east is fenced")
+    w.hooks.run("unfence", "east", "west", more=NO_SHELL, token=2)
+    w.hooks.run("fence", "east", "west", 1, "hook number 2", more=NO_SHELL, token=1)
+    w.patch(w.east, notes=None)
+    w.settle(w.east, w.west, w.west2, w.north)
 
 
 @story("a paused cluster refuses a planned switch; a failover's fence resumes and demotes it, and unfence undoes that", stop=True)
@@ -212,7 +235,7 @@ def _(w: World) -> None:
     os.kill(postmaster, signal.SIGCONT)
     w.east.kill()
     w.hooks.ssh_fails("east1", DEAD)
-    w.hooks.run("fence", "east", "west")
+    w.hooks.run("fence", "east", "west", more=w.hooks.cut_off_program())
     check(w.hooks.was_cut_off(), "the dead site is cut off")
     w.hooks.run("promote", "east", "west")
     w.hooks.run("rejoin", "east", "west", 113, superseded=1, seconds_left=32)

@@ -49,9 +49,36 @@ def preflight(world: World) -> None:
     world.hook("preflight", east, west, 1, "pg_rewind needs")
 
 
+@story("preflight reports a cut_off that cannot run; cut_off may be a program, and the settings may have CR LF")
+def cut_off_forms(world: World) -> None:
+    east, west = world.pair()
+    program, marker = world.lab.directory / "power-off", "FAIRWAY_CANNOT_FENCE="
+    as_program, as_function = f"unset -f cut_off; cut_off={program}", f'cut_off() {{ {program} "$1"; }}'
+    world.hook("preflight", east, west, 0, marker, conf="unset -f cut_off")
+    for _ in ("the program is missing", "it is not executable"):
+        for conf in (as_program, as_function):
+            check(f"\n{marker}" in world.hook("preflight", east, west, 0, str(program), conf=conf), "the marker begins a line")
+        program.write_text(f'#!/bin/sh\necho "$@" >{world.cut}\n')
+    (world.lab.directory / "off-east").touch()
+    world.hook("fence", east, west, 1, "executable", conf=as_program)
+    (world.lab.directory / "off-east").unlink()
+    program.chmod(0o755)
+    world.windows = True
+    try:
+        for conf in ("", as_program, as_function):
+            check(marker not in world.hook("preflight", east, west, conf=conf), f"no marker with '{conf}'")
+        check(not world.cut.exists(), "preflight cuts nothing off")
+        (world.lab.directory / "off-east").touch()
+        world.hook("fence", east, west, 1, "cut_off failed", conf="unset -f cut_off; cut_off=/bin/false")
+        world.hook("fence", east, west, 0, "cut off east", conf=as_program)
+        equal(world.cut.read_text(), "east\n", "the program's arguments")
+    finally:
+        world.windows = False
+
+
 @story("a wrong path or an old token fails the fence, and only a machine that is unreachable or hangs is cut off")
 def cut_off(world: World) -> None:
-    east, west = world.east, world.west
+    east, west = world.pair()
     world.hook("fence", east, west, 1, "not a data directory", conf="data[east]=/missing")
     world.hook("fence", east, west, 1, "Check data", conf=f"data[east]={world.home}/template")
     world.hook("fence", east, west, 1, "Check bin", conf="bin=/missing")

@@ -19,6 +19,7 @@ from typing import Any, Optional
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, Skip, check, equal, wait_until  # noqa: E402
+from lab.runbook import as_notepad_saves  # noqa: E402
 
 Rows = set[int]
 SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/runbooks/postgresql"
@@ -246,6 +247,7 @@ class World:
         self.remote.write_text(REMOTE.format(directory=lab.directory, as_user=" ".join(AS_USER)))
         self.remote.chmod(0o755)
         self.cut = lab.directory / "cut"
+        self.windows = False
         lab.at_close.append(self.remove_shared_memory)
 
     def remove_shared_memory(self) -> None:
@@ -273,7 +275,8 @@ class World:
     def begin(self, step: str, old: Server, new: Server, conf: str = "", **variables: Any) -> "subprocess.Popen[str]":
         """Starts a hook. `conf` is appended to sites.conf, and NO_LOSS=1 stands for FAIRWAY_NO_LOSS=1."""
         file = self.lab.directory / "sites.conf"
-        file.write_text(self.configuration + conf + "\n")
+        text = self.configuration + conf + "\n"
+        file.write_bytes(as_notepad_saves(text) if self.windows else text.encode())
         (self.lab.directory / "calls").write_text("")
         variables = {"POSTGRESQL": file, "FROM": old.name, "TO": new.name, "SECONDS_LEFT": 120, **variables}
         environment = {"PATH": os.environ["PATH"], **{f"FAIRWAY_{key}": str(value) for key, value in variables.items()}}

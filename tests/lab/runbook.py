@@ -15,6 +15,11 @@ from .story import check
 from .world import ROOT, Lab, wait_until
 
 
+def as_notepad_saves(text: str) -> bytes:
+    """With a byte order mark, CR LF, and no line end after the last line."""
+    return text.rstrip("\n").replace("\n", "\r\n").encode("utf-8-sig")
+
+
 class Runbook:
     """A copy of the hooks. A script stands for ssh, and `cut_off` only records that it was called."""
 
@@ -22,6 +27,7 @@ class Runbook:
         self.home = lab.directory / "runbook"
         self.variable = f"FAIRWAY_{product.upper()}"
         self.settings = ""
+        self.windows = False
         shutil.copytree(ROOT / "packaging/runbooks" / product, self.home)
         become = f"setpriv --reuid={user} --regid={user} --clear-groups" if os.geteuid() == 0 else ""
         ssh = self.home / "ssh"
@@ -45,7 +51,8 @@ class Runbook:
 
     def _start(self, step: str, old: str, new: str, more: str, variables: dict[str, int]) -> subprocess.Popen[str]:
         file = self.home / "test.conf"
-        file.write_text(f"remote=({self.home}/ssh)\ncut_off() {{ touch {self.home}/cut-off; }}\n{self.settings}\n{more}\n")
+        text = f"remote=({self.home}/ssh)\ncut_off() {{ touch {self.home}/cut-off; }}\n{self.settings}\n{more}\n"
+        file.write_bytes(as_notepad_saves(text) if self.windows else text.encode())
         environment = {**os.environ, self.variable: str(file), "FAIRWAY_FROM": old, "FAIRWAY_TO": new, "FAIRWAY_SECONDS_LEFT": "180",
                        **{f"FAIRWAY_{name.upper()}": str(value) for name, value in variables.items()}}
         return subprocess.Popen([self.home / f"{step}.sh"], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -57,6 +64,23 @@ class Runbook:
         output = hook.communicate(timeout=240)[0]
         check(hook.returncode == status and says in output, f"{step}.sh {old} {new}: expected {status} and {says!r}, found {hook.returncode}:\n{output}")
         return output
+
+    def check_cut_off_forms(self, old: str, new: str) -> None:
+        """Checks what preflight reports about cut_off, in a file as Notepad saves it, too. Both sites must be healthy."""
+        for more, cause in (("unset -f cut_off", "has no cut_off"), ("unset -f cut_off; cut_off=/nonexistent", "/nonexistent")):
+            output = self.run("preflight", old, new, more=more)
+            check(any(line.startswith("FAIRWAY_CANNOT_FENCE=") and cause in line for line in output.splitlines()), f"no marker:\n{output}")
+        self.windows = True
+        output = self.run("preflight", old, new, more=self.cut_off_program())
+        self.windows = False
+        check("FAIRWAY_CANNOT_FENCE" not in output and not self.was_cut_off(), f"preflight accepts the program, and does not run it:\n{output}")
+
+    def cut_off_program(self) -> str:
+        """Settings that replace the function cut_off with a program."""
+        program = self.home / "power off"
+        program.write_text(f'#!/bin/sh\n[ $# = 1 ] && touch "{self.home}/cut-off"\n')
+        program.chmod(0o755)
+        return f"unset -f cut_off; cut_off='{program}'"
 
     def interrupt(self, step: str, old: str, new: str, when: Callable[[], object], more: str = "", **variables: int) -> None:
         """Kills a hook as soon as a condition holds."""

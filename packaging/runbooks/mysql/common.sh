@@ -2,68 +2,22 @@
 # Sourced by every hook: reads the configuration, and runs the functions of machine.sh on the database machines.
 declare -A host data client server start address port fact
 administrators=(root mysql) replication_user='' replication_password='' replication_options=''
-here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 configuration=${FAIRWAY_MYSQL:-/etc/fairway/mysql.conf}
 # shellcheck source=shared.sh
-. "$here/shared.sh"
+. "${BASH_SOURCE[0]%/*}/shared.sh"
 
-from=${FAIRWAY_FROM:-} to=${FAIRWAY_TO:?is the datacenter to go to} no_loss=${FAIRWAY_NO_LOSS:-}
-[ "$from" != "$to" ] || fail "$to is both the old and the new site"
 for site in $from "$to"; do
     for setting in host data client server start address; do
         entry="${setting}[$site]"
         [ -n "${!entry:-}" ] || fail "$configuration has no $entry"
     done
 done
-others=()
-for site in "${!host[@]}"; do
-    [[ $site == "$from" || $site == "$to" ]] || others+=("$site")
-done
+find_others "${!host[@]}"
 
-left() { echo $((${FAIRWAY_SECONDS_LEFT:-600} - SECONDS)); }
-
-# Prints a number of seconds, or what remains of this hook's time after a reserve if that is less.
-at_most() { # SECONDS RESERVE
-    local seconds=$(($(left) - $2))
-    echo $((seconds > $1 ? $1 : seconds > 1 ? seconds : 1))
-}
-
-hook() { FAIRWAY_SECONDS_LEFT=$(left) "$here/$1.sh"; }
-
-# Statuses of `at`. Any other failure has a cause that cutting off the machine would not fix.
-SILENT=69 HUNG=70
-
-# Runs a function of machine.sh and leaves its output in $said. The script goes through standard input, so that no command
-# line shows the password. It times out on the machine even if this hook is killed.
 at() { # SITE SECONDS FUNCTION ARGUMENT...
-    local site=$1 seconds status=0
-    seconds=$(at_most "$2" 1)
-    shift 2
-    said=$({
-        echo '{'
-        printf '%s=%q\n' site "$site" data "${data[$site]:-}" client "${client[$site]:-}" server "${server[$site]:-}" \
-            start "${start[$site]:-}" administrators "${administrators[*]} $replication_user" token "${FAIRWAY_TOKEN:-}" \
-            user "$replication_user" password "$replication_password" options "$replication_options"
-        cat "$here/machine.sh"
-        printf '%q ' "$@"
-        printf '\n} </dev/null\n'
-    } 2>/dev/null | LC_ALL=C timeout --foreground -k 1 $((seconds + 1)) "${remote[@]}" "${host[$site]}" "timeout $seconds bash -s" 2>&1) || status=$?
-    # Warnings of ssh precede the marker.
-    if [[ $said == *'--- fairway'* ]]; then
-        said=${said#*--- fairway} said=${said#$'\n'}
-    elif ((status == 0)); then
-        said="remote in $configuration does not pass its standard input to $site" status=1
-    fi
-    case $status in
-    124 | 137) said="$site did not answer within $seconds s" status=$HUNG ;;
-    255)
-        case ${said##*$'\n'} in
-        '' | *'timed out'* | *'No route to host'* | *'is unreachable'* | *'Host is down'* | *'not responding'* | *'Broken pipe'* | *'closed by remote host'*)
-            said="$site does not answer${said:+ (${said//[$'\r\n']/ })}" status=$SILENT ;;
-        *) said="cannot log in to ${host[$site]}: ${said//[$'\r\n']/ }" ;;
-        esac ;;
-    esac
-    return "$status"
+    run_on_machine "$1" "${host[$1]}" "$2" "$(printf '%s=%q\n' site "$1" data "${data[$1]:-}" client "${client[$1]:-}" \
+        server "${server[$1]:-}" start "${start[$1]:-}" administrators "${administrators[*]} $replication_user" \
+        token "${FAIRWAY_TOKEN:-}" user "$replication_user" password "$replication_password" options "$replication_options")" "${@:3}"
 }
 
 must() { at "$@" || fail "$said"; }

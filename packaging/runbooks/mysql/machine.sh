@@ -2,7 +2,6 @@
 # The part of the hooks that runs on a database machine. `at` in common.sh sends it, after the site's settings.
 set -euo pipefail
 export LC_ALL=C
-echo '--- fairway'
 
 fail() { echo "$site: $*"; exit 1; }
 hung() { echo "$site: $*"; exit 70; }

@@ -15,7 +15,7 @@ deadline=$((SECONDS + $(at_most 60 30)))
 until at "$from" 12 ping; do
     status=$?
     # A machine that is booting refuses connections.
-    [[ $status == "$SILENT" || $status == "$HUNG" || $said == *'Connection refused'* ]] || fail "$said"
+    [[ $status == "$SILENT" || $status == "$HUNG" || $outcome == closed ]] || fail "$said"
     ((SECONDS < deadline)) || refuse "$said; nothing was changed"
     sleep 2
 done

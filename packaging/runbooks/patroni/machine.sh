@@ -2,7 +2,6 @@
 # The part of the hooks that runs on a member's machine. `at` in common.sh sends it, after the machine's settings.
 set -euo pipefail
 export LC_ALL=C PGCONNECT_TIMEOUT=5
-echo '--- fairway'
 
 fail() { echo "$machine: $*"; exit 1; }
 

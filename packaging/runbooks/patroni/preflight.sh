@@ -8,7 +8,7 @@ set -euo pipefail
 for site in "$from" "$to"; do
     look "$site" || fail "Patroni of $site does not answer: $said"
     ! paused "$site" || fail "the cluster of $site is paused: run patronictl resume"
-    [ -n "$(leader_report "$site")" ] || fail "the cluster of $site has no leader that answers: see patronictl list and api[$site]"
+    leader_has "$site" responds || fail "the cluster of $site has no leader that answers: see patronictl list and api[$site]"
     # Only changes need a login. Patroni checks it first, and a null for an absent key changes nothing.
     ask "${door[$site]}/config" --request PATCH --header 'Content-Type: application/json' --data '{"fairway_preflight": null}' ||
         fail "the configuration of $site cannot be changed: $said"

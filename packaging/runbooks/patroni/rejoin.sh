@@ -23,14 +23,14 @@ await "$(at_most 60 30)" look "$from" || {
 }
 
 is_continued() {
-    look "$from" && read_history "$from" && read_history "$to" && is_primary "$from" && continues "$to" "$from" "$(leader_report "$from")"
+    look "$from" && read_history "$from" && read_history "$to" && is_primary "$from" && continues "$to" "$from" "$(leader "$from")"
 }
 
 if ! is_standby "$from" && [ -z "${FAIRWAY_SUPERSEDED:-}" ] && ! is_continued && ! { has_shell "$from" && at_all "$from" 15 is_disabled; }; then
     fail "$from is a primary cluster, and $to does not continue its history: fence it first"
 fi
 if ! is_standby "$from" || has_writable_member "$from" || paused "$from"; then
-    FAIRWAY_SECONDS_LEFT=$(left) "$here/fence.sh" --no-cut-off || exit 1
+    hook fence --no-cut-off || exit 1
     look "$from" || fail "$said"
 fi
 
@@ -49,7 +49,7 @@ if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
         at_all "$from" 3600 save_wal "${source[@]}" "$(! is_fenced "$from" || echo 1)" || fail "$said; $from stays fenced"
         saved=$said timeline=$(of_leader "$from" timeline)
         echo "$saved"
-        if [[ $saved == *'needs a copy'* ]] || ! enabled "${config[$from]}" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
+        if [[ $saved == *'needs a copy'* ]] || ! is "$from" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
             # All members stop before any starts again, so that none follows a member with the old data.
             { at_all "$from" 86400 fetch_copy "${source[@]}" && at_all "$from" 30 disable && at_all "$from" 30 swap_copy; } || fail "$said; $from stays fenced"
             echo "$said"
@@ -61,8 +61,8 @@ fi
 all_stream() {
     local name
     streams "$from" "$to" || return
-    for name in ${members[$from]}; do
-        [[ -z ${report[$from/$name]:-} || $(value "${report[$from/$name]}" timeline) == "$(of_leader "$to" timeline)" ]] || return 1
+    for name in $(members "$from"); do
+        ! member_has "$from" "$name" responds || [[ $(of_member "$from" "$name" timeline) == "$(of_leader "$to" timeline)" ]] || return 1
     done
 }
 await "$(at_most 86400 5)" all_stream || fail "not every member of $from streams from $to: see patronictl list and Patroni's log"

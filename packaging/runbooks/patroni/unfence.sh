@@ -14,8 +14,8 @@ done
 
 await 10 look "$from" || fail "Patroni of $from does not answer ($said): start it, and run the step again"
 ! is_standby "$from" || is_fenced "$from" || fail "$from is a standby cluster, not a fenced primary: use promote.sh"
-slot=$(raw "${config[$to]}" fairway_slot)
-[ -z "$slot" ] || configure "$to" "\"standby_cluster\": {\"primary_slot_name\": $slot}, \"fairway_slot\": null" || fail "$said"
+slot=$(setting "$to" fairway_slot)
+[ -z "$slot" ] || configure "$to" "\"standby_cluster\": {\"primary_slot_name\": \"$slot\"}, \"fairway_slot\": null" || fail "$said"
 ! has_shell "$from" || at_all "$from" 15 enable || (($? == SILENT)) || fail "$said"
 
 # The lock may have passed to a member that lacks the last writes.
@@ -23,8 +23,8 @@ leader_has_everything() {
     local last
     look "$from" || return
     last=$(setting "$from" fairway_primary)
-    [[ -z $last || $last == "${leader[$from]}" ]] && return 0
-    last=$(value "${report[$from/$last]:-}" replayed_location)
+    [[ -z $last || $last == "$(leader "$from")" ]] && return 0
+    last=$(of_member "$from" "$last" replayed_location)
     [[ -n $last && $(of_leader "$from" replayed_location) -ge $last ]]
 }
 
