@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 from dataclasses import dataclass
+from typing import Protocol, TypeVar
 
 from lab.world import run
 
@@ -19,6 +20,19 @@ from .schedule import Schedule
 from .store import Store
 from .trial import LIMIT, Trial
 
+Result = TypeVar("Result", covariant=True)
+
+
+class Work(Protocol[Result]):
+    @property
+    def logs(self) -> pathlib.Path: ...
+
+    @property
+    def limit(self) -> int:
+        """Seconds after which it is killed."""
+
+    def run(self) -> Result: ...
+
 
 @dataclass(frozen=True)
 class Job:
@@ -28,17 +42,27 @@ class Job:
     programs: pathlib.Path
     hooks: pathlib.Path
     logs: pathlib.Path
+    limit: int = LIMIT + 400
+
+    def run(self) -> History:
+        machines = pathlib.Path("/run/chaos")
+        machines.mkdir()
+        trial = ClusterTrial if self.schedule.setup.cluster else Trial
+        return trial(self.store(self.schedule.setup, machines, self.logs), self.schedule, self.programs, self.hooks).run(self.template)
 
 
-def run_isolated(job: Job) -> tuple[History | None, float]:
-    """The history, unless the test itself failed (see test.log), and the CPU time."""
+def run_isolated(job: Work[Result]) -> tuple[Result | None, float]:
+    """The result, unless the test itself failed (see test.log), and the CPU time."""
     job.logs.mkdir()
     (job.logs / "job.pickle").write_bytes(pickle.dumps(job))
     with open(job.logs / "test.log", "w") as log:
         child = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--ipc", "--pid", "--mount-proc", "--kill-child",
                                   sys.executable, "-c", "from chaos import isolation; isolation.init()", job.logs],
                                  cwd=pathlib.Path(__file__).parents[1], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    _, child.returncode, usage = os.wait4(child.pid, 0)
+    try:
+        _, child.returncode, usage = os.wait4(child.pid, 0)
+    finally:
+        child.kill()  # if this process is interrupted
     result = job.logs / "history.pickle"
     return pickle.loads(result.read_bytes()) if result.exists() else None, usage.ru_utime + usage.ru_stime
 
@@ -49,7 +73,6 @@ def init() -> None:
         sys.exit("not in a PID namespace of its own")
     worker = os.fork()
     if not worker:
-        signal.alarm(LIMIT + 400)
         return _work(pickle.loads(pathlib.Path(sys.argv[1], "job.pickle").read_bytes()))
     while os.wait()[0] != worker:
         pass
@@ -61,11 +84,9 @@ def init() -> None:
                 pass
 
 
-def _work(job: Job) -> None:
+def _work(job: Work[object]) -> None:
+    signal.alarm(job.limit)
     for directory in ("/run", "/dev/shm"):
         run("mount", "-t", "tmpfs", "tmpfs", directory)
-    machines = pathlib.Path("/run/chaos")
-    machines.mkdir()
-    trial = ClusterTrial if job.schedule.setup.cluster else Trial
-    history = trial(job.store(job.schedule.setup, machines, job.logs), job.schedule, job.programs, job.hooks).run(job.template)
-    (job.logs / "history.pickle").write_bytes(pickle.dumps(history))
+    result = job.run()
+    (job.logs / "history.pickle").write_bytes(pickle.dumps(result))

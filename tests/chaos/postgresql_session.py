@@ -11,9 +11,10 @@ from .store import Refused
 
 
 class PostgresqlSession:
-    def __init__(self, host: str, port: int, user: str) -> None:
+    def __init__(self, host: str, port: int, user: str, dbname: str = "postgres", password: str | None = None) -> None:
         try:
-            self.connection = psycopg2.connect(host=host, port=port, user=user, dbname="postgres", sslmode="disable", gssencmode="disable", async_=True)
+            self.connection = psycopg2.connect(host=host, port=port, user=user, dbname=dbname, password=password, sslmode="disable", gssencmode="disable",
+                                               async_=True)
             self._wait()
         except psycopg2.Error as error:
             raise OSError(str(error)) from None

@@ -1,0 +1,1 @@
+"""Installs a reference deployment of packaging/deployments as the manual does, and loses each datacenter in turn."""

@@ -1,0 +1,97 @@
+"""Runs the scenario of a deployment for each seed, judges it, and keeps the logs of one that fails."""
+
+import dataclasses
+import itertools
+import os
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+
+from lab import Skip
+
+from ..history import CLIENT, CLIENT_TIMEOUT, History
+from ..isolation import run_isolated
+from ..judge import Verdict, allowed_outage, judge
+from ..report import timeline
+from ..violation import SLACK, Violation
+from . import packages
+from .machine import control_group
+from .scenario import Job
+from .variants import VARIANTS, Variant
+
+
+def _gaps_are_short(history: History) -> Iterator[Violation]:
+    """Without a database, only the loss of the datacenter that serves the client may interrupt it, and for G6's time."""
+    served = [w for w in history.writes if w.writer == CLIENT and w.acknowledged > history.start]
+    for last, first in itertools.pairwise(served):
+        start, end = last.acknowledged, first.acknowledged
+        stalled = sum(b - a for a, b in history.stalls if a < end and b > start)
+        limit = allowed_outage(history, start, end) if history.faults_during(start, end, ("power",), last.site) else CLIENT_TIMEOUT + SLACK + stalled
+        if end - start > limit:
+            yield Violation("G6", start, f"no request succeeded for {end - start:.1f} s; the limit is {limit:.1f} s")
+
+
+def _judge(variant: Variant, history: History, unmet: list[Violation]) -> Verdict:
+    verdict = judge(history)
+    if not variant.login:  # the other rules are about a primary
+        verdict = dataclasses.replace(verdict, violations=[*(v for v in verdict.violations if v.guarantee == "G9"), *_gaps_are_short(history)], notes=[], lost=0)
+    return dataclasses.replace(verdict, violations=sorted([*verdict.violations, *unmet], key=lambda v: v.at))
+
+
+def _report(job: Job, history: History, unmet: list[Violation], cost: str) -> bool:
+    """Whether it has passed."""
+    variant = VARIANTS[job.name]
+    verdict = _judge(variant, history, unmet)
+    failures = [f"{v.guarantee}: {v.text}" for v in verdict.violations if not any(known.explains(v) for known in variant.expected)]
+    failures += [f"an expected failure did not occur; remove it from variants.py: {known.reason}" for known in variant.expected
+                 if not any(map(known.explains, verdict.violations))]
+    promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
+    print(f"{job.name} seed {job.seed}: {promotions} | {sum(bool(p.severity) for p in history.pages)} pages | {verdict.acknowledged} acknowledged, "
+          f"{verdict.lost} lost, longest gap {verdict.longest_gap:.1f} s | {cost} | {'; '.join(['FAILED' if failures else 'ok', *verdict.notes])}")
+    for known in variant.expected:
+        print(f"  expected failure of {known.rule}: {known.reason}")
+    (job.logs / "timeline.txt").write_text(timeline(history, verdict) + "\n")
+    if failures:
+        print("".join(f"FAILED {failure}\n" for failure in failures) + timeline(history, verdict))
+    return not failures
+
+
+def _run_one(name: str, seed: int, tree: pathlib.Path, logs: pathlib.Path) -> bool:
+    begin = time.monotonic()
+    with control_group(f"{logs.parent.name}-{seed}") as group:
+        job = Job(name, seed, tree, group, logs)
+        result, cpu = run_isolated(job)
+    if not result:
+        print(f"FAILED {name} seed {seed} could not be run:\n  " + "\n  ".join((logs / "test.log").read_text().splitlines()[-25:]))
+        return False
+    history, unmet = result
+    return _report(job, history, unmet, f"{time.monotonic() - begin:.0f} s, {cpu:.0f} s CPU")
+
+
+def run_deployment(name: str, seeds: list[int], build: pathlib.Path, package: pathlib.Path | None, keep: bool) -> list[bool]:
+    """Whether each seed has passed."""
+    if not shutil.which("systemd-nspawn"):
+        raise Skip("needs systemd-nspawn")
+    os.umask(0o022)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the control group is removed
+    home, passed = pathlib.Path(tempfile.mkdtemp(prefix=f"fairway-chaos-{name}.")), []
+    try:
+        if package:
+            shutil.copytree(package, home / "package", symlinks=True)
+        else:
+            packages.stage(build, home / "package")
+        for seed in seeds:
+            passed.append(_run_one(name, seed, home / "package", home / f"seed-{seed}"))
+            if passed[-1] and not keep:
+                shutil.rmtree(home / f"seed-{seed}")
+        return passed
+    finally:
+        shutil.rmtree(home / "package", ignore_errors=True)
+        if any(home.iterdir()):
+            print(f"logs: {home}")
+        else:
+            home.rmdir()

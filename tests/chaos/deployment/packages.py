@@ -1,0 +1,77 @@
+"""Stages Fairway's package, and stands in for `apt install` on machines that have no route to a mirror.
+
+Every machine has the programs of the host. Installing a package does what is left: its state is created, and its units are enabled and started.
+"""
+
+import json
+import pathlib
+import shutil
+import subprocess
+
+from lab import Failure
+from lab.world import ROOT, run
+
+STAGED = "/opt/fairway-package"
+SCRIPTS = "/opt/first-install"
+POSTGRESQL = """[ -d /etc/postgresql/15/main ] || pg_createcluster --locale C.UTF-8 15 main -- --no-sync
+systemctl daemon-reload
+systemctl enable --now postgresql"""
+# What each package's first installation does. A package without an entry only has to be on the host.
+FIRST_INSTALL = {
+    "fairway": f"""cp -a {STAGED}/. /
+mkdir -p /etc/fairway
+sh {SCRIPTS}/fairway.postinst configure""",
+    "openssh-server": "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key\nsystemctl enable --now ssh",
+    "postgresql": POSTGRESQL,
+    "postgresql-15": POSTGRESQL,
+    "prometheus-alertmanager": "systemctl enable --now prometheus-alertmanager",
+}
+# What these packages, or an installed Fairway, may have left on the host. The machines begin without it.
+HOST_STATE = ("etc/fairway", "etc/default/fairway", "var/lib/fairway", "etc/ssh/ssh_host_*", "etc/postgresql/*", "var/lib/postgresql/*", "var/log/postgresql/*",
+              "var/lib/prometheus/alertmanager/*")
+# What debhelper puts into the package's postinst.
+DEBHELPER = "systemd-sysusers fairway.conf\nsystemd-tmpfiles --create fairway.conf\nsystemctl enable fairwayd"
+APT = f"""#!/bin/sh -e
+[ "$1" = install ] || {{ echo "only apt install is available" >&2; exit 1; }}
+shift
+for package; do
+    case $package in
+    -*) continue ;;
+    ./fairway_*.deb) package=fairway ;;
+    *) dpkg-query -W -f '${{db:Status-Status}}' "$package" | grep -qx installed || {{ echo "the host lacks the package $package" >&2; exit 1; }} ;;
+    esac
+    if [ -e "{SCRIPTS}/$package" ]; then
+        sh -e "{SCRIPTS}/$package"
+        rm "{SCRIPTS}/$package"
+    fi
+done
+"""
+
+
+def stage(build: pathlib.Path, tree: pathlib.Path) -> None:
+    """Installs a build into `tree`, and moves it from its prefix to /usr."""
+    if not (build / "meson-info").is_dir():
+        raise Failure(f"{build} is not a build directory of meson: name one with --build, or an installed tree with --package")
+    prefix = next(option["value"] for option in json.loads((build / "meson-info/intro-buildoptions.json").read_text()) if option["name"] == "prefix")
+    destination = tree.with_name("destdir")
+    run("meson", "install", "-C", build, "--no-rebuild", "--quiet", "--destdir", destination)
+    tree.mkdir()
+    (destination / prefix.lstrip("/")).rename(tree / "usr")
+    if (destination / "lib").exists():
+        shutil.copytree(destination / "lib", tree / "usr/lib", dirs_exist_ok=True)
+    shutil.rmtree(destination)
+    unit = tree / "usr/lib/systemd/system/fairwayd.service"
+    unit.write_text(unit.read_text().replace(f"={prefix}/", "=/usr/"))
+
+
+def prepare(root: pathlib.Path, tree: pathlib.Path) -> None:
+    """Makes the packages available in the image of the machines."""
+    subprocess.run(["cp", "-a", tree, f"{root}{STAGED}"], check=True)
+    scripts = root / SCRIPTS.lstrip("/")
+    scripts.mkdir()
+    for package, script in FIRST_INSTALL.items():
+        (scripts / package).write_text(script + "\n")
+    (scripts / "fairway.postinst").write_text((ROOT / "packaging/debian/postinst").read_text().replace("#DEBHELPER#", DEBHELPER))
+    (root / "usr/bin/apt").unlink()
+    (root / "usr/bin/apt").write_text(APT)
+    (root / "usr/bin/apt").chmod(0o755)

@@ -1,0 +1,271 @@
+"""Installs a deployment, and then loses, restores and fails back to each location. It runs in namespaces of its own (isolation.py).
+
+The operator does what the guides say: docs/postgresql.md under "Verify" and "When the primary fails", and docs/getting-started.md.
+"""
+
+import contextlib
+import math
+import pathlib
+import random
+import threading
+import time
+import traceback
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import cast
+
+from lab import Failure
+from lab.world import PATIENCE
+
+from ..final_rules import FINAL
+from ..history import CLIENT, DEFAULT, History, Promise, Request, Sample
+from ..page_rules import DEADLINE, open_pages
+from ..scripted_operator import accepts_risk, offers_in
+from ..store import Store
+from ..switch_rules import SETTLED
+from ..tables import record_tables
+from ..violation import Violation
+from .application import TABLE, Applications
+from .clients import DelegatedClients
+from .layout import Layout
+from .name_server import NameServer
+from .variants import VARIANTS
+from .world import World
+
+RECOVERY = 120  # seconds for writes to resume, and for a datacenter to be healthy again. The judge has the exact limits.
+
+
+class Stuck(Exception):
+    """An expectation has failed, without which the scenario cannot continue."""
+
+
+@dataclass(frozen=True)
+class Job:
+    name: str
+    seed: int
+    tree: pathlib.Path   # the installed package
+    group: pathlib.Path  # the control group of the machines
+    logs: pathlib.Path
+    limit: int = 1800
+
+    def run(self) -> tuple[History, list[Violation]]:
+        return Scenario(self).run()
+
+
+class Scenario:
+    def __init__(self, job: Job) -> None:
+        self.variant, self.layout = VARIANTS[job.name], Layout(job.tree / "usr/share/doc/fairway/deployments" / job.name)
+        layout = self.layout
+        self.history = History(layout.sites, DEFAULT, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
+                               hook_time=self.variant.hook_time,
+                               machines={name: layout.hosts[name].location for name in layout.nodes} if layout.is_cluster else {})
+        self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"))
+        self.applications = Applications(layout, self.variant.login, self.world.secrets.get("APPLICATION_PASSWORD", ""), self.world.directory, self.history)
+        self.clients = DelegatedClients(self.applications, layout, self.history, random.Random(f"resolver/{job.seed}"))
+        self.nodes = {name: NameServer(self.world.machines[name], layout.service, self.history) for name in layout.nodes}
+        self.serving = layout.sites[0]
+        self.violations: list[Violation] = []
+        self.errors: list[str] = []
+        self.threads: list[threading.Thread] = []
+
+    def run(self) -> tuple[History, list[Violation]]:
+        history = self.history
+        try:
+            self._install()
+            with contextlib.suppress(Stuck):
+                self._verify()
+                for location in self.layout.locations:
+                    self._disaster(location)
+                self._come_to_rest()
+            history.after, history.end = self._survey(), time.time()
+            self.clients.stopped.set()
+            for thread in self.threads:
+                thread.join()
+            if self.variant.login:
+                record_tables(cast(Store, self.applications), history, set(history.sites))
+            for node in self._running():
+                node.record_hooks()
+                node.machine.run("fairwayctl", "status", "--wide")
+            history.hooks.sort(key=lambda hook: hook.start)
+            return history.snapshot(), self.violations
+        finally:
+            for machine in self.world.machines.values():
+                machine.save_logs()
+
+    def expect(self, rule: str, what: str, condition: Callable[[], object], within: float, needed: bool = False) -> None:
+        """Waits for the condition, and otherwise records a violation. Without what is `needed` the scenario ends."""
+        deadline = time.monotonic() + within * PATIENCE
+        print(time.strftime("%T", time.gmtime()), "expecting:", what, flush=True)
+        while not condition():
+            if self.errors:
+                raise Failure(self.errors[0])
+            if time.monotonic() >= deadline:
+                self.violations.append(Violation(rule, time.time(), f"expected{f' within {within:g} s' if within else ''}: {what}"))
+                if needed:
+                    raise Stuck
+                return
+            time.sleep(0.5)
+
+    def _install(self) -> None:
+        self.world.install()
+        if self.variant.login and self.applications.ask(self.serving, TABLE) is None:
+            raise Failure(f"the application in {self.serving} cannot create its table")
+        self.world.stop(list(self.layout.hosts))
+        self.world.start(list(self.layout.hosts))
+        self.history.start = time.time()
+
+    def _verify(self) -> None:
+        self._background(self._watch_stalls)
+        self._background(self.clients.write_by_name)
+        for site in self.layout.sites if self.variant.login else ():
+            self._background(self.clients.write_locally, site)
+        self._expect_served("START")
+        for site in self.layout.sites:
+            self._expect_healthy("START", site)
+        for node in self.nodes.values():
+            if "hooks" in self.layout.settings and not self.layout.nodes[node.name]["node"].get("witness"):
+                self._command("START", node, "preflight", self._short_name)
+        self._check("")
+        self.history.before, self.history.start = self._survey(), time.time()
+        self._background(self._observe)
+
+    def _disaster(self, location: str) -> None:
+        has_primary = bool(self.layout.databases.get(location))
+        if has_primary and location != self.serving:
+            self._move(location)
+        was_serving = location == self.serving
+        if has_primary:
+            self._expect_true_readiness()
+        for node in self._running():
+            node.record_hooks()
+        begin, faults = time.time(), self.world.lose(location)
+        if was_serving:
+            self.expect("END", f"writes resume after the loss of {location}", lambda: self._written_since(begin + 1) not in ("", location), RECOVERY, needed=True)
+            self.serving = self._written_since(begin + 1)
+        else:
+            time.sleep(self.history.timing.detection + self.history.timing.ttl)
+        self._expect_served("G9")
+        if self.history.on_call:
+            self.expect("G7", f"the loss of {location} reaches the pager", lambda: any(p.severity and p.at > begin for p in self.history.pages), DEADLINE)
+        self._check(location)
+        self.world.restore(location, faults)
+        self._expect_served("G9")  # before the old primary starts, so that no name server takes it for the current one
+        self.world.switch_on(location)
+        if location in self.layout.sites:
+            self._expect_healthy("G9", location)
+        if was_serving:
+            self._move(location)
+        self._check("")
+
+    def _move(self, site: str) -> None:
+        """A switchover, on a name server that runs hooks."""
+        self._expect_healthy("G9", site)
+        if self.variant.login:
+            self.expect("SWITCH", "no hook is running", self._is_settled, RECOVERY)
+        node = self.nodes[(self.layout.hook_runners or list(self.nodes))[0]]
+        words = ("failback", self._short_name) if site == self.layout.sites[0] else ("switch", self._short_name, "--to", site)
+        # Name servers that decide independently and follow no primary each need the command.
+        for node in [node] if self.variant.login or self.layout.is_cluster else self.nodes.values():
+            self._command("SWITCH", node, *words)
+        previous, self.serving = self.serving, site
+        self._expect_served("SWITCH")
+        self._expect_healthy("G9", previous)
+
+    def _is_settled(self) -> bool:
+        return all(hook.end < time.time() - SETTLED for hook in self.history.hooks if hook.step != "preflight")
+
+    def _expect_true_readiness(self) -> None:
+        """Automatic failover is ready if, and only if, a name server that may run the hooks survives the primary's datacenter."""
+        surviving = [name for name in self.layout.hook_runners if self.layout.hosts[name].location != self.serving]
+        if surviving:
+            self.expect("READY", f"{' and '.join(surviving)} report automatic failover from {self.serving} as ready",
+                        lambda: all(self.nodes[name].readiness().get("ready") for name in surviving), RECOVERY)
+        ready = tuple(name for name, node in self.nodes.items() if node.readiness().get("ready"))
+        if not surviving:
+            self.expect("READY", f"no name server reports automatic failover as ready while the only hook runner is in {self.serving} with the primary",
+                        lambda: not ready and all(node.readiness() for node in self.nodes.values()), 0)
+        self.history.promises.append(Promise(time.time(), bool(ready), ready))
+
+    def _expect_served(self, rule: str) -> None:
+        """Every delegated name server that runs answers with the site, and the client writes there."""
+        since = time.time()
+        servers = [name for name in self.layout.delegation if name not in self.world.off]
+        self.expect(rule, f"{' and '.join(servers)} answer with {self.serving}, and the client is served there",
+                    lambda: self._written_since(since) == self.serving and all((s := self.clients.sample(name)) and s.site == self.serving for name in servers),
+                    RECOVERY, needed=True)
+
+    def _expect_healthy(self, rule: str, site: str) -> None:
+        wanted = {"application": "ready"} | ({"stateful": "ready", "role": "primary" if site == self.serving else "standby"} if self.variant.login else {})
+        nodes = [node for node in self._running() if node.name in self.layout.delegation]
+        self.expect(rule, f"status shows {site} as {', '.join(f'{key} {value}' for key, value in wanted.items())}",
+                    lambda: all(wanted.items() <= node.endpoint(site).items() for node in nodes), RECOVERY, needed=True)
+
+    def _come_to_rest(self) -> None:
+        if self.serving != self.layout.sites[0]:
+            self._move(self.layout.sites[0])
+        deadline = time.time() + DEADLINE
+        while open_pages(self.history, time.time()) and time.time() < deadline:
+            time.sleep(1)
+        time.sleep(FINAL + 1)
+
+    def _command(self, rule: str, node: NameServer, *words: str) -> None:
+        command = node.command(*words)
+        self.expect(rule, f"`fairwayctl {' '.join(words)}` succeeds on {node.name} ({command.last_line})", lambda: command.status == 0, 0, needed=True)
+
+    def _check(self, lost: str) -> None:
+        for check in self.variant.checks:
+            check(self, lost)
+
+    @property
+    def _short_name(self) -> str:
+        return self.layout.service.partition(".")[0]
+
+    def _running(self) -> list[NameServer]:
+        return [node for node in self.nodes.values() if node.machine.init]
+
+    def _written_since(self, since: float) -> str:
+        """The site that has served the client last."""
+        return next((w.site for w in reversed(self.history.writes[-100:]) if w.writer == CLIENT and w.sent > since), "")
+
+    def _survey(self) -> list[Sample]:
+        return [sample for node in self._running() if node.name in self.layout.delegation and (sample := self.clients.sample(node.name))]
+
+    def _background(self, work: Callable[..., object], *arguments: object) -> None:
+        def guarded() -> None:
+            try:
+                work(*arguments)
+            except Exception:
+                self.errors.append(traceback.format_exc())
+        self.threads.append(threading.Thread(target=guarded, daemon=True))
+        self.threads[-1].start()
+
+    def _watch_stalls(self) -> None:
+        while due := not self.clients.stopped.is_set() and time.time() + 0.1:
+            time.sleep(0.1)
+            if time.time() > due + 0.2:
+                self.history.stalls.append((due, time.time()))
+
+    def _observe(self) -> None:
+        requests = self.history.requests
+        while not self.clients.stopped.wait(1):
+            self.history.samples.extend(self._survey())
+            for node in self._running():
+                node.record_hooks()
+            asks = any(words[0] == "approve" for node in self._running() for words in offers_in(node.status()))
+            pending = bool(requests) and requests[-1].end == math.inf
+            if asks and not pending:
+                requests.append(Request(time.time()))
+            elif pending and not asks:
+                requests[-1].end = time.time()
+            self._follow_pages()
+
+    def _follow_pages(self) -> None:
+        """Runs each approval that a page gives, once, on the name server that has sent it, but only while no hook runner is up."""
+        if any(node.name in self.layout.hook_runners for node in self._running()):
+            return
+        while self.world.messages:
+            for alert in self.world.messages.pop(0)["alerts"]:
+                node = self.nodes.get(alert["labels"].get("instance"))
+                for words in set(offers_in(alert["annotations"])) if alert["status"] == "firing" and node in self._running() else ():
+                    if node and words[0] == "approve" and not accepts_risk(words) and not any(c.words == words for c in self.history.commands):
+                        node.command(*words, offered=True)

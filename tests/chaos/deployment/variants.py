@@ -1,0 +1,48 @@
+"""What the test has to know about each deployment besides its folder: its database product, further checks, and expected failures."""
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from ..history import HOOK_TIME
+from ..store import Session
+from ..violation import Violation
+
+if TYPE_CHECKING:
+    from .scenario import Scenario
+
+Login = Callable[[list[str], str], Session]  # as the application does: with the addresses of its datacenter's databases, and its password
+
+
+@dataclass(frozen=True)
+class ExpectedFailure:
+    """A known fault of Fairway. The test fails if it no longer occurs, so that the entry is removed with the fault."""
+
+    rule: str
+    pattern: str  # of the violation's text
+    reason: str
+
+    def explains(self, violation: Violation) -> bool:
+        return violation.guarantee == self.rule and bool(re.search(self.pattern, violation.text))
+
+
+@dataclass(frozen=True)
+class Variant:
+    login: Login | None = None  # None: the service has no database
+    hook_time: float = HOOK_TIME
+    # Each is called with the location that is lost, once writes have resumed, and with "" whenever all is in order. See Scenario.expect.
+    checks: tuple[Callable[["Scenario", str], None], ...] = ()
+    expected: tuple[ExpectedFailure, ...] = ()
+
+
+def postgresql(addresses: list[str], password: str) -> Session:
+    from ..postgresql_session import PostgresqlSession  # only these deployments need its client library
+    return PostgresqlSession(addresses[0], 5432, "shop", dbname="shop", password=password)
+
+
+VARIANTS = {
+    "web": Variant(),
+    "web-apex": Variant(),
+    "postgresql": Variant(postgresql),
+}

@@ -1,0 +1,149 @@
+"""The machines of a deployment with their network and power, and what is outside of it: the references, the power switch and the pager."""
+
+import json
+import math
+import pathlib
+import random
+import re
+import secrets
+import shutil
+import threading
+import time
+from typing import Any
+
+from lab import Failure, pki
+from lab.network import Network, disconnect, inside
+from lab.web import Request, WebServer
+from lab.world import run
+
+from ..history import Fault, History
+from ..pager import page_of
+from .layout import Host, Layout
+from .machine import Image, Machine
+
+TEST = "203.0.113.1"
+REFERENCES = ("203.0.113.8", "203.0.113.9")
+PAGER_PORT, SWITCH_PORT = 9099, 9000
+PLACEHOLDER = re.compile(r"\b[A-Z][A-Z_]*_(?:PASSWORD|SECRET)\b")
+POWER_OFF = f"""#!/bin/bash
+exec 8<>/dev/tcp/{TEST}/{SWITCH_PORT} && printf 'POST /%s HTTP/1.0\\r\\n\\r\\n' "$1" >&8 && read -r _ status _ <&8 && [ "$status" = 200 ]
+"""
+STAGGER = 1.0  # at most so many seconds lie between the starts of two machines
+
+
+class World:
+    def __init__(self, layout: Layout, tree: pathlib.Path, group: pathlib.Path, logs: pathlib.Path, history: History, rng: random.Random) -> None:
+        self.layout, self.logs, self.history, self.rng = layout, logs, history, rng
+        self.lock = threading.RLock()
+        self.off = set(layout.hosts)
+        self.messages: list[dict[str, Any]] = []  # that the pager has received
+        self.secrets = {"PAGER_URL_SECRET": f"http://{TEST}:{PAGER_PORT}/"}
+        self.network = Network(TEST)
+        self.directory = pathlib.Path("/run/deployment")
+        self.directory.mkdir()
+        pki.authority(self.directory)
+        image, folder = Image(self.directory / "machines", tree, self.directory / "ca.pem", group), self._copy_folder()
+        self.machines = {name: Machine(name, image, folder, logs) for name in layout.hosts if any(name in step.hosts for step in layout.steps)}
+        for host in layout.hosts.values():
+            self._connect(host)
+        for address in REFERENCES:
+            run("ip", "address", "add", address, "dev", "lo")
+            WebServer(address, 53)
+        WebServer(TEST, SWITCH_PORT, self._cut_off)
+        WebServer(TEST, PAGER_PORT, self._page)
+
+    def _copy_folder(self) -> pathlib.Path:
+        """The operator's copy: the secrets are filled in and `power-off` is added."""
+        folder = shutil.copytree(self.layout.folder, self.directory / "folder")
+        for file in filter(pathlib.Path.is_file, folder.rglob("*")):
+            file.write_text(PLACEHOLDER.sub(lambda name: self.secrets.setdefault(name[0], secrets.token_hex(16)), file.read_text()))
+        (folder / "power-off").write_text(POWER_OFF)
+        return folder
+
+    def _namespace(self, name: str) -> str:
+        """That of an application has the name of its datacenter, where the local writers of clients.py run."""
+        return next((site for site, host in self.layout.applications.items() if host.name == name), name)
+
+    def _connect(self, host: Host) -> None:
+        self.network.add(self._namespace(host.name), *host.addresses)
+        if private := next((address for address in host.addresses if address.startswith("10.")), None):
+            with inside(self._namespace(host.name)):
+                run("ip", "route", "add", "10.0.0.0/8", "via", TEST, "dev", "uplink", "onlink", "src", private)
+
+    def install(self) -> None:
+        self.start(list(self.layout.hosts), stagger=0)
+        for step in self.layout.steps:
+            for name in self.rng.sample(step.hosts, len(step.hosts)):
+                result = self.machines[name].run("sh", "-e", step.path)
+                if result.returncode:
+                    raise Failure(f"{step.path} exits with {result.returncode} on {name}:\n{result.stdout[-1500:]}")
+
+    def start(self, names: list[str], stagger: float = STAGGER) -> None:
+        """In an order that the seed selects."""
+        for name in self.rng.sample(names, len(names)):
+            with self.lock:
+                self.off.discard(name)
+                self._filter()
+                if name in self.machines:
+                    self.machines[name].boot()
+            self.history.work.append((time.time(), f"{name} starts"))
+            time.sleep(self.rng.uniform(0, stagger))
+
+    def stop(self, names: list[str]) -> None:
+        """Cuts their power at one moment, as far as the network shows."""
+        with self.lock:
+            self.off.update(names)
+            self._filter()
+            for name in names:
+                if name in self.machines:
+                    self.machines[name].cut_power()
+                with inside(self._namespace(name)):  # a machine without power forgets its connections, and what they had yet to send
+                    run("ss", "--kill", "--tcp", "state", "connected")
+
+    def _filter(self) -> None:
+        self.network.filter("power", disconnect([self._namespace(name) for name in self.off]))
+
+    def lose(self, location: str) -> list[Fault]:
+        """The judge knows the name servers of a cluster as machines of their own."""
+        now = time.time()
+        faults = [Fault("power", location, now)] if location in self.history.sites else []
+        faults += [Fault("node_power", location, now, machine=name) for name, there in self.history.machines.items() if there == location]
+        self.history.faults.extend(faults)
+        self.stop(self._hosts_in(location))
+        return faults
+
+    def restore(self, location: str, faults: list[Fault]) -> None:
+        """What the power switch has cut off stays off."""
+        kept_off = [host.name for host in self.layout.databases[location]] if self._cut_offs(location) else []
+        self.start([name for name in self._hosts_in(location) if name not in kept_off])
+        for fault in faults:
+            fault.end = time.time()
+
+    def switch_on(self, site: str) -> None:
+        """Undoes `cut_off`."""
+        if faults := self._cut_offs(site):
+            self.start([host.name for host in self.layout.databases[site]], stagger=0)
+            for fault in faults:
+                fault.end = time.time()
+
+    def _hosts_in(self, location: str) -> list[str]:
+        return [name for name, host in self.layout.hosts.items() if host.location == location]
+
+    def _cut_offs(self, site: str) -> list[Fault]:
+        return [f for f in self.history.faults if (f.kind, f.site, f.end) == ("cut_off", site, math.inf)]
+
+    def _cut_off(self, request: Request) -> None:
+        site = request.path.lstrip("/")
+        if not self.layout.databases.get(site):
+            return request.reply(404)
+        self.history.faults.append(Fault("cut_off", site, time.time()))
+        self.stop([host.name for host in self.layout.databases[site]])
+        request.reply()
+
+    def _page(self, request: Request) -> None:
+        message = json.loads(request.body)
+        self.messages.append(message)
+        self.history.pages.append(page_of(message, time.time()))
+        with open(self.logs / "pages.jsonl", "ab") as log:
+            log.write(request.body)
+        request.reply()
