@@ -15,7 +15,6 @@ from dataclasses import dataclass
 from typing import cast
 
 from lab import Failure
-from lab.world import PATIENCE
 
 from ..final_rules import FINAL
 from ..history import CLIENT, DEFAULT, History, Promise, Request, Sample
@@ -94,7 +93,7 @@ class Scenario:
 
     def expect(self, rule: str, what: str, condition: Callable[[], object], within: float, needed: bool = False) -> None:
         """Waits for the condition, and otherwise records a violation. Without what is `needed` the scenario ends."""
-        deadline = time.monotonic() + within * PATIENCE
+        deadline = time.monotonic() + within
         print(time.strftime("%T", time.gmtime()), "expecting:", what, flush=True)
         while not condition():
             if self.errors:
