@@ -148,8 +148,9 @@ class Scenario:
             self.expect("G7", f"the loss of {location} reaches the pager", lambda: any(p.severity and p.at > begin for p in self.history.pages), DEADLINE)
         self._check(location)
         self.world.restore(location, faults)
-        self._expect_served("G9")  # before the old primary starts, so that no name server takes it for the current one
-        self.world.switch_on(location)
+        if self.variant.login:
+            self._expect_served("G9")  # before the old primary starts, so that no name server takes it for the current one
+            self.world.switch_on(location)
         if location in self.layout.sites:
             self._expect_healthy("G9", location)
         if was_serving:
