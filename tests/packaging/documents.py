@@ -6,6 +6,7 @@ A ```yaml block must be a whole configuration, unless one of these comments prec
     <!-- example: under top -->           a fragment; also `under checks`, `under service`, `under service.policy` and so on
     <!-- example: not fairway.yaml -->    YAML for another program, which is only parsed
 
+A listing (listings.py) is a whole configuration if its file is named fairway.yaml, and otherwise YAML for another program.
 A block without a language that begins with a configuration key is treated as a ```yaml block.
 """
 
@@ -21,7 +22,7 @@ import yaml
 from packages import BUILT, PACKAGING, ROOT, check, equal, run, story, tell
 from example_configuration import Files, StrictLoader, completed
 from lab.fairwayd import SANITIZERS, program
-from markdown_pages import Block, Page, project_pages
+from markdown_pages import LISTING, Block, Page, project_pages
 
 FOREIGN = "not fairway.yaml"
 
@@ -58,7 +59,9 @@ class World:
         found = []
         for block in filter(self.is_yaml, page.blocks):
             mark = re.fullmatch(rf"<!-- example: (under \S+|{FOREIGN}) -->", block.preceded_by)
-            if errors := self.errors(block.text, mark[1] if mark else "", page.path.parent):
+            listing = LISTING.fullmatch(block.preceded_by)
+            kind = mark[1] if mark else FOREIGN if listing and not listing[1].endswith("/fairway.yaml") else ""
+            if errors := self.errors(block.text, kind, page.path.parent):
                 found.append(f"{page.path}:{block.line}: {errors}")
         return found
 
@@ -105,6 +108,14 @@ def _(world: World) -> None:
         text = file.read_text()
         is_manifest = re.search(r"^apiVersion:", text, re.M)
         equal(world.errors(text, FOREIGN if is_manifest else "", file.parent), "", file.name)
+
+
+@story("every name server of a deployment accepts its file")
+def _(world: World) -> None:
+    files = sorted(PACKAGING.glob("deployments/*/files/*/etc/fairway/fairway.yaml"))
+    check(len(files) >= 6, f"files: {files}")
+    for file in files:
+        equal(world.errors(file.read_text(), "", file.parent), "", str(file.relative_to(PACKAGING)))
 
 
 @story("every fairwayctl command in a Markdown file exists")

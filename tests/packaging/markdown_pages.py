@@ -8,6 +8,7 @@ import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FENCE = re.compile(r"^ *(`{3,})([^\n`]*)\n(.*?)^ *\1 *$", re.M | re.S)
+LISTING = re.compile(r"<!-- listing: (\S+) -->")  # precedes a block that quotes this file
 LIST_ITEM = re.compile(r" *(?:[-*+]|\d+\.) +")
 
 
