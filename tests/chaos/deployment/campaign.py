@@ -1,7 +1,5 @@
 """Runs the scenario of a deployment for each seed, judges it, and keeps the logs of one that fails."""
 
-import dataclasses
-import itertools
 import os
 import pathlib
 import shutil
@@ -9,43 +7,24 @@ import signal
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
 
 from lab import Skip
 
-from ..history import CLIENT, CLIENT_TIMEOUT, History
+from ..history import History
 from ..isolation import run_isolated
-from ..judge import Verdict, allowed_outage, judge
 from ..report import timeline
-from ..violation import SLACK, Violation
+from ..violation import Violation
 from . import packages
 from .machine import control_group
+from .rules import judge_deployment
 from .scenario import Job
-from .variants import VARIANTS, Variant
-
-
-def _gaps_are_short(history: History) -> Iterator[Violation]:
-    """Without a database, only the loss of the datacenter that serves the client may interrupt it, and for G6's time."""
-    served = [w for w in history.writes if w.writer == CLIENT and w.acknowledged > history.start]
-    for last, first in itertools.pairwise(served):
-        start, end = last.acknowledged, first.acknowledged
-        stalled = sum(b - a for a, b in history.stalls if a < end and b > start)
-        limit = allowed_outage(history, start, end) if history.faults_during(start, end, ("power",), last.site) else CLIENT_TIMEOUT + SLACK + stalled
-        if end - start > limit:
-            yield Violation("G6", start, f"no request succeeded for {end - start:.1f} s; the limit is {limit:.1f} s")
-
-
-def _judge(variant: Variant, history: History, unmet: list[Violation]) -> Verdict:
-    verdict = judge(history)
-    if not variant.login:  # the other rules are about a primary
-        verdict = dataclasses.replace(verdict, violations=[*(v for v in verdict.violations if v.guarantee == "G9"), *_gaps_are_short(history)], notes=[], lost=0)
-    return dataclasses.replace(verdict, violations=sorted([*verdict.violations, *unmet], key=lambda v: v.at))
+from .variants import VARIANTS
 
 
 def _report(job: Job, history: History, unmet: list[Violation], cost: str) -> bool:
     """Whether it has passed."""
     variant = VARIANTS[job.name]
-    verdict = _judge(variant, history, unmet)
+    verdict = judge_deployment(history, unmet, has_database=bool(variant.login))
     failures = [f"{v.guarantee}: {v.text}" for v in verdict.violations if not any(known.explains(v) for known in variant.expected)]
     failures += [f"an expected failure did not occur; remove it from variants.py: {known.reason}" for known in variant.expected
                  if not any(map(known.explains, verdict.violations))]

@@ -118,6 +118,8 @@ class Scenario:
         self._background(self.clients.write_by_name)
         for site in self.layout.sites if self.variant.login else ():
             self._background(self.clients.write_locally, site)
+        if not self.variant.login:
+            self._move(self.serving)  # a name server that starts before the application fails over
         self._expect_served("START")
         for site in self.layout.sites:
             self._expect_healthy("START", site)
@@ -158,15 +160,13 @@ class Scenario:
         self._check("")
 
     def _move(self, site: str) -> None:
-        """A switchover, on a name server that runs hooks."""
+        """A switchover on a name server that runs hooks. Without a database, a failback on each name server that needs one."""
         self._expect_healthy("G9", site)
         if self.variant.login:
-            self.expect("SWITCH", "no hook is running", self._is_settled, RECOVERY)
-        node = self.nodes[(self.layout.hook_runners or list(self.nodes))[0]]
+            self.expect("SWITCH", "the last hook has ended some time ago", self._is_settled, RECOVERY)
         words = ("failback", self._short_name) if site == self.layout.sites[0] else ("switch", self._short_name, "--to", site)
-        # Name servers that decide independently and follow no primary each need the command.
-        for node in [node] if self.variant.login or self.layout.is_cluster else self.nodes.values():
-            self._command("SWITCH", node, *words)
+        for name in self.layout.hook_runners[:1] or [sample.node for sample in self._survey() if sample.site != site]:
+            self._command("SWITCH", self.nodes[name], *words)
         previous, self.serving = self.serving, site
         self._expect_served("SWITCH")
         self._expect_healthy("G9", previous)
@@ -201,8 +201,6 @@ class Scenario:
                     lambda: all(wanted.items() <= node.endpoint(site).items() for node in nodes), RECOVERY, needed=True)
 
     def _come_to_rest(self) -> None:
-        if self.serving != self.layout.sites[0]:
-            self._move(self.layout.sites[0])
         deadline = time.time() + DEADLINE
         while open_pages(self.history, time.time()) and time.time() < deadline:
             time.sleep(1)

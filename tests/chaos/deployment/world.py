@@ -142,6 +142,8 @@ class World:
 
     def _page(self, request: Request) -> None:
         message = json.loads(request.body)
+        if not self.layout.is_cluster:  # each name server has an Alertmanager of its own
+            message["groupKey"] = f"{message['commonLabels']['instance']} {message['groupKey']}"
         self.messages.append(message)
         self.history.pages.append(page_of(message, time.time()))
         with open(self.logs / "pages.jsonl", "ab") as log:
