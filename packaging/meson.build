@@ -60,26 +60,10 @@ foreach product : ['postgresql', 'patroni', 'mysql']
   install_data('runbooks' / product / 'sites.conf', install_dir: example)
 endforeach
 
-# install_subdir would replace each symbolic link with a copy.
-fs = import('fs')
-deployments = meson.current_source_dir() / 'deployments'
-linked = {'examples': 'examples', 'recipes': 'recipes', 'runbooks': 'examples/runbook'}
-if fs.is_dir(deployments)
-  links = []
-  foreach link : run_command('find', deployments, '-type', 'l', '-printf', '%P\\n', check: true).stdout().split()
-    target = run_command('realpath', '--relative-base', deployments, deployments / link, check: true).stdout().strip()
-    if not fs.is_absolute(target) # what is outside of the deployments is copied
-      target = run_command('realpath', '--relative-to', fs.parent(deployments / link), deployments / link, check: true).stdout().strip()
-      install_symlink(fs.name(link), pointing_to: target, install_dir: doc / 'deployments' / fs.parent(link))
-      links += link
-    endif
-  endforeach
-  install_subdir('deployments', exclude_files: links, install_dir: doc)
-  linked += {'deployments': 'deployments'}
-endif
+install_subdir('deployments', exclude_files: ['.shellcheckrc'], install_dir: doc)
 
 # The pages link to these folders as they lie in the repository.
-foreach folder, place : linked
+foreach folder, place : {'examples': 'examples', 'recipes': 'recipes', 'deployments': 'deployments', 'runbooks': 'examples/runbook'}
   install_symlink(folder, pointing_to: '..' / place, install_dir: doc / 'packaging')
 endforeach
 # Names of pages that other people's files and notes may hold.

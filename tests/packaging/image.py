@@ -100,6 +100,12 @@ def _(world):
     check("www.gtm.example.com" in world.inside("fairwayctl", "status", "--wide"), "fairwayctl status")
 
 
+@story("it has the hooks and the programs that they call")
+def _(world):
+    for command in (("ssh", "-V"), ("curl", "--version"), ("jq", "--version"), ("test", "-x", "/usr/libexec/fairway/patroni/fence.sh")):
+        world.inside(*command)
+
+
 @story("HUP takes a new configuration into force")
 def _(world):
     world.config.write_text(CONFIG.replace("192.0.2.10", "192.0.2.11"))

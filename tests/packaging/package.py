@@ -11,7 +11,7 @@ import pathlib
 import re
 import sqlite3
 
-from packages import Process, built_package, check, debootstrap, equal, run, story, tell, wait_until
+from packages import PACKAGING, Process, built_package, check, check_installed_hooks, debootstrap, equal, run, story, tell, wait_until
 
 SUITE = os.environ.get("FAIRWAY_SUITE", "bookworm")
 NEEDED = "systemd,systemd-sysv,dbus,bind9-dnsutils,procps"
@@ -144,6 +144,14 @@ def _(world):
         check((machine.root / "usr/share/man" / page).exists(), page)
     check("fairway.yaml" not in machine.says("dpkg-query", "-W", "-f", "${Conffiles}", "fairway"), "no upgrade asks about what everybody edits")
     check((machine.root / "etc/fairway/fairway.yaml").exists(), "a configuration to begin with")
+
+
+@story("it has the hooks as programs, recommends what they call, and has the deployments as they are in the repository")
+def _(world):
+    machine = world.machine
+    check_installed_hooks(machine.root / "usr", machine.lab.directory)
+    equal(machine.says("dpkg-query", "-W", "-f", "${Recommends}", "fairway"), "curl, jq, openssh-client", "recommended packages")
+    run("diff", "-r", "--exclude=.shellcheckrc", PACKAGING / "deployments", machine.root / "usr/share/doc/fairway/packaging/deployments")
 
 
 @story("it is built so that a mistake of ours costs one service its turn, not the machine its name server (policies/mistake.hpp)")

@@ -17,6 +17,8 @@ SYSTEMS = {
     "trixie": ("http://deb.debian.org/debian", "main", "sid"),
     "noble": ("http://archive.ubuntu.com/ubuntu", "main,universe", "gutsy"),
 }
+# Settings with which the hooks open no connection to the addresses of sites.conf, and find east unreachable.
+UNREACHABLE = "remote=(sh -c 'exit 255') host[east]=east stream_port=0 cut_off=/bin/true\ncurl() { return 7; }\n"
 PACKAGING = ROOT / "packaging"
 BUILT = pathlib.Path(os.environ.get("FAIRWAY_BUILD", ROOT / "build")) / "packaging"  # manual pages, schema, unit
 
@@ -34,6 +36,25 @@ def debootstrap(suite: str, root: pathlib.Path, *include: str) -> None:
     mirror, components, script = SYSTEMS[suite]
     run("unshare", "--mount", "debootstrap", "--variant=minbase", f"--components={components}",
         "--include=" + ",".join(["ca-certificates", *include]), suite, root, mirror, f"/usr/share/debootstrap/scripts/{script}")
+
+
+def check_installed_hooks(prefix: pathlib.Path, scratch: pathlib.Path) -> None:
+    """Each product's `fence` gets as far as cut_off: as installed, and in a folder that `cp -r` has copied from the examples."""
+    for product in ("postgresql", "patroni", "mysql"):
+        installed, copy, settings = prefix / "libexec/fairway" / product, scratch / product, scratch / f"{product}.conf"
+        run("cp", "-r", prefix / "share/doc/fairway/examples/runbook" / product, scratch)
+        run("mv", copy / "sites.conf", settings)
+        with settings.open("a") as file:
+            file.write(UNREACHABLE + ("stream_host[east]=127.0.0.1\n" if product == "patroni" else ""))
+        if links := [path for path in copy.rglob("*") if path.is_symlink()]:
+            raise Failure(f"an edit of the copy would change the installed files: {links}")
+        for folder in (installed, copy):
+            programs = sorted(path.name for path in folder.rglob("*") if path.is_file() and path.stat().st_mode & 0o111)
+            if programs != ["failback.sh", "fence.sh", "preflight.sh", "promote.sh", "rejoin.sh", "unfence.sh"]:
+                raise Failure(f"the executable files of {folder} are {programs}")
+            output = run(folder / "fence.sh", FAIRWAY_FROM="east", FAIRWAY_TO="west", **{f"FAIRWAY_{product.upper()}": str(settings)}).stdout
+            if "cut off east" not in output:
+                raise Failure(f"{folder}/fence.sh: {output}")
 
 
 def built_package(lab):

@@ -11,7 +11,7 @@ import shutil
 
 from links import broken_links
 from markdown_pages import project_pages
-from packages import ROOT, Fairwayd, check, equal, run, story, tell
+from packages import ROOT, Fairwayd, check, check_installed_hooks, equal, run, story, tell
 
 CONFIG = """
 dns: {listen: ["$dns"]}
@@ -74,6 +74,14 @@ def _(world):
     (root / "etc").mkdir(parents=True)
     run("systemd-sysusers", f"--root={root}", "--replace=/usr/lib/sysusers.d/fairway.conf", world.prefix / "lib/sysusers.d/fairway.conf")
     check("fairway:" in (root / "etc/passwd").read_text(), "the user")
+
+
+@story("`use` finds the hooks below the prefix, and they run there and in a copy of the examples")
+def _(world):
+    check_installed_hooks(world.prefix, world.fairway.home)
+    config = pathlib.Path(world.fairway.home) / "use.yaml"
+    config.write_text(world.fairway.config.read_text() + f"    hooks: {{use: postgresql, sites: {world.fairway.home}/postgresql.conf}}\n")
+    run(world.programs["fairwayd"], "--config", config, "--check")
 
 
 @story("the links of the installed manual resolve")
