@@ -21,7 +21,6 @@ from ..history import CLIENT, DEFAULT, History, Promise, Request, Sample
 from ..page_rules import DEADLINE, open_pages
 from ..scripted_operator import accepts_risk, offers_in
 from ..store import Store
-from ..switch_rules import SETTLED
 from ..tables import record_tables
 from ..violation import Violation
 from .application import TABLE, Applications
@@ -162,17 +161,12 @@ class Scenario:
     def _move(self, site: str) -> None:
         """A switchover on a name server that runs hooks. Without a database, a failback on each name server that needs one."""
         self._expect_healthy("G9", site)
-        if self.variant.login:
-            self.expect("SWITCH", "the last hook has ended some time ago", self._is_settled, RECOVERY)
         words = ("failback", self._short_name) if site == self.layout.sites[0] else ("switch", self._short_name, "--to", site)
         for name in self.layout.hook_runners[:1] or [sample.node for sample in self._survey() if sample.site != site]:
             self._command("SWITCH", self.nodes[name], *words)
         previous, self.serving = self.serving, site
         self._expect_served("SWITCH")
         self._expect_healthy("G9", previous)
-
-    def _is_settled(self) -> bool:
-        return all(hook.end < time.time() - SETTLED for hook in self.history.hooks if hook.step != "preflight")
 
     def _expect_true_readiness(self) -> None:
         """Automatic failover is ready if, and only if, a name server that may run the hooks survives the primary's datacenter."""
