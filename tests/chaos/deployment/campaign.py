@@ -24,7 +24,7 @@ from .variants import VARIANTS
 def _report(job: Job, history: History, unmet: list[Violation], cost: str) -> bool:
     """Whether it has passed."""
     variant = VARIANTS[job.name]
-    verdict = judge_deployment(history, unmet, has_database=bool(variant.login))
+    verdict = judge_deployment(job.layout(), history, unmet)
     failures = [f"{v.guarantee}: {v.text}" for v in verdict.violations if not any(known.explains(v) for known in variant.expected)]
     failures += [f"an expected failure did not occur; remove it from variants.py: {known.reason}" for known in variant.expected
                  if not any(map(known.explains, verdict.violations))]

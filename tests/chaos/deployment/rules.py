@@ -4,11 +4,13 @@ import dataclasses
 import itertools
 from collections.abc import Iterator
 
+from ..answer_rules import not_sent_back
 from ..history import CLIENT, CLIENT_TIMEOUT, Fault, History
 from ..judge import Verdict, allowed_outage, judge
 from ..page_rules import pages_are_few, pages_are_resolved
-from ..promotions import asks_for_switch
+from ..promotions import Promotion, asks_for_switch, is_rightful
 from ..violation import SLACK, Violation
+from .layout import Layout
 
 
 def _gaps_are_short(history: History) -> Iterator[Violation]:
@@ -30,13 +32,29 @@ def _pages_of_each_node(history: History) -> Iterator[Violation]:
         yield from (dataclasses.replace(v, text=f"{node}: {v.text}") for v in (*pages_are_few(own), *pages_are_resolved(own)))
 
 
-def judge_deployment(history: History, unmet: list[Violation], has_database: bool) -> Verdict:
+def _answers_of_each_node(history: History, promotions: list[Promotion], locations: dict[str, str]) -> Iterator[Violation]:
+    """G4 outside a cluster. Its exception, a name server that has missed the failover, lasts until that one has probed the databases."""
+    learning = history.timing.detection + SLACK
+    informed = [s for s in history.samples if not history.faults_during(s.asked - learning, s.asked, ("power",), locations[s.node])]
+    return not_sent_back(dataclasses.replace(history, machines=locations, samples=informed), promotions)
+
+
+def _client_writes_to_primary(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
+    """The guide's procedure keeps a client that was sent to the old primary from writing there."""
+    if stray := [w for w in history.writes if w.writer == CLIENT and not is_rightful(history, promotions, w)]:
+        yield Violation("G4", stray[0].sent, f"the client wrote {len(stray)} rows to {stray[0].site}, which had been replaced as the primary")
+
+
+def judge_deployment(layout: Layout, history: History, unmet: list[Violation]) -> Verdict:
     """`unmet`: the expectations of the scenario that have failed."""
     verdict = judge(history)
-    violations = verdict.violations
-    if not has_database:  # the other rules are about a primary
-        violations = [*(v for v in violations if v.guarantee == "G9"), *_gaps_are_short(history)]
+    if not any(layout.databases.values()):  # the other rules are about a primary
+        violations = [*(v for v in verdict.violations if v.guarantee == "G9"), *_gaps_are_short(history)]
         verdict = dataclasses.replace(verdict, notes=[], lost=0)
-    if not history.machines:
-        violations = [*(v for v in violations if v.guarantee != "PAGES"), *_pages_of_each_node(history)]
+    elif layout.is_cluster:
+        violations = [*verdict.violations, *_client_writes_to_primary(history, verdict.promotions)]
+    else:
+        locations = {name: layout.hosts[name].location for name in layout.nodes}
+        violations = [*(v for v in verdict.violations if v.guarantee not in ("G4", "PAGES")), *_pages_of_each_node(history),
+                      *_answers_of_each_node(history, verdict.promotions, locations), *_client_writes_to_primary(history, verdict.promotions)]
     return dataclasses.replace(verdict, violations=sorted([*violations, *unmet], key=lambda v: v.at))

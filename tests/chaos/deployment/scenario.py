@@ -46,13 +46,16 @@ class Job:
     logs: pathlib.Path
     limit: int = 1800
 
+    def layout(self) -> Layout:
+        return Layout(self.tree / "usr/share/doc/fairway/deployments" / self.name)
+
     def run(self) -> tuple[History, list[Violation]]:
         return Scenario(self).run()
 
 
 class Scenario:
     def __init__(self, job: Job) -> None:
-        self.variant, self.layout = VARIANTS[job.name], Layout(job.tree / "usr/share/doc/fairway/deployments" / job.name)
+        self.variant, self.layout = VARIANTS[job.name], job.layout()
         layout = self.layout
         self.history = History(layout.sites, DEFAULT, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
                                hook_time=self.variant.hook_time,
@@ -149,8 +152,9 @@ class Scenario:
             self.expect("G7", f"the loss of {location} reaches the pager", lambda: any(p.severity and p.at > begin for p in self.history.pages), DEADLINE)
         self._check(location)
         self.world.restore(location, faults)
-        if self.variant.login:
-            self._expect_served("G9")  # before the old primary starts, so that no name server takes it for the current one
+        if was_serving and self.variant.login:  # the old primary stays off until no resolver has its address any more
+            self._expect_served("G9")
+            time.sleep(self.history.timing.ttl)
             self.world.switch_on(location)
         if location in self.layout.sites:
             self._expect_healthy("G9", location)
