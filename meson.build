@@ -30,4 +30,7 @@ subdir('probes')
 subdir('dns')
 subdir('daemon')
 subdir('packaging')
+# The programs find the shipped hooks relative to themselves, also before they are installed.
+run_command('sh', '-c', 'mkdir -p "$0" && ln -sfn "$1" "$0/fairway"', meson.project_build_root() / 'libexec',
+  meson.project_source_root() / 'packaging' / 'runbooks', check: true)
 subdir('tests')

@@ -178,6 +178,7 @@ struct Hook {
     std::string http;              ///< https:// (http:// to loopback only); empty if `exec` is given
     Duration timeout = 60s;
     bool required = true; ///< fence: without its success nothing is promoted
+    std::vector<std::string> environment{}; ///< NAME=VALUE, besides the variables of the switch
 };
 
 /// What a service answers when nothing is fit (L8).
@@ -309,6 +310,8 @@ struct Service {
     OnNoPrimary on_no_primary = OnNoPrimary::hold;
     Duration no_primary_hold = 60s;
     std::map<Hook::Step, Hook> hooks;
+    /// Another name server of the zone runs the hooks (`runbook: false` without a cluster). Here they need approval.
+    bool hooks_run_elsewhere = false;
     /// If objects may join it: the datacenters in order of preference, with those that have not joined.
     std::vector<std::string> join_order;
     unsigned revision = 0; ///< within one configuration, it changes when objects join or leave the service

@@ -1,5 +1,6 @@
 // What only the whole configuration shows: errors between groups, and the warnings of check-config.
 #include "config/load/draft.hpp"
+#include "config/load/hooks.hpp"
 #include "config/probe_spec.hpp"
 #include "config/secondary_limits.hpp"
 
@@ -69,11 +70,10 @@ void objectives_are_possible(const Service& s, const ServiceNotes& notes, Bindin
                            "there is an `rto`, but only one failure domain. So nothing could take over");
 }
 
-/// L17: two name servers must not both run the runbook.
 /// L15: of silence alone nobody can tell whether the site or this node is cut off.
 void silence_needs_a_witness(const Service& s, const ServiceNotes& notes, Binding& b) {
     const bool automatic = s.follows_primary() && s.failover == Service::Failover::automatic;
-    if (!automatic || b.model.cluster || !b.model.node.datacenter || !b.model.self_doubt.references.empty())
+    if (!automatic || s.hooks_run_elsewhere || b.model.cluster || !b.model.node.datacenter || !b.model.self_doubt.references.empty())
         return;
     std::set<DatacenterIndex> foreign;
     for (const Service& other : b.model.services)
@@ -110,17 +110,6 @@ void databases_are_shared(Binding& b) {
                 }
         });
     }
-}
-
-void one_runs_the_runbook(const Service& s, const ServiceNotes& notes, Binding& b) {
-    const auto zone = b.zone_of(s.name);
-    const bool runs = std::holds_alternative<ActivePassive>(s.policy) &&
-                      s.failover == Service::Failover::automatic && !s.hooks.empty();
-    if (!runs || !zone || b.zones[*zone].name_servers < 2 || b.model.node.runbook || b.model.cluster) return;
-    b.problems.error(notes.name,
-                     "failover is automatic, and there are several name servers without a `cluster`. Each of "
-                     "them would run the "
-                     "hooks. Set `node: {runbook: true}` on exactly one, or `failover: approval`");
 }
 
 void negative_ttl(const Service& s, const ServiceNotes& notes, Binding& b) {
@@ -393,7 +382,7 @@ void review_services(Binding& b) {
         servfail_is_cached(s, b.services[i], b);
         families_are_everywhere(s, b.services[i], b);
         sites_are_apart(s, b.services[i], b);
-        one_runs_the_runbook(s, b.services[i], b);
+        review_hooks(b.model.services[i], b.services[i].name, b);
         silence_needs_a_witness(s, b.services[i], b);
         review_cluster(b, s, b.services[i].name);
     }
@@ -411,6 +400,7 @@ void review(Binding& b) {
     all_down_needs_references(b);
     review_answer_limits(b);
     databases_are_shared(b);
+    review_sites_files(b);
     ceiling_of_looks(b);
     review_external_dns(b);
     for (std::size_t z = 0; z < b.zones.size(); ++z) spread_of_name_servers(z, b);

@@ -23,7 +23,8 @@ constexpr Key name_server_keys[] = {
         "in `cluster.nodes`."}
         .one_of("full | witness"),
     {"node.runbook", boolean, "false",
-     "Designates the name server that runs the hooks if there are several. Set it on exactly one. With "
+     "Designates the name server that runs the hooks if there are several. Set it to true on exactly one, "
+     "and to false on the others, which then start no failover automatically. With "
      "`cluster.etcd` it is not needed: it defaults to true on every node except witnesses."},
 
     {"cluster", mapping, "",

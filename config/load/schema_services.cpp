@@ -149,6 +149,14 @@ constexpr Key services_keys[] = {
      "distinguish copies that report the same system identifier."},
     {"services.*.hooks", mapping, "",
      "The programs or URLs that perform a failover or switchover of the database."},
+    Key{"services.*.hooks.use", word, "",
+        "Selects the shipped hooks of a product: `preflight`, `fence`, `promote`, `unfence`, `rejoin` and "
+        "`failback`, with their timeouts. A hook that is listed beside it overrides the settings that it "
+        "names."}
+        .one_of("postgresql | patroni | mysql"),
+    {"services.*.hooks.sites", path, "/etc/fairway/PRODUCT.conf",
+     "With `use`: the file that describes the database servers to the shipped hooks. Each database needs its "
+     "own."},
     {"services.*.hooks.prepare", mapping, "",
      "Prepares the target datacenter, for example by starting servers. It runs before the fence."},
     {"services.*.hooks.fence", mapping, "", "Ensures that the old primary can no longer accept writes."},

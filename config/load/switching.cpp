@@ -1,7 +1,6 @@
-// failover, failback, on_all_down, on_no_primary and the runbook of a service, with the defaults of L12 and
-// L14.
+// failover, failback, on_all_down and on_no_primary of a service, with the defaults of L12 and L14.
 #include "config/load/draft.hpp"
-#include "config/load/programs.hpp"
+#include "config/load/hooks.hpp"
 
 #include <algorithm>
 
@@ -95,52 +94,6 @@ void read_no_primary(const Mapping& service, Draft& d) {
         no_effect(service, key, "this service does not follow a primary");
 }
 
-/// https, or http where nobody can listen.
-bool hook_url(std::string_view url) {
-    if (is_loopback_url(url)) return true;
-    return url.starts_with("https://") && url.size() > std::string_view("https://").size();
-}
-
-void read_exec(const Mapping& m, Hook& hook) {
-    if (!m.read("exec", hook.exec)) return;
-    const Node& n = *m.get("exec");
-    if (hook.exec.empty())
-        return wrong(n, *find_key("services.*.hooks.*.exec"), m.problems(), "a program and its arguments");
-    const Node& program = n.is_sequence() ? n.items.front() : n;
-    read_program(program, hook.exec.front(), m.problems());
-}
-
-Hook read_hook(const Node& n, bool fence, Binding& b) {
-    Hook hook;
-    const Mapping m(n, "services.*.hooks.*", b.problems);
-    read_exec(m, hook);
-    if (m.read("http", hook.http) && !hook_url(hook.http))
-        m.refuse("http", "https://..., or http:// to loopback");
-    if (n.is_mapping() && m.has("exec") == m.has("http"))
-        b.problems.error(m.place(), "a hook has either `exec` or `http`");
-    m.read("timeout", hook.timeout);
-    m.read("required", hook.required);
-    if (!fence && m.has("required"))
-        b.problems.error(m.place_of("required"), "only the hook `fence` can have `required`");
-    return hook;
-}
-
-void read_hooks(const Mapping& service, Draft& d, Binding& b) {
-    const Node* n = service.get("hooks");
-    if (!n) return;
-    const Mapping m(*n, "services.*.hooks", b.problems);
-    using enum Hook::Step;
-    constexpr std::pair<std::string_view, Hook::Step> steps[] = {
-        {"prepare", prepare}, {"fence", fence},
-        {"promote", promote}, {"after_failover", after_failover},
-        {"rejoin", rejoin},   {"failback", failback},
-        {"unfence", unfence}, {"preflight", preflight}};
-    for (const auto& [name, step] : steps)
-        if (const Node* hook = m.get(name)) d.service.hooks[step] = read_hook(*hook, step == fence, b);
-    if (d.notes.usable && !has_order(d.service))
-        no_effect(service, "hooks", "only active_passive has a runbook");
-}
-
 } // namespace
 
 void read_switching(const Mapping& service, Draft& d, Binding& b) {
@@ -148,7 +101,9 @@ void read_switching(const Mapping& service, Draft& d, Binding& b) {
     read_failback(service, d, b);
     read_on_all_down(service, d, b);
     read_no_primary(service, d);
-    read_hooks(service, d, b);
+    read_hooks(service, d.service, b);
+    if (d.notes.usable && !has_order(d.service))
+        no_effect(service, "hooks", "only active_passive has a runbook");
     service.read("database", d.service.database);
     if (!service.has("stateful")) no_effect(service, "database", "this service has no stateful check");
 }

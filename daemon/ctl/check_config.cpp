@@ -1,6 +1,7 @@
 // check-config: everything that is wrong with a configuration, and what taking it over would change.
 #include "config/counted.hpp"
 #include "config/json/parse.hpp"
+#include "config/load/hooks.hpp"
 #include "config/load/load.hpp"
 #include "config/load/programs.hpp"
 #include "config/load/schema.hpp"
@@ -277,6 +278,14 @@ void show_other_nodes(Context& c) {
         if (alarm.text("id").starts_with(alarm_name(policies::AlarmId::checks_differ))) c.terminal.note(alarm.text("text"));
 }
 
+/// Suggestions, which are no problems.
+std::vector<std::string> notes_on(const Model& model) {
+    std::vector<std::string> notes;
+    for (const Service& s : model.services)
+        if (std::string advice = load::advice_on_hooks(s); !advice.empty()) notes.push_back(std::move(advice));
+    return notes;
+}
+
 int run_check_config(Context& c) {
     if (c.flag("keys")) return list_keys(c);
     if (c.text("file").empty()) return complain(c, "check-config needs a file, or --keys");
@@ -287,13 +296,16 @@ int run_check_config(Context& c) {
     const Json running = model ? compared(c, file, texts) : Json(nullptr);
     if (model) warn_of_drawn_denials(*model, problems);
     if (model) warn_of_key_losses(c, *model, running, problems);
+    const auto notes = model ? notes_on(*model) : std::vector<std::string>();
     if (c.json) {
         Json document = json(model, problems);
+        document["notes"] = notes;
         document["running"] = running;
         return c.terminal.document(text(document)), model && !is_refused(running) ? ok : bad_input;
     }
     for (const auto& p : problems.all()) c.terminal.note(p.to_string());
     if (!model) return bad_input;
+    for (const std::string& note : notes) c.terminal.note(file + ": note: " + note);
     c.terminal.line(c.text("file") + ": " + counted(model->services.size(), "service") + " in " +
                         counted(model->datacenters.size(), "datacenter") + ", " +
                         counted(model->zones.size(), "zone"),
