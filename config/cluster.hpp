@@ -26,7 +26,8 @@ struct EtcdAccess {
     std::vector<std::string> endpoints; ///< of its members: https://HOST:PORT
     std::string user, password_file;
     std::string ca_file, cert_file, key_file; ///< PEM
-    std::string lost_with{};                  ///< the datacenter that has most members, if that is known
+    /// For each endpoint, the node on whose host the member runs. Unset: its location is not known.
+    std::vector<std::optional<NodeIndex>> hosts{};
     explicit operator bool() const { return !endpoints.empty(); }
     bool operator==(const EtcdAccess&) const = default;
 };

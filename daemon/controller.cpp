@@ -480,6 +480,10 @@ void Controller::records_answer(bool answers) {
     state_->carry_out(state_->engine.records_answer(answers, state_->loop.now()));
 }
 
+void Controller::etcd_members(const std::map<std::string, std::string>& failing) {
+    state_->engine.etcd_members(failing, state_->loop.now());
+}
+
 void Controller::keep_token(std::uint64_t token) {
     StateWrite write;
     write.token = token;

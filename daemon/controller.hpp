@@ -50,7 +50,8 @@ class Controller {
     // ---- the other nodes of a cluster
     void told(NodeIndex from, const policies::NodeMessage& votes);
     void peer(NodeIndex node, const policies::PeerState& is);
-    void records_answer(bool answers);    ///< the shared store
+    void records_answer(bool answers); ///< the shared store
+    void etcd_members(const std::map<std::string, std::string>& failing);
     void keep_token(std::uint64_t token); ///< of a hook, on disk
 
     /// A transition of the daemon's own, "configuration loaded": numbered and reported like the engine's.

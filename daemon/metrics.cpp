@@ -280,9 +280,10 @@ void services(Page& page, const Report& r) {
                     "Number of failure domains whose loss the service survives if all are healthy.");
     Family missed(page, gauge, "service_objectives_missed",
                   "1 if the loss of a datacenter would now exceed the service's rto or rpo.");
-    Family automatic(page, gauge, "service_automatic_failover_ready",
-                     "1 if the loss of the primary's datacenter would start the hooks automatically, 0 if an "
-                     "operator would have to act; absent without failover hooks.");
+    Family automatic(
+        page, gauge, "service_automatic_failover_ready",
+        "1 if a failover would complete automatically after the loss of the primary's datacenter, 0 "
+        "if an operator would have to act; absent without failover hooks.");
     Family diverging(
         page, gauge, "service_diverging_seconds",
         "Time for which two datacenters have accepted writes without replication; absent otherwise.");

@@ -254,6 +254,9 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::shared_records, "shared_records", warning,
      "etcd is unreachable, refuses this node, or is full. This node starts no hook automatically.",
      "Fix etcd or the login. The alarm quotes the error."},
+    {A::etcd_member, "etcd_member", warning,
+     "A member of etcd has failed three checks in a row. The loss of a datacenter may cost etcd its quorum.",
+     "Repair or replace the member. `fairwayctl status` shows whether automatic failover is still ready."},
     };
     // clang-format on
     return table;

@@ -30,7 +30,7 @@ enum class AlarmId : std::uint8_t {
     secondary_behind, secondary_unreachable, transfer_withheld,
     // The cluster
     node_lost, cut_off, old_state, seen_differently, answers_differ, checks_differ, duplicate_name, clock,
-    cluster_certificate, cluster_link, cluster, runbook, shared_records,
+    cluster_certificate, cluster_link, cluster, runbook, shared_records, etcd_member,
 };
 // clang-format on
 

@@ -71,6 +71,7 @@ struct PreflightReport {
     bool pending = false;         ///< it runs, or was asked for
     std::optional<Instant> ended; ///< unset: it has never run
     std::string failure;          ///< empty: it passed
+    std::vector<std::string> warnings{}; ///< as the hook printed them
 };
 
 struct EndpointReport {
@@ -119,7 +120,7 @@ struct ServiceReport {
     std::string group;                       ///< that it moves with; empty: none
     std::string missed;                      ///< objectives that could not be met now; empty: all could
     bool runs_runbook = false; ///< it follows a primary, and has a promote hook
-    std::string automatic_off; ///< why the runbook would not start if the followed site died now; empty: it would
+    std::string automatic_off; ///< why the failover would not complete if the followed site were lost now; empty: it would
     bool delays_readiness = true; ///< while it is undecided or awaited
     bool awaited = false; ///< decided for the first time, and the answer is not out yet: its write is awaited
     std::vector<std::string> tags{};

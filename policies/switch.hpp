@@ -138,7 +138,8 @@ struct HookResult {
     bool late = false;
     bool first_fence = false;
     bool refused = false;  ///< it failed, and states that it has changed nothing
-    std::string warning{}; ///< what a promotion has relaxed
+    std::vector<std::string> warnings{}; ///< what a promotion has relaxed, or a preflight has noticed
+    std::string cannot_fence{};          ///< preflight: why an unreachable machine could not be fenced
 };
 
 } // namespace fairway::policies

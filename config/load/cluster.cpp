@@ -123,10 +123,10 @@ void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
             url.starts_with('[') ? url.substr(1, url.find(']') - 1) : url.substr(0, url.find(':'));
         const auto node = std::ranges::find(c.nodes, host, &ClusterNode::host);
         ++members[node == c.nodes.end() ? std::string(host) : node->datacenter];
+        b.model.cluster.etcd.hosts.push_back(node == c.nodes.end() ? std::nullopt : c.find(node->name));
     }
     for (const auto& [place, there] : members) {
         if (2 * there <= c.etcd.endpoints.size()) continue;
-        b.model.cluster.etcd.lost_with = place;
         b.problems.warning(
             m.place(),
             "the etcd cluster loses its quorum if " + place +

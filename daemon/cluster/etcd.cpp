@@ -23,6 +23,8 @@ constexpr Duration watch_lasts = 4min;
 /// With two, a read that waits for a dead member does not delay the lock of a hook.
 constexpr std::size_t concurrent_calls = 2;
 
+bool wants_login(const client::Response& r) { return r.status == 400 || r.status == 401 || r.status == 403; }
+
 /// etcd's own text. Errors that arise before a request reaches the gateway are plain text, not JSON.
 std::string quotation(const client::Response& said) {
     constexpr std::size_t longest = 300;
@@ -66,6 +68,8 @@ class Etcd::Gateway {
         start(watches_.emplace_back(Watch{std::move(prefix), std::move(changed)}), {});
     }
 
+    void check_members(std::function<void(Failing)> done) { calls_.spawn(check_and_reply(std::move(done))); }
+
   private:
     struct Watch {
         std::string prefix;
@@ -102,8 +106,7 @@ class Etcd::Gateway {
     Task<client::Response> ask_member(std::size_t member, std::string path, std::string body) {
         Task<client::Response> sending = post(member, path, body);
         client::Response response = co_await sending;
-        const bool refused = response.status == 400 || response.status == 401 || response.status == 403;
-        if (!refused || access_.user.empty()) co_return response;
+        if (!wants_login(response) || access_.user.empty()) co_return response;
         std::string why;
         const auto password = secret_in(access_.password_file, why);
         if (!password) {
@@ -139,6 +142,22 @@ class Etcd::Gateway {
             if (path.ends_with("txn") && said.status != 0) break;
         }
         deliver(std::move(done), std::move(answer));
+    }
+
+    /// A range is linearizable, so a member that answers it, or refuses its login, is in touch with a
+    /// majority. A failure costs the other requests neither their token nor their connections.
+    Task<void> check_and_reply(std::function<void(Failing)> done) {
+        Failing failing;
+        for (std::size_t member = 0; member < access_.endpoints.size(); ++member) {
+            Task<client::Response> sending =
+                checks_.perform(request(member, "/v3/kv/range", etcd::range(root_ + "?", 0)));
+            const client::Response said = co_await sending;
+            const bool works = said.status == 200 ? etcd::reply(said.body).understood
+                                                  : !access_.user.empty() && wants_login(said);
+            if (!works) failing[access_.endpoints[member]] = quotation(said) + explanation(said, access_);
+        }
+        context_.reply(
+            [done = std::move(done), all = std::move(failing)]() mutable { done(std::move(all)); });
     }
 
     bool read_reply(const std::string& json, Answer& answer) const {
@@ -195,7 +214,7 @@ class Etcd::Gateway {
     const client::Context context_;
     const EtcdAccess access_;
     const std::string root_;
-    client::Session session_{context_};
+    client::Session session_{context_}, checks_{context_};
     std::size_t member_ = 0; ///< that answered last
     std::string token_;
     Slots slots_{context_.loop, concurrent_calls};
@@ -219,6 +238,10 @@ void Etcd::write(std::vector<Write> all, Done done) {
     gateway_.post([body = etcd::transaction(puts), done = std::move(done)](Gateway& g) mutable {
         g.call("/v3/kv/txn", std::move(body), std::move(done));
     });
+}
+
+void Etcd::check_members(std::function<void(Failing)> done) {
+    gateway_.post([done = std::move(done)](Gateway& g) mutable { g.check_members(std::move(done)); });
 }
 
 void Etcd::watch(std::string prefix, std::function<void()> changed) {

@@ -26,6 +26,7 @@ class Etcd : public SharedStore {
     void read(std::string prefix, std::uint64_t after, Done done) override;
     void write(std::vector<Write> all, Done done) override;
     void watch(std::string prefix, std::function<void()> changed) override;
+    void check_members(std::function<void(Failing)> done) override;
 
   private:
     class Gateway;

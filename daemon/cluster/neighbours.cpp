@@ -43,7 +43,8 @@ void Neighbours::share() {
                 callbacks_.controller.told(self, {.records = r});
             },
             [this](const std::string& problem) { records(problem); },
-            [this] { callbacks_.right.hear_of(callbacks_.right.token() + RunbookRight::tokens_lost); }});
+            [this] { callbacks_.right.hear_of(callbacks_.right.token() + RunbookRight::tokens_lost); },
+            [this](const SharedStore::Failing& failing) { callbacks_.controller.etcd_members(failing); }});
 }
 
 void Neighbours::records(const std::string& problem) {

@@ -17,6 +17,10 @@ const std::string prefix = "record/", override_key = prefix + "override/", latch
                   claim_key = prefix + "primary/", document_key = prefix + "document/",
                   trial_key = prefix + "trial";
 constexpr unsigned full_read_every = 10;
+constexpr Duration trial_write_every = 30s;
+/// A member that is restarted, or an election, raises no alarm.
+constexpr Duration members_checked_every = 5s;
+constexpr unsigned member_fails_after = 3;
 /// An etcd takes 128 operations at a time.
 constexpr std::size_t most_writes = 100;
 /// It takes 1.5 MiB in a request, in which the gateway counts base64.
@@ -47,6 +51,18 @@ SharedRecords::SharedRecords(Loop& loop, SharedStore& store, Callbacks callbacks
 
 void SharedRecords::start() {
     follower_.start([this] { owes_ = true; });
+    check_members();
+}
+
+void SharedRecords::check_members() {
+    store_.check_members([this, alive = std::weak_ptr(alive_)](SharedStore::Failing failing) {
+        if (!alive.lock()) return;
+        std::erase_if(failures_, [&](const auto& member) { return !failing.contains(member.first); });
+        std::erase_if(failing,
+                      [&](const auto& member) { return ++failures_[member.first] < member_fails_after; });
+        check_timer_ = loop_.after(members_checked_every, [this] { check_members(); });
+        if (callbacks_.members) callbacks_.members(failing);
+    });
 }
 
 void SharedRecords::changed() {
@@ -84,8 +100,8 @@ void SharedRecords::take(const Follower::Update& update) {
     }
     if (!news.empty()) callbacks_.told(news);
     // The engine has the records before it learns that the store answers, because it may act on that.
-    if (!refuses_.empty()) try_to_write();
-    else if (std::exchange(fails_, false) || update.first) callbacks_.answers("");
+    if (refuses_.empty() && (std::exchange(fails_, false) || update.first)) callbacks_.answers("");
+    if (!refuses_.empty() || loop_.now().mono >= trial_due_) try_to_write();
     if (update.full || owes_ || !update.changed.empty()) write_news();
 }
 
@@ -95,13 +111,19 @@ void SharedRecords::not_written(const std::string& why) {
     callbacks_.answers(why);
 }
 
+/// etcd checks the quota and the permissions of a transaction before its condition (applierV3Capped::Txn).
+/// This condition never holds, because revision 1 is that of the empty store. So the trials do not fill
+/// etcd's history.
 void SharedRecords::try_to_write() {
-    const SharedStore::Entry* there = follower_.find(trial_key);
-    store_.write({{trial_key, "written", there ? there->changed : 0}},
+    trial_due_ = loop_.now().mono + trial_write_every;
+    store_.write({{trial_key, "written", 1}},
                  [this, alive = std::weak_ptr(alive_)](const SharedStore::Answer& a) {
-                     if (!alive.lock() || !a.problem.empty()) return;
-                     refuses_.clear(); // whoever was faster has written as well
-                     follower_.poll_after(0s);
+                     if (!alive.lock()) return;
+                     const bool failed_before = std::exchange(trial_failed_, !a.problem.empty());
+                     if (!trial_failed_ && !std::exchange(refuses_, "").empty()) follower_.poll_after(0s);
+                     else if (trial_failed_ && !failed_before)
+                         trial_due_ = {}; // an election may have cost it
+                     else if (trial_failed_ && refuses_.empty()) not_written(a.problem);
                  });
 }
 

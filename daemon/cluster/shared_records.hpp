@@ -20,6 +20,8 @@ class SharedRecords {
         std::function<void(const policies::RecordSet&)> told;
         std::function<void(const std::string& problem)> answers; ///< it does again, or why it does not
         std::function<void()> restored{};                        ///< it has lost its latest records
+        std::function<void(const SharedStore::Failing&)>
+            members{}; ///< after each check: those that keep failing
     };
     SharedRecords(Loop& loop, SharedStore& store, Callbacks callbacks);
 
@@ -35,6 +37,7 @@ class SharedRecords {
     void take(const Follower::Update& update);
     void write_news();
     void try_to_write();
+    void check_members();
     void forget_old_ends(std::vector<SharedStore::Write>& writes) const;
 
     Loop& loop_;
@@ -45,6 +48,10 @@ class SharedRecords {
     /// The store may lack a record of this node.
     bool owes_ = false;
     std::string refuses_; ///< why it takes no writes; empty: it does
+    Instant trial_due_{};
+    bool trial_failed_ = false;                ///< the latest trial write
+    std::map<std::string, unsigned> failures_; ///< by endpoint: checks that it has failed in a row
+    Loop::HandlePtr check_timer_;
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,11 @@ class SharedStore {
     /// Calls `changed` in the control loop when entries with this prefix may have changed. A change may be
     /// missed, so the caller still reads from time to time.
     virtual void watch(std::string prefix, std::function<void()> changed) = 0;
+    /// By endpoint, the error of each member that is unreachable or cut off from the majority.
+    using Failing = std::map<std::string, std::string>;
+    /// Queries every member once, and calls back like Done. A store that does not know its members never
+    /// does.
+    virtual void check_members(std::function<void(Failing)>) {}
 };
 
 } // namespace fairway::daemon

@@ -18,6 +18,8 @@ int show_preflights(Context& c, const daemon::JsonValue& results) {
         if (!failure.empty()) c.terminal.error(as_sentence(failure));
         else if (!c.json)
             c.terminal.line("The preflight for " + one.text("datacenter") + " passed.", Colour::good);
+        for (const auto& warning : one.at("warnings").items())
+            c.terminal.note(as_sentence("Warning: " + warning.text()));
     }
     return passed ? ok : refused;
 }

@@ -1,4 +1,5 @@
 // Everything that the daemon reports, in tables as wide as they have to be.
+#include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "config/title.hpp"
 #include "daemon/ctl/status_views.hpp"
@@ -279,20 +280,42 @@ bool touches(const Context& c, const JsonValue& entry) {
            std::ranges::any_of(whose, [&](const JsonValue& s) { return asked_for(c, s.text(), ""); });
 }
 
+/// One line for each warning, however many services and targets have it.
+static void show_preflight_warnings(Context& c, const std::vector<JsonValue>& services) {
+    std::vector<std::string> lines;
+    for (const JsonValue& s : services)
+        for (const JsonValue& preflight : s.at("preflights").items())
+            for (const JsonValue& warning : preflight.at("warnings").items()) {
+                std::string line =
+                    as_sentence("The preflight hook of " + s.text("name") + " warns: " + warning.text());
+                if (std::ranges::find(lines, line) == lines.end()) lines.push_back(std::move(line));
+            }
+    const std::size_t omitted = shorten(c, lines, most_notes);
+    for (const std::string& line : lines) c.terminal.paragraph(line);
+    note_omitted(c, omitted, "preflight warning");
+}
+
 void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen) {
-    auto all = requested_services(c, report);
-    std::erase_if(all, [&](const JsonValue& s) {
+    const auto requested = requested_services(c, report);
+    std::vector<std::string> ready, others;
+    for (const JsonValue& s : requested) {
         const JsonValue automatic = s.at("automatic_failover");
         const std::string why = automatic.text("why_not");
         const bool configured =
             automatic.flag("approval_required") || why.ends_with("as configured"); // older daemons
-        return why.empty() || (configured && !chosen);
-    });
-    const std::size_t omitted = shorten(c, all, most_notes);
-    for (const auto& s : all)
-        c.terminal.paragraph("Automatic failover of " + s.text("name") +
-                             " is off: " + s.at("automatic_failover").text("why_not") + ".");
+        if (automatic.flag("ready")) ready.push_back(s.text("name"));
+        else if (!why.empty() && (!configured || chosen))
+            others.push_back("Automatic failover of " + s.text("name") +
+                             (configured ? " is off: " : " is not ready: ") + why + ".");
+    }
+    const std::size_t omitted = shorten(c, others, most_notes);
+    for (const std::string& line : others) c.terminal.paragraph(line);
     note_omitted(c, omitted, "such service");
+    if (!ready.empty())
+        c.terminal.paragraph("Automatic failover of " +
+                             (ready.size() > most_notes ? counted(ready.size(), "service") : listed(ready)) +
+                             " is ready.");
+    show_preflight_warnings(c, requested);
 }
 
 void show_ignored(Context& c, const JsonValue& report) {

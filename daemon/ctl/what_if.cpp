@@ -113,9 +113,11 @@ int offline(Context& c, const daemon::WhatIfWords& words) {
     if (const auto* wrong = std::get_if<std::string>(&question)) return complain(c, *wrong);
     using namespace std::chrono;
     Now now{Instant(1h), floor<milliseconds>(system_clock::now())};
-    const auto& q = std::get<policies::WhatIfQuestion>(question);
+    auto q = std::get<policies::WhatIfQuestion>(question);
     const auto engine = policies::assumed_well(model, q.down, now);
     now = {now.mono + 1min, now.wall + 1min};
+    if (!model->cluster)
+        policies::add_observed(q, engine.report(now)); // a file does not show the other nodes
     return tell(c, *JsonValue::parse(daemon::to_json(policies::what_if(engine, q, now))));
 }
 

@@ -28,6 +28,7 @@ HookJob job(const Hook& hook, const Service& service, const policies::HookReques
                      "FAIRWAY_TO=" + r.to,
                      "FAIRWAY_REASON=" + r.reason,
                      "FAIRWAY_SECONDS_LEFT=" + std::to_string(hook.timeout / 1s)};
+    j.environment.insert(j.environment.end(), hook.environment.begin(), hook.environment.end());
     if (r.token != 0) j.environment.push_back("FAIRWAY_TOKEN=" + std::to_string(r.token));
     if (r.no_loss) j.environment.emplace_back("FAIRWAY_NO_LOSS=1");
     if (r.superseded) j.environment.emplace_back("FAIRWAY_SUPERSEDED=1");
@@ -38,15 +39,23 @@ HookJob job(const Hook& hook, const Service& service, const policies::HookReques
     return j;
 }
 
-/// `detail` is the exit status, and then the lines of the output with " | " between them.
-void read_detail(policies::HookResult& result) {
-    constexpr std::string_view refusal = "exit status 113", mark = "FAIRWAY_WARNING=";
-    const std::string& detail = result.detail;
-    result.refused = detail.starts_with(refusal);
-    if (const auto at = detail.rfind(mark); at != detail.npos) {
-        const auto begin = at + mark.size();
-        result.warning = detail.substr(begin, detail.find(" | ", begin) - begin);
+/// The rest of each line that has the marker. `detail` is the exit status, and then the lines of the output
+/// with " | " between them.
+std::vector<std::string> marked_lines(const std::string& detail, std::string_view marker) {
+    std::vector<std::string> texts;
+    for (auto at = detail.find(marker); at != detail.npos; at = detail.find(marker, at)) {
+        at += marker.size();
+        texts.push_back(detail.substr(at, detail.find(" | ", at) - at));
     }
+    return texts;
+}
+
+void read_detail(policies::HookResult& result) {
+    result.refused = result.detail.starts_with("exit status 113");
+    result.warnings = marked_lines(result.detail, "FAIRWAY_WARNING=");
+    std::erase(result.warnings, "");
+    for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))
+        result.cannot_fence = why.empty() ? "an unreachable machine cannot be fenced" : why;
 }
 
 }

@@ -137,7 +137,7 @@ Json fault(const std::optional<FaultRecord>& f) {
     return {{"datacenter", f->datacenter}, {"at", to_string(f->at)}, {"lag_ms", lag_ms(f->lag)}};
 }
 
-/// Would the runbook start by itself if the followed site died now?
+/// Would the failover complete without an operator if the followed site were lost now?
 Json automatic(const ServiceReport& s) {
     if (!s.runs_runbook) return nullptr;
     return {{"ready", s.automatic_off.empty()},
@@ -160,7 +160,8 @@ Json preflights(const std::vector<PreflightReport>& all, Now now) {
         list.push_back({{"datacenter", p.datacenter},
                         {"pending", p.pending},
                         {"ended", p.ended ? Json(to_string(now.wall_at(*p.ended))) : Json(nullptr)},
-                        {"failure", p.failure}});
+                        {"failure", p.failure},
+                        {"warnings", p.warnings}});
     return list;
 }
 

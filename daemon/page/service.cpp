@@ -46,8 +46,15 @@ std::string facts(const Facts& f, const ServiceReport& s) {
     if (s.running && !fence_text(*s.running).empty())
         all += fact("Fence", escape(as_sentence(fence_text(*s.running))));
     if (!s.missed.empty()) all += fact("Objectives not met", escape(s.missed));
-    if (!s.automatic_off.empty())
-        all += fact("Automatic failover is off", escape(as_sentence(s.automatic_off)));
+    if (s.runs_runbook)
+        all += fact(
+            "Automatic failover",
+            s.automatic_off.empty()
+                ? "Ready"
+                : escape(as_sentence((s.approval_required ? "off: " : "not ready: ") + s.automatic_off)));
+    for (const policies::PreflightReport& p : s.preflights)
+        for (const std::string& warning : p.warnings)
+            all += fact("Preflight warning", escape(as_sentence(warning)));
     if (mood_of(s) != Mood::good)
         all += fact("Reason for the answer", escape(as_sentence(s.reason))); // else on top
     return section("facts", "Current state", "<dl class=\"facts\">" + all + "</dl>");

@@ -107,7 +107,10 @@ policies::Report for_strangers(const policies::Report& report) {
         if (s.stake) s.stake->loss = quotes.without(s.stake->loss);
         s.reason = for_strangers(s.reason);
         if (s.last_switch) s.last_switch->reason = for_strangers(s.last_switch->reason);
-        for (auto& p : s.preflights) p.failure = for_strangers(p.failure);
+        for (auto& p : s.preflights) {
+            p.failure = for_strangers(p.failure);
+            p.warnings.assign(p.warnings.empty() ? 0 : 1, "the output of hooks needs a token");
+        }
         for (auto& e : s.endpoints) e.reason = for_strangers(e.reason);
         if (s.running) s.running->failure = for_strangers(s.running->failure);
         if (s.running) s.running->reason = for_strangers(s.running->reason);

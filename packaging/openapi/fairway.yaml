@@ -632,7 +632,12 @@ components:
           items:
             type: object
             required: [datacenter, pending, ended, failure]
-            properties: {datacenter: {type: string}, pending: {type: boolean}, ended: {type: string, nullable: true}, failure: {type: string}}
+            properties:
+              datacenter: {type: string}
+              pending: {type: boolean}
+              ended: {type: string, nullable: true}
+              failure: {type: string}
+              warnings: {type: array, items: {type: string}, description: what the hook has reported without failing}
         followed: {$ref: "#/components/schemas/Followed"}
         survives: {type: integer, description: the number of failure domains whose loss it would survive now}
         designed_to_survive: {type: integer, description: the same number if all datacenters were healthy}
@@ -652,7 +657,7 @@ components:
         automatic_failover:
           type: object
           nullable: true
-          description: whether the hooks would start automatically if the primary's datacenter were lost now; null without a promote hook
+          description: whether a failover would complete automatically if the primary's datacenter were lost now, with its name servers and etcd members; null without a promote hook
           properties:
             ready: {type: boolean}
             why_not: {type: string, description: empty if ready}

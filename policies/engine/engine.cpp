@@ -411,7 +411,7 @@ Effects Engine::hook_ended(const HookResult& result, Now now) {
     RunbookStep step = policies::hook_ended(*s.running, s.hook_running, result, runbook_view(s, c, claims));
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
     if (promoted && !s.running->promotion_begun) st.note_promotion(*index, s.running->to, false, out, now);
-    if (promoted && result.ok && !result.warning.empty()) note_relaxed(s, c, result.warning, out);
+    if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
     if (result.ok && result.step == Hook::Step::promote && s.running->blind)
         st.believe_promotion(*index, s.running->to, out, now);
     if (step.ended) {

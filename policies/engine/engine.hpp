@@ -57,6 +57,8 @@ class Engine {
     RecordSet records() const;               ///< of it what the shared store keeps (L27)
     Effects records_answer(bool answers, Now now); ///< the shared store, to this node
     bool records_answer() const;
+    /// The members of etcd that fail for this node, by endpoint, each with its error.
+    void etcd_members(const std::map<std::string, std::string>& failing, Now now);
     bool has_other_names(NodeIndex node) const; ///< a datacenter is being renamed, and that node differs
     /// Which other node has the switch that the command is about, or would run its hooks (L28).
     std::optional<NodeIndex> in_charge(const Command& command, Now now) const;

@@ -197,6 +197,13 @@ Effects Engine::records_answer(bool answers, Now now) {
     return tick(now);
 }
 
+void Engine::etcd_members(const std::map<std::string, std::string>& failing, Now now) {
+    auto& faults = state_->votes.etcd_faults;
+    std::erase_if(faults, [&](const auto& fault) { return !failing.contains(fault.first); });
+    for (const auto& [endpoint, problem] : failing)
+        faults.try_emplace(endpoint, Assembly::EtcdFault{problem, now.mono});
+}
+
 bool Engine::records_answer() const { return state_->votes.records_answer; }
 
 RecordSet Engine::records() const { return RecordSync::all(*state_); }

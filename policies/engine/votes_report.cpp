@@ -82,6 +82,8 @@ Successor successor_of(const ServiceState& s, const ServiceContext& c, EndpointI
         for (const EndpointIndex e : p->order)
             if (!to && e != lost) to = e;
     Successor next = runs_hooks_after_loss(s, c, c.datacenter(lost), to ? c.datacenter(*to) : "");
+    if (std::string why = next.node ? etcd_after_loss(*c.votes, c.datacenter(lost)) : ""; !why.empty())
+        return {.why = std::move(why)};
     const bool fences =
         c.service.hooks.contains(Hook::Step::fence) || c.service.hooks.contains(Hook::Step::promote);
     std::string unproved = next.node && fences && c.service.stateful ? cannot_prove_loss(c, lost) : "";
@@ -136,6 +138,17 @@ void Engine::State::report_nodes(Report& r, Now now) const {
                                           " is unreachable: " + votes.peers[n].why,
                                       votes.peers[n].since));
         r.alarms.back().subject = node.name;
+    }
+    const EtcdAccess& etcd = votes.cluster.etcd;
+    for (std::size_t m = 0; m < etcd.hosts.size(); ++m) {
+        const auto fault = votes.etcd_faults.find(etcd.endpoints[m]);
+        // While no member works, the alarm `shared_records` stands for all of them.
+        if (fault == votes.etcd_faults.end() || !votes.records_answer) continue;
+        const ClusterNode* host = etcd.hosts[m] ? &votes.cluster.nodes[*etcd.hosts[m]] : nullptr;
+        r.alarms.push_back(make_alarm(
+            AlarmId::etcd_member, "the etcd member " + fault->first + " is failing: " + fault->second.problem,
+            fault->second.since, "", host ? host->datacenter : ""));
+        r.alarms.back().subject = host ? host->name : fault->first;
     }
     if (!votes.informed && votes.cluster.nodes.size() > 1 && now.mono - started >= first_contact)
         r.alarms.push_back(make_alarm(AlarmId::old_state,

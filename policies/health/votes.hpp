@@ -123,6 +123,11 @@ struct Assembly {
     };
     std::map<std::string, Returning> rejoins; ///< likewise: old primaries that other nodes will bring back
     bool records_answer = false;              ///< the etcd, to this node
+    struct EtcdFault {
+        std::string problem;
+        Instant since{};
+    };
+    std::map<std::string, EtcdFault> etcd_faults{}; ///< by endpoint: the members that fail for this node
     struct ToldClaim {
         SharedClaim is;
         Instant since{};

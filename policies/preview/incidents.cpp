@@ -487,7 +487,10 @@ class Grouping {
     Incident& cause_beside_services(const Alarm& a) {
         if (const auto dead = dead_.find(a.datacenter); dead != dead_.end())
             return site(a.datacenter, dead->second);
-        const std::string home = a.id == AlarmId::node_lost ? datacenter_of_node(a.subject) : "";
+        // An etcd member that is lost with the machine of a name server is a part of that incident.
+        const bool with_node =
+            a.id == AlarmId::node_lost || (a.id == AlarmId::etcd_member && is_lost(a.subject));
+        const std::string home = with_node ? datacenter_of_node(a.subject) : "";
         if (const auto dead = dead_.find(home);
             dead != dead_.end() && taken_out_before(home, dead->second.since))
             return site(home, dead->second);
@@ -495,7 +498,9 @@ class Grouping {
             a.id == AlarmId::unreadable && primary != unreadable_.end())
             return *primary->second;
         const bool fenced = is_pooler_of_fenced(a);
-        const std::string id = a.datacenter.empty()          ? "node-" + a.id
+        const bool of_node = a.datacenter.empty() || a.id == AlarmId::etcd_member;
+        const std::string id = with_node                     ? "node-" + alarm_name(AlarmId::node_lost)
+                               : of_node                     ? "node-" + a.id
                                : fenced                      ? "database-" + a.datacenter + "-fenced"
                                : a.id == AlarmId::kubernetes ? a.id + "-" + a.datacenter
                                                              : "database-" + a.datacenter + "-" + a.id;
@@ -514,6 +519,11 @@ class Grouping {
     bool is_alone() const {
         return r_.cluster && r_.cluster->nodes.size() > 2 &&
                std::ranges::count(r_.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
+    }
+
+    bool is_lost(const std::string& node) const {
+        return std::ranges::any_of(
+            r_.alarms, [&](const Alarm& a) { return a.id == AlarmId::node_lost && a.subject == node; });
     }
 
     std::string datacenter_of_node(const std::string& name) const {

@@ -46,6 +46,19 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
     if (line.fate == stays) line.why.clear();
 }
 
+/// A copy of the engine outlives the datacenter, has no cluster and runs no hook. Readiness knows better
+/// (G6).
+void apply_readiness(WhatIf::ServiceLine& line, const WhatIfQuestion& question,
+                     const std::set<std::string>& lost) {
+    const auto found = question.not_ready.find(line.name);
+    if (line.fate != WhatIf::Fate::runbook || found == question.not_ready.end() ||
+        !lost.contains(found->second.primary))
+        return;
+    line.fate = WhatIf::Fate::held;
+    line.after = line.before;
+    line.why = as_sentence("automatic failover is not ready: " + found->second.why);
+}
+
 /// No hook runs in a preview, so a service without hooks of its own never sees the promotion that another
 /// service of its database starts. In reality it follows the new primary.
 void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& after) {
@@ -200,6 +213,8 @@ void add_observed(WhatIfQuestion& question, const Report& report) {
             if (e.answers > 0) shares.emplace_back(e.datacenter, e.observed_share.value_or(0));
         }
         if (answers >= enough) question.observed.emplace(s.name, std::move(shares));
+        if (s.followed && !s.automatic_off.empty())
+            question.not_ready[s.name] = {s.followed->datacenter, s.automatic_off};
     }
 }
 
@@ -210,8 +225,10 @@ WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now) {
         out.services.push_back({.name = s.name, .before = shares_of(s)});
     {
         const Report after = went_on(engine, question, lost, now);
-        for (std::size_t s = 0; s < out.services.size(); ++s)
+        for (std::size_t s = 0; s < out.services.size(); ++s) {
             tell_fate(out.services[s], after.services[s], lost);
+            apply_readiness(out.services[s], question, lost);
+        }
         follow_promotions(out.services, after);
     }
     const Report present = engine.report(now); // loads are as they are told now: a replica's grow stale

@@ -20,6 +20,10 @@ struct WhatIfQuestion {
     std::map<std::string, double> loads; ///< by datacenter, instead of what checks report
     /// By service: how the answers have been divided lately.
     std::map<std::string, std::vector<std::pair<std::string, double>>> observed{};
+    struct NotReady {
+        std::string primary, why; ///< the datacenter, and ServiceReport::automatic_off
+    };
+    std::map<std::string, NotReady> not_ready{}; ///< by service
 };
 
 struct WhatIf {
@@ -52,7 +56,8 @@ std::string_view to_string(WhatIf::Fate fate);
 /// What each datacenter has of the answers of a service.
 WhatIf::Shares shares_of(const ServiceReport& s);
 
-/// Adds to the question the observed shares of the services that have had enough answers.
+/// Adds to the question the observed shares of the services that have had enough answers, and their
+/// readiness.
 void add_observed(WhatIfQuestion& question, const Report& report);
 
 WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now);

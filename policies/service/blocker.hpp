@@ -42,6 +42,7 @@ struct Blocker {
         reason_unconfirmed,
         another_claim,
         without_cluster,
+        runs_elsewhere,
         not_current,
         // No switch begins by itself.
         needs_approval,

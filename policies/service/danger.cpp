@@ -37,7 +37,8 @@ std::vector<std::string> Danger::data() const {
 
 std::vector<std::string> Danger::unknown() const {
     using enum Blocker::Id;
-    return texts_of(blockers, {never_passed, old_primary_unseen, unknown_site, without_cluster});
+    return texts_of(blockers,
+                    {never_passed, old_primary_unseen, unknown_site, without_cluster, runs_elsewhere});
 }
 
 std::string Danger::text() const {

@@ -51,6 +51,24 @@ class Gate {
             check_forward(GateStep::promote);
         }
         if (c_.votes && c_.votes->cluster.etcd) check_records();
+        if (!w_.requested() && !w_.approved) check_other_runner();
+        return std::move(all_);
+    }
+
+    /// What lets a failover start, and then keeps it from completing, if the primary's datacenter is lost. It
+    /// is only reported: a failover from a datacenter that is partly alive may well succeed.
+    Blockers after_loss() && {
+        if (!from_) return {};
+        const auto& home = c_.model.node.datacenter;
+        if (c_.votes) add_if(no_runner, asks, etcd_after_loss(*c_.votes, w_.from));
+        else if (home && c_.model.datacenters[*home].name == w_.from)
+            add(no_runner, asks,
+                "the name server that runs the hooks, " + c_.model.node.name +
+                    ", would be lost with the primary in " + w_.from);
+        if (to_ && has(Hook::Step::preflight) && requires_fence(c_.service) &&
+            s_.endpoints[*to_].cannot_fence)
+            add(not_ready, waits,
+                "the preflight hook reports that an unreachable machine in " + w_.from + " cannot be fenced");
         return std::move(all_);
     }
 
@@ -75,6 +93,7 @@ class Gate {
             add(needs_approval, asks,
                 e_.assumed ? "each failover needs approval (failover: approval)"
                            : w_.to + " can take over, but the failover needs approval");
+        check_other_runner();
         if (e_.assumed) check_standstill();
         else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false))
             add(no_runner, asks, "no name server that may run the hooks automatically is reachable");
@@ -93,6 +112,16 @@ class Gate {
         check_data();
         check_ranking();
         add_if(outage_unproved, asks, e_.unproved);
+    }
+
+    /// Without a cluster, nothing shows whether the name server that runs the hooks is running them now.
+    void check_other_runner() {
+        if (!c_.service.hooks_run_elsewhere) return;
+        add(runs_elsewhere, asks,
+            e_.assumed
+                ? "this name server has `runbook: false`. See the status of the one that runs the hooks"
+                : "another name server runs the hooks. Approve on " + c_.model.node.name +
+                      " only if that one is down");
     }
 
     /// A deleted object takes the application away, and leaves the database as it is.
@@ -455,14 +484,27 @@ std::string needs_operator(const Blockers& at_start) {
     return first == at_start.end() ? "" : first->text;
 }
 
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
-                             std::span<const SiteClaim> claims) {
-    if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
+static Switch assumed_failover(const ServiceState& s, const ServiceContext& c) {
     Switch draft{.cause = SwitchCause::primary_gone};
     if (s.followed) draft.from = c.datacenter(s.followed->endpoint);
     if (const auto to = best_standby(s, c)) draft.to = c.datacenter(*to);
-    const Blockers all =
-        blockers(GateStep::start, draft, {.s = s, .c = c, .claims = claims, .assumed = true});
+    return draft;
+}
+
+bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
+    return c.service.hooks.contains(Hook::Step::promote) &&
+           blockers(GateStep::start, assumed_failover(s, c),
+                    {.s = s, .c = c, .claims = claims, .assumed = true})
+               .empty();
+}
+
+std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
+                             std::span<const SiteClaim> claims) {
+    if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
+    const Switch draft = assumed_failover(s, c);
+    const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};
+    Blockers all = blockers(GateStep::start, draft, e);
+    if (all.empty()) all = Gate(draft, e).after_loss();
     return all.empty() ? "" : all.front().text;
 }
 

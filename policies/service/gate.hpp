@@ -29,7 +29,11 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
 /// Why an operator has to approve the switch before it begins; empty: nobody has to.
 std::string needs_operator(const Blockers& at_start);
 
-/// Would the runbook start if the followed site died now? Empty: it would. Else why not, in a sentence.
+/// Would the runbook start without an operator if the followed site died now?
+bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims);
+
+/// Would the failover also complete, if the name servers and etcd members there died too (G6)? Empty: it
+/// would. Else why not, in a sentence. No decision depends on it.
 std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
                              std::span<const SiteClaim> claims);
 

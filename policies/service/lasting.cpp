@@ -305,6 +305,8 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
            where(s.endpoints, [](auto& e) { return e.preflight_ended.has_value(); }), [](auto& one, auto& e) {
                one("ended", e.preflight_ended);
                one("failure", e.preflight_failure);
+               one("warnings", e.preflight_warnings);
+               one("cannot_fence", e.cannot_fence);
            });
     a("relaxed", s.relaxed);
     a("relaxed_since", since_if(!s.relaxed.empty(), s.relaxed_since),

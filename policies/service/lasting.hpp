@@ -45,6 +45,8 @@ struct LastingEndpoint {
     bool owes_rejoin = false; ///< the rejoin hook is yet to be planned for it, if it is superseded
     std::optional<Instant> preflight_ended; ///< with this datacenter as the target
     std::string preflight_failure;
+    std::vector<std::string> preflight_warnings;
+    bool cannot_fence = false; ///< the preflight has reported that an unreachable primary could not be fenced
 };
 
 /// The latch has moved on this node, and that does not bind its cluster (L27).

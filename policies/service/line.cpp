@@ -1,5 +1,6 @@
 #include "policies/service/line.hpp"
 
+#include "config/sentence.hpp"
 #include "policies/service/shared_database.hpp"
 #include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
@@ -130,8 +131,25 @@ Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, 
                        (votes.cluster.etcd ? "etcd or to its disk" : "its disk")};
     if (!hooks.automatic && own_hooks(s, c).automatic)
         return {.why = name + " would run the hooks, and its configuration requires approval"};
-    if (votes.cluster.etcd.lost_with == lost) return {.why = "etcd would be lost with " + lost};
     return {.node = first};
+}
+
+std::string etcd_after_loss(const Assembly& votes, const std::string& lost) {
+    const EtcdAccess& etcd = votes.cluster.etcd;
+    std::vector<std::string> failed;
+    std::size_t inside = 0, outside = 0;
+    for (std::size_t m = 0; m < etcd.hosts.size(); ++m) {
+        const bool fails = votes.etcd_faults.contains(etcd.endpoints[m]);
+        if (fails) failed.push_back(etcd.endpoints[m]);
+        if (!etcd.hosts[m]) continue;
+        if (votes.cluster.nodes[*etcd.hosts[m]].datacenter == lost) ++inside;
+        else if (!fails) ++outside;
+    }
+    if (2 * inside > etcd.endpoints.size()) return "etcd would be lost with " + lost;
+    // A member whose location is not known could be in that datacenter.
+    if (failed.empty() || 2 * outside > etcd.endpoints.size()) return {};
+    return "etcd could lose its quorum with " + lost + ", because " + listed(failed) +
+           (failed.size() == 1 ? " is failing" : " are failing");
 }
 
 const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceContext& c) {

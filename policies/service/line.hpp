@@ -43,6 +43,10 @@ struct Successor {
 Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
                                 const std::string& to);
 
+/// Why etcd could be without a quorum after the loss of a datacenter. Empty: it would keep it, or there is
+/// none.
+std::string etcd_after_loss(const Assembly& votes, const std::string& lost);
+
 /// A node that is not heard since a moment ago may be back at once, after an upgrade say, and know of a
 /// switch that this one does not: until when nobody takes its turn. Unset: nobody is away so shortly.
 std::optional<Instant> others_may_return(const ServiceContext& c);

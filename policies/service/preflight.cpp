@@ -17,7 +17,8 @@ Instant preflight_due(const ServiceState& s, const EndpointState& e) {
     // Many services do not start their hooks in the same second.
     const Instant first = s.born + first_preflight_after + 1s * (s.index % 3000);
     if (!e.preflight_ended) return first;
-    return *e.preflight_ended + (e.preflight_failure.empty() ? preflight_every : failed_preflight_every);
+    const bool passed = e.preflight_failure.empty() && !e.cannot_fence;
+    return *e.preflight_ended + (passed ? preflight_every : failed_preflight_every);
 }
 
 } // namespace
@@ -58,6 +59,10 @@ void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult&
     state.preflight_asked &= !alone;
     state.preflight_ended = c.now.mono;
     state.preflight_failure = result.ok ? "" : result.detail.empty() ? "no output" : result.detail;
+    state.cannot_fence = !result.cannot_fence.empty();
+    state.preflight_warnings = result.warnings;
+    if (state.cannot_fence)
+        state.preflight_warnings.insert(state.preflight_warnings.begin(), result.cannot_fence);
     out.services.push_back(stored(s, c.model, c.now));
     if (failed_before != result.ok && !asked) return;
     out.transitions.push_back({.change = result.ok ? Change::preflight_passed : Change::preflight_failed,
@@ -84,7 +89,8 @@ std::vector<PreflightReport> preflight_reports(const ServiceState& s, const Serv
             reports.push_back({.datacenter = c.datacenter(to),
                                .pending = state.preflight_asked || s.preflight_running == preflight_id(c, to),
                                .ended = state.preflight_ended,
-                               .failure = preflight_text(s, c, to)});
+                               .failure = preflight_text(s, c, to),
+                               .warnings = state.preflight_warnings});
     }
     return reports;
 }

@@ -155,8 +155,7 @@ bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
         const ServiceContext its = context_of(c, other.index);
         const auto claims = claims_of(other, its);
         const Outage outage = outage_of(other, its, claims);
-        return outage.kind != Outage::Kind::none && outage.person.empty() &&
-               automatic_is_off(other, its, claims).empty();
+        return outage.kind != Outage::Kind::none && outage.person.empty() && would_start(other, its, claims);
     });
 }
 

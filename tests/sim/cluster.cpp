@@ -69,12 +69,13 @@ struct ClusterStory::Node::Process {
             : cluster(c),
               streams(*p.story.net_, p.loop, c.self, p.machines(c)),
               peers(p.loop, streams, cluster, p.peer_callbacks()),
-              shared(*p.story.etcd_, p.loop, p.n.eye.home->name),
+              shared(*p.story.etcd_, p.loop, p.n.eye.home->name, c.etcd.endpoints),
               records(p.loop, shared,
                       {[&p]() -> const Engine& { return p.controller->engine(); },
                        [&p, self = c.self](const RecordSet& r) { p.controller->told(self, {.records = r}); },
                        [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); },
-                       [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); }}) {
+                       [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); },
+                       [&p](const auto& failing) { p.controller->etcd_members(failing); }}) {
             shared.cut = p.n.no_etcd || !p.n.eye.uplink;
         }
         void start() {

@@ -9,17 +9,26 @@ std::string SimEtcd::value(const std::string& key) const {
     return found == now_.all.end() ? "" : found->second.text;
 }
 
-bool SimEtcd::answers(const std::string& site) const {
-    if (stopped) return false;
-    const auto reached_from = [&](const std::string& from) {
-        return std::ranges::count_if(sites_, [&](const std::string& other) {
-            return world_.site(other).alive && world_.connected(from, other);
-        });
+bool SimEtcd::member_answers(const std::string& member, const std::string& site) const {
+    const auto reached = [&](const std::string& from, const std::string& to) {
+        return world_.site(to).alive && !crashed.contains(to) && world_.connected(from, to);
     };
-    return std::ranges::any_of(sites_, [&](const std::string& member) {
-        return world_.site(member).alive && world_.connected(site, member) &&
-               2 * static_cast<std::size_t>(reached_from(member)) > sites_.size();
-    });
+    const auto peers =
+        std::ranges::count_if(sites_, [&](const std::string& other) { return reached(member, other); });
+    return !stopped && reached(site, member) && 2 * static_cast<std::size_t>(peers) > sites_.size();
+}
+
+bool SimEtcd::answers(const std::string& site) const {
+    return std::ranges::any_of(sites_,
+                               [&](const std::string& member) { return member_answers(member, site); });
+}
+
+void SimSharedStore::check_members(std::function<void(Failing)> done) {
+    Failing failing;
+    for (std::size_t m = 0; m < std::min(endpoints_.size(), etcd_.sites_.size()); ++m)
+        if (cut || !etcd_.member_answers(etcd_.sites_[m], site_)) failing[endpoints_[m]] = "timeout";
+    check_ = loop_.after(failing.empty() ? Duration(10ms) : patience,
+                         [done = std::move(done), failing] { done(failing); });
 }
 
 void SimSharedStore::call(std::function<void(Answer&)> act, Done done) {

@@ -9,6 +9,7 @@
 #include "tests/sim/world.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ class SimEtcd {
         std::uint64_t revision = 0;
     };
     bool stopped = false, full = false;
+    std::set<std::string> crashed; ///< the sites whose member does not run
     /// It has no leader until then: no call is answered, and a write may be carried out all the same.
     Moment elects_until{};
     Past backup() const { return now_; }
@@ -36,6 +38,7 @@ class SimEtcd {
 
     /// From a node in this site.
     bool answers(const std::string& site) const;
+    bool member_answers(const std::string& member, const std::string& site) const;
 
   private:
     friend class SimSharedStore;
@@ -49,12 +52,13 @@ class SimEtcd {
 /// One node's way to it.
 class SimSharedStore : public daemon::SharedStore {
   public:
-    SimSharedStore(SimEtcd& etcd, SimLoop& loop, std::string site)
-        : etcd_(etcd), loop_(loop), site_(std::move(site)) {}
+    SimSharedStore(SimEtcd& etcd, SimLoop& loop, std::string site, std::vector<std::string> endpoints = {})
+        : etcd_(etcd), loop_(loop), site_(std::move(site)), endpoints_(std::move(endpoints)) {}
     void read(std::string prefix, std::uint64_t after, Done done) override;
     void write(std::vector<Write> all, Done done) override;
     /// It misses every change, which is the worst that a watch may do.
     void watch(std::string, std::function<void()>) override {}
+    void check_members(std::function<void(Failing)> done) override;
     bool cut = false; ///< this node alone does not reach it
     /// This is when the latest write of this node was carried out.
     Moment written = -1h;
@@ -65,6 +69,8 @@ class SimSharedStore : public daemon::SharedStore {
     SimEtcd& etcd_;
     SimLoop& loop_;
     const std::string site_;
+    const std::vector<std::string> endpoints_; ///< in the order of the members' sites
+    Loop::HandlePtr check_;
     std::map<std::uint64_t, Loop::HandlePtr> calls_;
     std::uint64_t last_ = 0;
 };

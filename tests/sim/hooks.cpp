@@ -90,7 +90,9 @@ void Runbook::finish(std::size_t which, std::string wrong) {
               .ok = run.ok,
               .detail = wrong,
               .refused = wrong.starts_with("exit status 113"),
-              .warning = job.program.warning});
+              .warnings =
+                  job.program.warning.empty() ? std::vector<std::string>() : std::vector{job.program.warning},
+              .cannot_fence = job.program.cannot_fence});
 }
 
 void Runbook::interrupt(const std::string& node, bool takes_effect) {

@@ -34,11 +34,11 @@ scenarios = files(
   'drills/l18_hooks_that_fail.cpp', 'drills/l18a_what_a_person_is_told.cpp', 'drills/l19_freeze.cpp',
   'drills/l19_overrides.cpp', 'drills/l20_reload.cpp', 'drills/l20_restart.cpp', 'drills/l20_start.cpp',
   'drills/l21_redundancy.cpp', 'drills/latency.cpp', 'drills/load.cpp', 'drills/messages.cpp', 'drills/other_places.cpp', 'drills/planned_switch.cpp',
-  'drills/primary_site_dies.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
+  'drills/primary_site_dies.cpp', 'drills/readiness.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
   'drills/several_troubles.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
   'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/follower.cpp', 'cluster/maintenance.cpp',
-  'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/records.cpp',
+  'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/votes.cpp',
   'swarm/shrink_test.cpp')
 schedule_scenarios = files('cluster/maintenance_judges.cpp', 'cluster/random_maintenance.cpp')

@@ -1,0 +1,88 @@
+// G6 in a cluster: readiness depends on the etcd that would be left.
+#include "tests/sim/cluster.hpp"
+
+#include <algorithm>
+
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+const std::vector<Stands> three_nodes{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
+
+std::string why_not_ready(const ClusterStory& s) { return s.report("ns2").services.front().automatic_off; }
+
+bool has_alarm(const ClusterStory& s, const std::string& id) {
+    return std::ranges::count(s.report("ns2").alarms, id, &fairway::policies::Alarm::id) > 0;
+}
+
+/// A member on the host of each name server, so that their locations are known.
+std::string etcd_beside_nodes() {
+    const ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes};
+    std::string list;
+    for (const fairway::ClusterNode& n : s.model("ns1").cluster.nodes)
+        list += (list.empty() ? "\"http://" : ", \"http://") + n.host + ":2379\"";
+    return "etcd: {endpoints: [" + list + "]}";
+}
+
+} // namespace
+
+TEST_CASE("G6: an idle cluster notices that etcd refuses writes, and its trials leave no trace there") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, with_etcd};
+    s.runs(1min);
+    REQUIRE(why_not_ready(s) == "");
+    const auto revision = s.etcd().backup().revision;
+    s.runs(5min);
+    CHECK(s.etcd().backup().revision == revision);
+    s.etcd().full = true;
+    s.runs(36s);
+    CHECK(why_not_ready(s).find("etcd") != std::string::npos);
+    s.etcd().full = false;
+    s.runs(5s);
+    CHECK(why_not_ready(s) == "");
+}
+
+TEST_CASE("G6: a failed member of etcd warns, and ends readiness if the quorum could go with the primary") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, etcd_beside_nodes()};
+    s.runs(1min);
+    REQUIRE(why_not_ready(s) == "");
+    SUBCASE("it is restarted") {
+        s.etcd().crashed = {"eu"};
+        s.runs(8s);
+        CHECK_FALSE(has_alarm(s, "etcd_member"));
+    }
+    SUBCASE("in the third location") {
+        s.etcd().crashed = {"eu"};
+        s.runs(25s);
+        CHECK(has_alarm(s, "etcd_member"));
+        CHECK(why_not_ready(s).starts_with("etcd could lose its quorum with east"));
+    }
+    SUBCASE("beside the primary") {
+        s.etcd().crashed = {"east"};
+        s.runs(25s);
+        CHECK(has_alarm(s, "etcd_member"));
+        CHECK(why_not_ready(s) == "");
+    }
+    SUBCASE("with its name server") {
+        s.etcd().crashed = {"eu"};
+        s.kill_node("ns3");
+        s.runs(25s);
+        CHECK(has_alarm(s, "etcd_member"));
+        for (const auto& incident : s.report("ns2").incidents) CHECK(incident.id != "node-etcd_member");
+        s.start_node("ns3");
+    }
+    s.etcd().crashed.clear();
+    s.runs(15s);
+    CHECK_FALSE(has_alarm(s, "etcd_member"));
+    CHECK(why_not_ready(s) == "");
+}
+
+TEST_CASE("G6: a member of etcd whose location is not known could be beside the primary") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, with_etcd};
+    s.etcd().crashed = {"east"};
+    s.runs(1min);
+    CHECK(why_not_ready(s).starts_with("etcd could lose its quorum with east"));
+    s.kill("east");
+    s.runs(1min);
+    CHECK(s.answers("ns2", "shop") == "west");
+}

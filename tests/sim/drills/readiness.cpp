@@ -1,0 +1,133 @@
+// G6: "ready" means that the failover would complete if the primary's datacenter vanished, with everything in
+// it.
+#include "policies/preview/what_if.hpp"
+#include "tests/sim/drill.hpp"
+
+using namespace fairway;
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+std::string with_all_hooks(const std::string& fence = "") {
+    return follow + "failover: automatic\nno_primary_hold: 20s\nhooks: {fence: {exec: [/srv/fence]" + fence +
+           "}, promote: {exec: [/srv/promote]}, preflight: {exec: [/srv/preflight]}, rejoin: {exec: "
+           "[/srv/rejoin]}, "
+           "after_failover: {exec: [/srv/after]}}\n";
+}
+
+/// One of two name servers without a cluster.
+std::string on_node(const std::string& node, const std::string& keys = with_all_hooks()) {
+    return sites(
+        2, {{"shop", keys}},
+        with_references + "node: " + node +
+            "\nzones: {gtm.example.com: {nameservers: {ns1: [192.0.2.53], ns2: [198.51.100.53]}}}\n");
+}
+
+policies::WhatIf::ServiceLine predicted(const Story& s, const std::string& lost) {
+    policies::WhatIfQuestion question{.lose = {lost}};
+    policies::add_observed(question, s.report());
+    return policies::what_if(s.engine(), question, s.clock()).services.front();
+}
+
+std::size_t changing_hooks(Story& s) {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        s.runbook().runs(), [](const Run& r) { return r.step != Hook::Step::preflight; }));
+}
+
+} // namespace
+
+TEST_CASE("G6: failover is not ready while the only node that runs hooks is in the primary's datacenter") {
+    Drill s{on_node("{name: ns1, datacenter: east, runbook: true}")};
+    s.runs(2min);
+    CHECK(s.report("shop").automatic_off ==
+          "the name server that runs the hooks, ns1, would be lost with the primary in east");
+    CHECK(predicted(s, "east").fate == policies::WhatIf::Fate::held);
+    CHECK(predicted(s, "east").why.starts_with("Automatic failover is not ready"));
+
+    // The failover from a datacenter in which the name server survives still works, and then it is ready.
+    s.database("east").crash();
+    s.runs(2min);
+    CHECK(s.answers("shop") == "west");
+    s.database("east").recover();
+    s.runs(5min);
+    CHECK(s.report("shop").automatic_off == "");
+    CHECK(predicted(s, "west").fate == policies::WhatIf::Fate::runbook);
+}
+
+TEST_CASE(
+    "G6: a node without a datacenter, and a preflight that has not run, do not count against readiness") {
+    Drill s{on_node("{name: ns1, runbook: true}")};
+    s.program(Hook::Step::preflight).cannot_fence = "there is no cut_off";
+    s.runs(30s);
+    CHECK(s.runbook().runs().empty());
+    CHECK(s.report("shop").automatic_off == "");
+}
+
+TEST_CASE("G6: a preflight that cannot fence an unreachable machine ends readiness, and blocks nothing") {
+    Drill s{on_node("{name: ns2, datacenter: west, runbook: true}")};
+    s.program(Hook::Step::preflight).warning = "a slot is not moved";
+    s.runs(2min);
+    CHECK(s.report("shop").automatic_off == "");
+    CHECK(s.report("shop").preflights.front().warnings == std::vector<std::string>{"a slot is not moved"});
+
+    s.program(Hook::Step::preflight).cannot_fence = "there is no cut_off";
+    REQUIRE(s.preflight("shop").accepted);
+    s.runs(5s);
+    s.restart();
+    s.runs(20s);
+    CHECK(s.report("shop").automatic_off ==
+          "the preflight hook reports that an unreachable machine in east cannot be fenced");
+    CHECK(s.report("shop").preflights.front().warnings.size() == 2);
+    CHECK(s.report().alarms.empty());
+    CHECK(predicted(s, "east").fate == policies::WhatIf::Fate::held);
+    SUBCASE("it is corrected") {
+        s.program(Hook::Step::preflight).cannot_fence.clear();
+        s.runs(6min);
+        CHECK(s.report("shop").automatic_off == "");
+    }
+    SUBCASE("the fence is not required") {
+        s.reload(
+            on_node("{name: ns2, datacenter: west, runbook: true}", with_all_hooks(", required: false")));
+        s.runs(10s);
+        CHECK(s.report("shop").automatic_off == "");
+    }
+    SUBCASE("a switchover") {
+        REQUIRE(s.move("shop", "west").accepted);
+        s.runs(1min);
+        CHECK(s.answers("shop") == "west");
+    }
+    SUBCASE("only the database fails") {
+        s.database("east").crash();
+        s.runs(1min);
+        CHECK(s.answers("shop") == "west");
+    }
+}
+
+TEST_CASE("L17: a node with `runbook: false` starts no failover, and runs the hooks after an approval") {
+    Drill s{on_node("{name: ns2, datacenter: west, runbook: false}")};
+    s.runs(2min);
+    CHECK(s.report("shop").automatic_off.find("runbook: false") != std::string::npos);
+    s.kill("east");
+    s.runs(5min);
+    CHECK(changing_hooks(s) == 0);
+    CHECK(alarm_text(s, "approval").find("Approve on ns2 only if that one is down") != std::string::npos);
+    SUBCASE("the other name server is down") {
+        REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
+        s.runs(1min);
+        CHECK(s.answers("shop") == "west");
+        s.revive("east");
+        s.runs(2min);
+        CHECK(s.runbook().runs().size() >= 4);
+        CHECK(s.report().alarms.empty());
+    }
+    SUBCASE("the other name server fails over") {
+        s.database("west").promote();
+        s.runs(1min);
+        CHECK(s.answers("shop") == "west");
+        CHECK_FALSE(s.alarm("approval"));
+        s.revive("east");
+        s.runs(2min);
+        CHECK(changing_hooks(s) == 0);
+    }
+}
