@@ -302,6 +302,8 @@ def _(lab: Lab) -> None:
     refused().fault("stall", "west", 42, 45).is_found("SWITCH", "a fault follows")
     refused().command("drain west --reason work", 5, 5.1).command("undrain west", 10, 10.1).is_found("SWITCH", "a drain ended long ago")
     stalled(refused()).hook("fence", 40.1, 40.2, 1).hook("unfence", 40.3, 40.4).is_found("SWITCH", "a stall does not explain a failed hook")
+    refused().hook("preflight", 40.1, 40.2).command("switch shop --to west", 40.5, 40.6, 1).is_found("SWITCH", "a later request is no obstacle")
+    refused().command("switch shop --to west", 39.9, 40.6, 1).is_found("", "two requests arrive at once")
     equal(refused().fault("stall", "west", 30, 35).is_found("", "a fault has just healed").switchovers, 0, "switchovers")
     refused().command("drain west --reason work", 5, 5.1).is_found("", "the target is drained")
     refused().fault("power", "west", 2, 4).fault("power", "west", 8, 10).is_found("", "the target has flapped")

@@ -19,11 +19,12 @@ def _is_healthy(history: History, promotions: list[Promotion], command: Command)
     hooks = [h for h in history.hooks if h.start < end and h.end > start]
     others = [c for c in history.commands if c is not command and c.start < end and concerns(c, "shop")]
     earlier = [p for p in promotions if p.run.start < command.start]
+    accepted = min((h.start for h in hooks if h.start > command.start), default=end)  # a later request for a switch does not replace this one
     # TCP backs off during a fault, so its effect can last as long again.
     faulty = any(f.start < end and f.end + (f.end - f.start) > start for f in history.faults)
     overridden = any(c.words[0] in ("drain", "freeze") and c.status != 1 and override_ended(history, c) > start for c in others)
     busy = (any(h.step != "preflight" and h.start < command.start for h in hooks) or any(r.start < command.start and r.end > start for r in history.requests)
-            or any((asks_for_switch(c) or c.words[0] == "upgrade") and not c.offered and c.end > command.start for c in others)
+            or any(((asks_for_switch(c) and c.start < accepted) or c.words[0] == "upgrade") and not c.offered and c.end > command.start for c in others)
             or any(start < at < end and step.startswith(("rename", "add_node")) for at, step in history.work))
     unfit = target in flapped(history) | left_behind(history, earlier) or any(p.old == target and rejoined_at(history, p) > start for p in earlier)
     # A stall of the machine makes probes time out, but is no reason for a hook to fail.
