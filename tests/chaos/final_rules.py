@@ -46,11 +46,17 @@ def _was_hindered(history: History, run: HookRun, site: str) -> bool:
     return any(strikes(f.kind, f.place) and f.overlaps(run.start - aftermath(f.kind, f.place), run.end) for f in history.faults)
 
 
+def _is_errant(history: History, promotions: list[Promotion], site: str) -> bool:
+    """A failover has left it with rows that the primary lacks, and its product cannot undo them."""
+    extra = history.final.get(site, frozenset()) - history.final.get(primary_at(history, promotions, math.inf), frozenset())
+    return not history.rewinds and bool(extra) and any(p.old == site and p.cause != "planned" for p in promotions)
+
+
 def left_behind(history: History, promotions: list[Promotion]) -> set[str]:
     """The sites for which the manual has the operator run rejoin.sh, which the scripted operator does not do.
 
-    These are an old primary whose rejoin hook a fault has made fail, a further standby that had a fault during a promotion, and what
-    replicates from such a site.
+    These are an old primary whose rejoin hook has failed because of a fault or of errant transactions, a further standby that had a fault
+    during a promotion, and what replicates from such a site.
     """
     behind: set[str] = set()
     promoting = [p.run for p in promotions]
@@ -59,7 +65,7 @@ def left_behind(history: History, promotions: list[Promotion]) -> set[str]:
             behind = {site for site in history.sites if site not in (run.source, run.target) and (site in behind or _was_hindered(history, run, site))}
         if run.step == "rejoin" or (run.step == "failback" and run in promoting):
             behind.discard(run.source)
-            if run.status not in (0, REFUSED) and _was_hindered(history, run, run.source):
+            if run.status not in (0, REFUSED) and (_was_hindered(history, run, run.source) or _is_errant(history, promotions, run.source)):
                 behind.add(run.source)
     if history.cascade and history.sites[1] in behind:
         behind.add(history.sites[2])

@@ -181,6 +181,7 @@ class History:
     after: list[Sample] = field(default_factory=list)                # and at the end
     on_call: bool = False                                            # the test has waited for pages and their resolutions
     unseen: tuple[str, ...] = ()                                     # the faults that the configured checks cannot show
+    rewinds: bool = True                                             # the product can undo the writes that only a replaced primary has
     hook_time: float = HOOK_TIME                                     # G6 adds Patroni's loop_wait to it
     # Only of a cluster:
     machines: dict[str, str] = field(default_factory=dict)           # the datacenter of each node and etcd member

@@ -347,6 +347,18 @@ def _(lab: Lab) -> None:
     Case().writes("east", 0, END).command("approve nothing", 10, 10.1, 2).is_found("NOTE", "status offered an invalid command")
 
 
+@story("NOTE: a product that cannot rewind does not rejoin with errant transactions")
+def _(lab: Lab) -> None:
+    def errant(case: Case, *rows: int, rewinds: bool = False) -> Case:
+        case.takes_over(28).hook("rejoin", 41, 44, 1)
+        case.history.rewinds, case.history.final["east"] = rewinds, frozenset(rows)
+        return case
+    errant(power_loss(), 3, -1).is_found("", "it has a row that the primary lacks")
+    errant(power_loss(), 3).is_found("NOTE", "it has none")
+    errant(power_loss(), 3, -1, rewinds=True).is_found("NOTE", "the product can rewind")
+    errant(switchover(), 3, -1).is_found("NOTE", "after a switchover")
+
+
 @story("TABLES: a database that replicates has the primary's tables, duplicates counted")
 def _(lab: Lab) -> None:
     def rejoined(site: str, change: Callable[[Tables], object]) -> Case:
