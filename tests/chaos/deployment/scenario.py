@@ -256,12 +256,12 @@ class Scenario:
             self._follow_pages()
 
     def _follow_pages(self) -> None:
-        """Runs each approval that a page gives, once, on the name server that has sent it, but only while no hook runner is up."""
-        if any(node.name in self.layout.hook_runners for node in self._running()):
-            return
+        """Runs each approval that a page gives, once, on the name server that has sent it. If that is no hook runner, only while none is up."""
+        running = {node.name: node for node in self._running()}
+        runners = {name: node for name, node in running.items() if name in self.layout.hook_runners}
         while self.world.messages:
             for alert in self.world.messages.pop(0)["alerts"]:
-                node = self.nodes.get(alert["labels"].get("instance"))
-                for words in set(offers_in(alert["annotations"])) if alert["status"] == "firing" and node in self._running() else ():
+                node = (runners or running).get(alert["labels"].get("instance"))
+                for words in offers_in(alert["annotations"]) if alert["status"] == "firing" else ():
                     if node and words[0] == "approve" and not accepts_risk(words) and not any(c.words == words for c in self.history.commands):
                         node.command(*words, offered=True)
