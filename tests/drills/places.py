@@ -8,7 +8,6 @@ All addresses are 10.77.0.HOST. The drill itself is the router, and reaches ever
 
 import pathlib
 import sys
-import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, Process, wait_until  # noqa: E402, F401
@@ -17,20 +16,13 @@ from lab.network import DROP, Network, disconnect, inside, partition, runs_on  #
 NETWORK = "10.77.0"
 
 
-class Place:
+class Place(inside):
     """As a context it is where this thread starts and connects things."""
 
     def __init__(self, country, name, hosts):
-        self.country, self.name, self._thread = country, name, threading.local()
+        super().__init__(name)
+        self.country, self.name = country, name
         country.router.add(name, *map(country.address, hosts))
-
-    def __enter__(self):
-        self._thread.visit = inside(self.name)
-        self._thread.visit.__enter__()
-        return self
-
-    def __exit__(self, *problem):
-        return self._thread.visit.__exit__(*problem)
 
     def lose(self):
         """The whole datacenter is gone: its line is dead, and then its programs are. Nobody refuses anything."""

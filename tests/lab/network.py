@@ -12,12 +12,11 @@ A machine may have any addresses. There is no route out: an address that no mach
 machines' names. The test reaches every machine that is not disconnected, whatever partitions there are.
 """
 
-import contextlib
 import ctypes
 import os
 import pathlib
 import threading
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable
 
 from .world import Failure, run
 
@@ -97,15 +96,23 @@ def namespace(machine: str) -> str:
     return f"{_NAMESPACES}/{machine}"
 
 
-@contextlib.contextmanager
-def inside(machine: str) -> Iterator[None]:
-    """Sockets and processes that this thread creates meanwhile belong to that machine."""
-    with open("/proc/thread-self/ns/net") as back, open(namespace(machine)) as there:
-        _enter(there.fileno())
-        try:
-            yield
-        finally:
-            _enter(back.fileno())
+class inside:
+    """A context: sockets and processes that this thread creates meanwhile belong to that machine.
+
+    It is not a generator: a forked child destroys the generators of the other threads, whose `finally` would move it out of its machine.
+    """
+
+    def __init__(self, machine: str) -> None:
+        self.machine, self._thread = machine, threading.local()
+
+    def __enter__(self) -> None:
+        with open(namespace(self.machine)) as there:
+            self._thread.back = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+            _enter(there.fileno())
+
+    def __exit__(self, *_: object) -> None:
+        _enter(self._thread.back)
+        os.close(self._thread.back)
 
 
 def runs_on(machine: str, pid: int) -> bool:
