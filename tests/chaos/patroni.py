@@ -1,17 +1,18 @@
 """Patroni: a cluster of one member in each site, the second a standby cluster. One etcd, which never fails, serves both."""
 
-import base64
 import json
 import signal
-import urllib.request
+
+from lab.etcd import EtcdCluster
+from lab.patroni import PatroniServer, cluster_settings
+from lab.postgres import BIN
 
 from . import processes
+from .etcd import TIMING
 from .network import ROUTER, address
-from .postgresql import BIN, HBA, SETTINGS, Postgresql
-from .store import wait_for
+from .postgresql import HBA, SETTINGS, Postgresql
 
 API_PORT = 8008
-ETCD = f"{ROUTER}:2379"
 
 
 class Patroni(Postgresql):
@@ -19,42 +20,30 @@ class Patroni(Postgresql):
     slowness = 2
     unseen = ("read_only",)
 
-    def prepare(self) -> None:
-        processes.spawn(None, self.logs / "etcd.log", "etcd", "--data-dir", self.machines / "etcd", "--listen-client-urls", f"http://{ETCD}",
-                        "--advertise-client-urls", f"http://{ETCD}", "--heartbeat-interval", "200", "--election-timeout", "1000")
-        for site in self.setup.sites:
-            shared: dict[str, object] = {"ttl": 20, "loop_wait": 1, "retry_timeout": 3,  # the least that Patroni allows
-                                         "postgresql": {"use_pg_rewind": True, "parameters": {"wal_keep_size": "128MB"}}}
-            if site != self.setup.sites[0]:
-                shared["standby_cluster"] = {"host": address(self.upstream(site)), "port": self.port}
-            wait_for("etcd answers", lambda: self._put(f"/service/{site}/config", json.dumps(shared)))
+    def member(self, site: str) -> PatroniServer:
+        return PatroniServer(site, self.machines / site, address(site), API_PORT, self.port)
 
-    @staticmethod
-    def _put(key: str, value: str) -> bool:
-        body = json.dumps({"key": base64.b64encode(key.encode()).decode(), "value": base64.b64encode(value.encode()).decode()})
-        try:
-            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{ETCD}/v3/kv/put", body.encode(), timeout=5).close()
-        except OSError:
-            return False
-        return True
+    def prepare(self) -> None:
+        self.etcd = EtcdCluster(self.machines, {"etcd": ROUTER}, options=TIMING)
+        processes.spawn(None, self.logs / "etcd.log", *self.etcd.members[0].command())
+        for site in self.setup.sites:  # the members begin with a copy of the template, so Patroni bootstraps nothing
+            upstream = self.server(self.upstream(site)) if site != self.setup.sites[0] else None
+            self.etcd.put(f"/service/{site}/config", json.dumps(cluster_settings(upstream)))
 
     def configure(self, site: str) -> None:
-        home, api = self.machines / site, f"{address(site)}:{API_PORT}"
         self.write(self.read_only_file(site), "")
-        self.write(home / "patroni.yml", json.dumps({
-            "scope": site, "name": site, "restapi": {"listen": api, "connect_address": api}, "etcd3": {"host": ETCD}, "watchdog": {"mode": "off"},
-            "postgresql": {"listen": f"{address(site)}:{self.port}", "connect_address": f"{address(site)}:{self.port}", "data_dir": str(self.data(site)),
-                           "bin_dir": BIN, "pgpass": str(home / "pgpass"), "pg_hba": HBA, "custom_conf": str(self.read_only_file(site)),
-                           "authentication": {"superuser": {"username": "postgres"}, "replication": {"username": "replicator"}},
-                           "parameters": {**SETTINGS, "unix_socket_directories": str(home)}, "basebackup": [{"checkpoint": "fast"}, "no-sync"]}}))
+        self.member(site).configure(site, self.etcd, HBA, {**SETTINGS, "unix_socket_directories": str(self.machines / site)},
+                                    custom_conf=str(self.read_only_file(site)), basebackup=[{"checkpoint": "fast"}, "no-sync"],
+                                    authentication={"superuser": {"username": "postgres"}, "replication": {"username": "replicator"}})
         if site != self.setup.sites[0]:
-            self.write(self.data(site) / "standby.signal", "")
+            self.server(site).make_standby()
 
     def is_running(self, site: str) -> bool:
         return bool(processes.find(site, "patroni"))
 
     def start(self, site: str) -> None:
-        processes.spawn(site, self.logs / f"{site}.log", "patroni", self.machines / site / "patroni.yml", user=self.user, HOME=str(self.machines / site))
+        member = self.member(site)
+        processes.spawn(site, self.logs / f"{site}.log", *member.command, user=self.user, **member.environment)
 
     def stop(self, site: str) -> None:
         processes.send(processes.find(site, "patroni"), signal.SIGTERM)

@@ -1,23 +1,20 @@
 """PostgreSQL with streaming replication. Its settings are beside the data directory, as in Debian."""
 
-import contextlib
-import glob
 import pathlib
 import signal
 
 from lab import Failure
-from lab.world import run
+from lab.postgres import BIN, PostgresServer, initialize, streaming_to
+from lab.postgres_session import PostgresqlSession
 
 from . import processes
+from .history import CLIENT_TIMEOUT
 from .network import address
-from .postgresql_session import PostgresqlSession
 from .store import Session, Store, wait_for
 
-BIN = max(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4]), default="/usr/lib/postgresql/bin")
 POOLER_PORT = 6432
 HBA = ["local all all trust", "host all,replication all 10.78.0.0/16 trust"]
 SETTINGS = {
-    "fsync": "off",  # SIGKILL keeps the page cache
     "shared_buffers": "8MB", "autovacuum": "off", "jit": "off", "wal_log_hints": "on", "wal_init_zero": "off", "wal_retrieve_retry_interval": "1s",
     "wal_sender_timeout": "15s",  # a shutdown waits so long for a stalled standby
     "log_min_messages": "log", "log_min_error_statement": "panic",  # the local writers of standbys cause errors all the time
@@ -36,9 +33,7 @@ class Postgresql(Store):
 
     @classmethod
     def make_template(cls, directory: pathlib.Path) -> None:
-        as_user = "runuser", "-u", cls.user, "--"
-        run(*as_user, f"{BIN}/initdb", "-D", directory, "-A", "trust", "-U", "postgres", "-N", "--no-locale", "--wal-segsize=4")
-        run(*as_user, f"{BIN}/postgres", "--single", "-F", "-D", directory, "-c", "exit_on_error=on", "postgres", text=SCHEMA)
+        initialize(directory, SCHEMA, "-A", "trust", "-U", "postgres", "--wal-segsize=4")
 
     @property
     def client_port(self) -> int:
@@ -47,30 +42,31 @@ class Postgresql(Store):
     def settings(self, site: str) -> pathlib.Path:
         return self.machines / site / "postgresql.conf"
 
+    def server(self, site: str) -> PostgresServer:
+        return PostgresServer(self.data(site), address(site), self.port, settings_file=self.settings(site))
+
     def read_only_file(self, site: str) -> pathlib.Path:
         """Outside the data directory, so that ending the fault cannot end a fence."""
         return self.machines / site / "read_only.conf"
 
     def configure(self, site: str) -> None:
-        self.write(self.machines / site / "hba.conf", "\n".join([*HBA, ""]))
         settings = {**SETTINGS, "listen_addresses": "*", "unix_socket_directories": self.machines / site, "cluster_name": site,
-                    "hba_file": self.machines / site / "hba.conf", "include_if_exists": self.read_only_file(site)}
+                    "include_if_exists": self.read_only_file(site)}
         if not self.setup.slots:
             settings["wal_keep_size"] = "128MB"
         if self.setup.synchronous:
             settings["synchronous_standby_names"] = f"ANY 1 ({', '.join(other for other in self.setup.sites if other != site)})"
         self.write(self.read_only_file(site), "")
-        self.write(self.settings(site), "".join(f"{key} = '{value}'\n" for key, value in settings.items()))
+        self.server(site).configure("\n".join([*HBA, ""]), settings)
         if site != self.setup.sites[0]:
-            self.write(self.data(site) / "standby.signal", "")
-            slot = f"primary_slot_name = '{site}'\n" if self.setup.slots else ""
-            self.write(self.data(site) / "postgresql.auto.conf", f"primary_conninfo = '{self.conninfo(self.upstream(site))} application_name={site}'\n{slot}")
+            slot = {"primary_slot_name": site} if self.setup.slots else {}
+            self.server(site).make_standby(primary_conninfo=f"{self.conninfo(self.upstream(site))} application_name={site}", **slot)
 
     def begin_replication(self) -> None:
         for site in self.setup.sites[1:]:
             if self.setup.slots and not self.ask(self.upstream(site), f"SELECT pg_create_physical_replication_slot('{site}', true)", user="postgres"):
                 raise Failure(f"the slot of {site} was not created")
-            wait_for(f"{site} streams", lambda: self.ask(site, "SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'", user="postgres"))
+            wait_for(f"{site} streams", lambda: self.ask(self.upstream(site), streaming_to(site), user="postgres"))
 
     def boot(self, site: str) -> None:
         self.start(site)
@@ -82,18 +78,17 @@ class Postgresql(Store):
             processes.spawn(site, self.logs / f"{site}-pgbouncer.log", "pgbouncer", settings, user=self.user)
 
     def start(self, site: str) -> None:
-        processes.spawn(site, self.logs / f"{site}.log", f"{BIN}/postgres", "-D", self.data(site), "-c", f"config_file={self.settings(site)}", user=self.user)
+        processes.spawn(site, self.logs / f"{site}.log", *self.server(site).command(), user=self.user)
 
     def signal_postmaster(self, site: str, number: int) -> None:
-        with contextlib.suppress(OSError, ValueError, IndexError):
-            pid = int((self.data(site) / "postmaster.pid").read_text().split()[0])
-            processes.send({pid} & set(processes.find(site, "postgres")), number)
+        postmaster = self.server(site).postmaster()
+        processes.send([pid for pid in processes.find(site, "postgres") if pid == postmaster], number)
 
     def stop(self, site: str) -> None:
         self.signal_postmaster(site, signal.SIGINT)
 
     def connect(self, site: str, user: str = "app", port: int = 0) -> Session:
-        return PostgresqlSession(address(site), port or self.port, user)
+        return PostgresqlSession(address(site), port or self.port, user, CLIENT_TIMEOUT)
 
     def set_read_only(self, site: str, on: bool) -> None:
         self.write(self.read_only_file(site), "default_transaction_read_only = on\n" if on else "")

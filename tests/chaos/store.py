@@ -6,26 +6,15 @@ import pwd
 import shutil
 import time
 from collections.abc import Callable
-from typing import Protocol
 
 from lab import Failure
+from lab.session import Refused, Session
 from lab.world import run
 
 from . import processes
 from .schedule import Setup
 
 PADDING = 300  # bytes in each row, so that a slowed link falls behind
-
-
-class Refused(Exception):
-    """The server answered with an error, and the connection can be used again."""
-
-
-class Session(Protocol):
-    def query(self, statement: str) -> list[tuple]:
-        """Raises Refused, or OSError if the connection is lost or times out. It never cancels a statement."""
-
-    def close(self) -> None: ...
 
 
 def wait_for(what: str, condition: Callable[[], object], within: float = 120) -> None:

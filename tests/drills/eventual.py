@@ -39,10 +39,7 @@ class Eventual:
         for site in SITES:
             self.start_database(site)
         for site, other in (("east", "west"), ("west", "east")):
-            there = self.databases[other]
-            self.databases[site].sql(
-                f"CHANGE MASTER TO master_host='{there.address}', master_port={there.port}, master_user='lab', master_password='lab', "
-                "master_use_gtid=slave_pos, master_connect_retry=1; START SLAVE")
+            self.databases[site].follow(self.databases[other], read_only=False)
         for site in SITES:
             self.start_front_end(site)
         with self.country.place("control"):

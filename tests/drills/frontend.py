@@ -9,18 +9,15 @@
     GET /ready          200 if the store takes writes: what an application says that tells its database's state
 """
 
-import base64
-import json
 import pathlib
 import re
 import signal
 import subprocess
 import sys
-import urllib.error
-import urllib.request
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from lab import etcd, mariadb, postgres  # noqa: E402
 from lab.web import WebServer  # noqa: E402
 
 PATIENCE = 2  # seconds that a request may wait for the store
@@ -31,19 +28,16 @@ class Etcd:
         self.url = f"http://{place}/v3/kv/"
 
     def _post(self, what, **question):
-        request = urllib.request.Request(self.url + what, data=json.dumps(question).encode())
-        with urllib.request.urlopen(request, timeout=PATIENCE) as reply:
-            return json.loads(reply.read())
-
-    @staticmethod
-    def _coded(text):
-        return base64.b64encode(str(text).encode()).decode()
+        response = etcd.post(self.url + what, question, PATIENCE)
+        if "header" not in response:
+            raise OSError(response.get("error", "no response"))
+        return response
 
     def write(self, n):
-        self._post("put", key=self._coded(f"record/{n}"), value=self._coded("x"))
+        self._post("put", key=etcd.encoded(f"record/{n}"), value=etcd.encoded("x"))
 
     def has(self, n):
-        return self._post("range", key=self._coded(f"record/{n}")).get("count") == "1"
+        return self._post("range", key=etcd.encoded(f"record/{n}")).get("count") == "1"
 
     def takes_writes(self):
         self.write("ready")
@@ -69,7 +63,7 @@ class Sql:
 
 class Postgres(Sql):
     def __init__(self, conninfo):
-        super().__init__("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-d", conninfo, "-c")
+        super().__init__(*postgres.psql(conninfo), "-c")
 
     def takes_writes(self):
         if self._run("SELECT pg_is_in_recovery()") != "f":
@@ -80,9 +74,7 @@ class MariaDB(Sql):
     table = "shop.rows"
 
     def __init__(self, place):
-        address, _, port = place.partition(":")
-        super().__init__("mariadb", "--no-defaults", "--protocol=tcp", "-h", address, "-P", port, "-u", "lab", "-plab", "-NB",
-                         "--connect-timeout=2", "-e")
+        super().__init__(*mariadb.client(*place.split(":")))
 
     def takes_writes(self):
         if self._run("SELECT @@read_only") != "0":

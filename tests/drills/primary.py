@@ -69,7 +69,7 @@ class Pair:
         with self.country.place(site):
             Process(self.country, f"{self.label}-{site}-application", [
                 sys.executable, pathlib.Path(__file__).with_name("frontend.py"), address, self.application,
-                f"postgres:{database.conninfo(application='shop')}"], env={"PATH": f"{database.bin}:/usr/bin:/bin"})
+                f"postgres:{database.conninfo(application='shop')}"])
             Nginx(self.country, f"{self.label}/{site}", address, self.web, behind=f"{address}:{self.application}").start()
 
     def rejoin(self, site, primary):

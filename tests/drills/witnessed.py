@@ -1,6 +1,5 @@
 """Two datacenters and a witness: Patroni over etcd in all three, traffic in two."""
 
-import subprocess
 import sys
 
 from places import Country, Process, pathlib, wait_until
@@ -48,7 +47,7 @@ class Patroni:
         with self.country.place("east"):
             self.members["east"].start()
         wait_until("east leads", self.members["east"].leads, 90, every=0.2)
-        self.sql("east", "CREATE TABLE rows (id int PRIMARY KEY)")
+        self.members["east"].database.sql("CREATE TABLE rows (id int PRIMARY KEY)")
         for site in ("west", "witness"):
             with self.country.place(site):
                 self.members[site].start(nofailover=site == "witness")
@@ -66,18 +65,12 @@ class Patroni:
     def address(self, site):
         return self.country.address(SITES[site])
 
-    def conninfo(self, site):
-        return f"host={self.address(site)} port={self.cluster.postgres} user=postgres dbname=postgres connect_timeout=3"
-
-    def sql(self, site, text):
-        subprocess.run([f"{self.cluster.bin}/psql", "-XAtq", "-d", self.conninfo(site), "-c", text], check=True, capture_output=True)
-
     def start_front_end(self, site):
         address = self.address(site)
         with self.country.place(site):
             Process(self.country, f"{site}-application", [
                 sys.executable, pathlib.Path(__file__).with_name("frontend.py"), address, APPLICATION,
-                f"postgres:{self.conninfo(site)}"], env={"PATH": f"{self.cluster.bin}:/usr/bin:/bin"})
+                f"postgres:{self.members[site].database.conninfo()}"])
             Nginx(self.country, site, address, WEB, behind=f"{address}:{APPLICATION}").start()
 
     def lose(self, site):

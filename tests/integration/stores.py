@@ -15,6 +15,7 @@ from stores_world import Sees, fact
 from lab.etcd import Etcd
 from lab.nats import Nats
 from lab.patroni import Patroni
+from lab.postgres import psql
 
 CHECKS = """
 defaults: {check: {interval: 500ms, rise: 2, hold_down: 1s}}
@@ -86,11 +87,8 @@ def _(world):
 def _(world):
     only = world.locked.members[0]
     world.sees("etcd_auth", only, "pass", "ok", "role=primary", "quorum=yes", verdict="ready")
-    for user in ("root", "fairway"):
-        only.post("/v3/auth/user/add", name=user, password="lab")
-    only.post("/v3/auth/role/add", name="root")
-    only.post("/v3/auth/user/grant", user="root", role="root")
-    only.post("/v3/auth/enable")
+    only.post("/v3/auth/user/add", name="fairway", password="lab")  # without a role
+    world.locked.require_login("lab")
     check("error" in only.put("key", "value"), "it wants a login")
     check(only.post("/v3/auth/authenticate", name="fairway", password="lab").get("token"), "it lets fairway in")
     begun = world.member("etcd_auth", only)["last"]["begun"]
@@ -136,10 +134,9 @@ def _(world):
     east, before = next(m for m in world.patroni.members if m.leads()), world.notes.read_text()
     world.patroni.wait_standbys()  # Patroni refuses a restart while it is busy with another member's return
     world.sees("patroni", east, "pass", "ok", "role=primary")
-    psql = [f"{world.patroni.bin}/psql", "-XAt", "-h", east.address, "-p", str(world.patroni.postgres), "-U", "postgres", "-c"]
-    session = subprocess.Popen([*psql, "SELECT pg_sleep(300)"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    session = subprocess.Popen([*psql(east.database.conninfo()), "-c", "SELECT pg_sleep(300)"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     find = "SELECT pid FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(300)'"
-    pid = int(wait_until("a client works", lambda: subprocess.run([*psql, find], capture_output=True, text=True).stdout, 20))
+    pid = int(wait_until("a client works", lambda: east.database.sql(find), 20)[0])
     restarted = []
     with world.fairway.watch(SHOP) as watch:
         os.kill(pid, signal.SIGSTOP)  # PostgreSQL waits for its sessions to end: the restart takes as long as this one does

@@ -1,18 +1,16 @@
 """MariaDB: a server by itself, a replica of another, or a node of a Galera cluster.
 
 All start from copies of one data directory that is made once in a lab, with two accounts: `lab` may do everything,
-`fairway` what the manual of the mysql check grants.
+`fairway` what the manual of the mysql check grants. The functions before the class need no lab.
 """
 
 import contextlib
-import os
-import pwd
+import pathlib
 import subprocess
 
-from .world import Failure, Process, wait_until
+from .world import Failure, Process, run, server_account, wait_until
 
 ACCOUNTS = """
-FLUSH PRIVILEGES;
 CREATE USER lab@'%' IDENTIFIED BY 'lab';
 GRANT ALL ON *.* TO lab@'%' WITH GRANT OPTION;
 CREATE USER fairway@'%' IDENTIFIED BY 'seen from afar';
@@ -24,23 +22,51 @@ CREATE DATABASE shop;
 CREATE TABLE shop.rows (id int PRIMARY KEY) ENGINE=InnoDB;
 """
 PASSWORD = "seen from afar"
+SERVER, USER = "/usr/sbin/mariadbd", server_account("mysql")
+STORAGE = {
+    "innodb_buffer_pool_size": "16M", "innodb_log_file_size": "8M", "key_buffer_size": "1M", "aria_pagecache_buffer_size": "2M",
+    "innodb_flush_method": "fsync",  # O_DIRECT is not known to every temporary file system
+    "innodb_use_native_aio": 0,
+}
 SETTINGS = {
-    "skip-name-resolve": 1,
+    **STORAGE,
+    "skip_name_resolve": 1,
     "socket": "mariadbd.sock",  # in the data directory: paths of sockets have to be short
-    "pid-file": "mariadbd.pid",
-    "plugin-maturity": "unknown",
-    "innodb-flush-log-at-trx-commit": 0,  # processes are killed here, machines are not
-    "innodb-buffer-pool-size": "16M",
-    "innodb-log-file-size": "8M",
-    "innodb-flush-method": "fsync",       # O_DIRECT is not known to every temporary file system
-    "performance-schema": 0,
-    "log-bin": "binlog",
-    "binlog-format": "ROW",
-    "gtid-strict-mode": 1,
+    "pid_file": "mariadbd.pid",
+    "plugin_maturity": "unknown",
+    "innodb_flush_log_at_trx_commit": 0,  # processes are killed here, machines are not
+    "performance_schema": 0,
+    "log_bin": "binlog",
+    "binlog_format": "ROW",
+    "gtid_strict_mode": 1,
 }
 GALERA = "/usr/lib/galera/libgalera_smm.so"
 # How soon a node that has fallen silent is left out; the defaults, 5 and 15 s, only take longer.
 GALERA_TIMES = "evs.suspect_timeout=PT4S;evs.inactive_timeout=PT8S;pc.announce_timeout=PT1S"
+
+
+def initialize(directory: pathlib.Path, schema: str) -> None:
+    """Creates a data directory, and runs these statements in it."""
+    file = directory.with_suffix(".sql")
+    file.write_text("FLUSH PRIVILEGES;\n" + schema)
+    run("mariadb-install-db", "--no-defaults", f"--datadir={directory}", f"--user={USER}", "--skip-test-db", "--auth-root-authentication-method=normal",
+        f"--extra-file={file}", *(f"--{key}={value}" for key, value in STORAGE.items()))
+
+
+def options(directory: pathlib.Path, server_id: int, **settings: object) -> list[str]:
+    """All settings of a server, as lines of an option file."""
+    return [f"{key.replace('_', '-')}={value}" for key, value in {**SETTINGS, "datadir": directory, "server_id": server_id, **settings}.items()]
+
+
+def replicate_from(address: str, port: int, user: str = "lab", password: str = "lab") -> list[str]:
+    """The statements that start replication."""
+    return [f"CHANGE MASTER TO master_host='{address}', master_port={port}, master_user='{user}', master_password='{password}', "
+            "master_use_gtid=slave_pos, master_connect_retry=1", "START SLAVE"]
+
+
+def client(address: str, port: int | str) -> list[str]:
+    """The command that runs its next argument as `lab`."""
+    return ["/usr/bin/mariadb", "--no-defaults", "--protocol=tcp", "-h", address, "-P", str(port), "-u", "lab", "-plab", "--connect-timeout=3", "-NB", "-e"]
 
 
 class MariaDB:
@@ -49,26 +75,22 @@ class MariaDB:
     def __init__(self, lab, name, address, port, number):
         self.lab, self.name, self.address, self.port, self.number, self.process = lab, name, address, port, number, None
         self.home = lab.directory / name / "mariadb"
-        self.user = "mysql" if os.geteuid() == 0 else pwd.getpwuid(os.geteuid()).pw_name
+        self.user = USER
 
     # ---- being born
 
     def start(self, **settings):
         """With further settings, as on its command line."""
         if not self.home.exists():
-            copy(template(self.lab, self.user), self.home)
-        everything = {**SETTINGS, "bind-address": self.address, "port": self.port, "server-id": self.number,
-                      "datadir": self.home, **settings}
-        self.process = Process(self.lab, f"{self.name}-mariadb", [
-            "/usr/sbin/mariadbd", self.defaults, *(f"--{key.replace('_', '-')}={value}" for key, value in everything.items())],
-            user=self.user)
+            copy(template(self.lab), self.home)
+        everything = options(self.home, self.number, **{"bind_address": self.address, "port": self.port, **settings})
+        self.process = Process(self.lab, f"{self.name}-mariadb", [SERVER, self.defaults, *(f"--{option}" for option in everything)], user=self.user)
         wait_until(f"MariaDB of {self.name} answers\n{self.process.tail()}", self._answers, 60, every=0.1)
         return self
 
-    def follow(self, primary):
-        """Becomes a read-only replica."""
-        self.sql(f"SET GLOBAL read_only = 1; CHANGE MASTER TO master_host='{primary.address}', master_port={primary.port}, "
-                 "master_user='lab', master_password='lab', master_use_gtid=slave_pos, master_connect_retry=1; START SLAVE")
+    def follow(self, primary, read_only=True):
+        """Becomes a replica."""
+        self.sql("; ".join([f"SET GLOBAL read_only = {int(read_only)}", *replicate_from(primary.address, primary.port)]))
         return self
 
     def start_galera(self, nodes, first=False):
@@ -92,8 +114,7 @@ class MariaDB:
         return result.stdout.splitlines()
 
     def try_sql(self, text):
-        return subprocess.run(["/usr/bin/mariadb", "--no-defaults", "--protocol=tcp", "-h", self.address, "-P", str(self.port), "-u", "lab",
-                               "-plab", "--connect-timeout=3", "-NB", "-e", text], capture_output=True, text=True, timeout=30)
+        return subprocess.run([*client(self.address, self.port), text], capture_output=True, text=True, timeout=30)
 
     def status(self, name):
         return self.sql(f"SHOW GLOBAL STATUS LIKE '{name}'")[0].partition("\t")[2]
@@ -111,27 +132,19 @@ class MariaDB:
         return self.try_sql("SELECT 1").returncode == 0
 
 
-def template(lab, user):
+def template(lab):
     """The data directory that all others are copies of."""
     home = lab.directory / "mariadb-template"
-    if home.exists():
-        return home
-    home.mkdir()
-    accounts = lab.directory / "mariadb-accounts.sql"
-    accounts.write_text(ACCOUNTS)
-    settings = [f"--{key}={SETTINGS[key]}" for key in ("innodb-log-file-size", "innodb-flush-method", "innodb-buffer-pool-size")]
-    result = subprocess.run(["mariadb-install-db", "--no-defaults", f"--datadir={home}", f"--user={user}", "--skip-test-db",
-                             "--auth-root-authentication-method=normal", f"--extra-file={accounts}", *settings],
-                            capture_output=True, text=True, timeout=180, cwd="/")
-    if result.returncode:
-        raise Failure(f"mariadb-install-db: {result.stdout[-1500:]}{result.stderr[-1500:]}")
+    if not home.exists():
+        home.mkdir()
+        initialize(home, ACCOUNTS)
     return home
 
 
 def copy(source, target):
     """Of a server that does not run; the owner stays."""
     target.parent.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["cp", "-a", str(source), str(target)], check=True)
+    run("cp", "-a", source, target)
 
 
 def galera(lab, names, first_address, at=lambda node: contextlib.nullcontext()):

@@ -17,6 +17,7 @@ import os
 import pathlib
 import threading
 from collections.abc import Collection, Iterable
+from contextlib import AbstractContextManager
 
 from .world import Failure, run
 
@@ -96,7 +97,7 @@ def namespace(machine: str) -> str:
     return f"{_NAMESPACES}/{machine}"
 
 
-class inside:
+class inside(AbstractContextManager[None]):
     """A context: sockets and processes that this thread creates meanwhile belong to that machine.
 
     It is not a generator: a forked child destroys the generators of the other threads, whose `finally` would move it out of its machine.

@@ -1,71 +1,77 @@
 """Patroni over etcd: each member with its PostgreSQL, of one cluster or of a standby cluster that copies another."""
 
 import contextlib
-import glob
 import json
 import os
-import pwd
+import pathlib
+import shutil
 import signal
 import threading
 import urllib.error
 import urllib.request
+from collections.abc import Mapping
 
-from .world import Failure, Process, wait_until
+from .etcd import EtcdCluster
+from .postgres import BIN, COMMON, USER, PostgresServer
+from .world import Process, wait_until
 
-CONFIG = {
-    "bootstrap": {
-        "dcs": {"ttl": 20, "loop_wait": 1, "retry_timeout": 3, "maximum_lag_on_failover": 1048576,
-                "postgresql": {"use_pg_rewind": True, "parameters": {"wal_level": "replica", "hot_standby": "on"}}},
-        "initdb": [{"encoding": "UTF8"}, {"locale": "C"}, "no-sync"],
-    },
-}
-PARAMETERS = {"fsync": "off", "shared_buffers": "16MB", "unix_socket_directories": "", "dynamic_shared_memory_type": "mmap",
-              "wal_keep_size": "64MB", "max_wal_senders": "10", "logging_collector": "off",
-              # A primary that is being stopped waits until its standby has confirmed all, for 60 s by default.
-              "wal_sender_timeout": "5s", "wal_receiver_status_interval": "1s"}
+# A primary that is being stopped waits until its standby has confirmed all, for 60 s by default.
+PARAMETERS = {"wal_sender_timeout": "5s", "wal_receiver_status_interval": "1s"}
 HBA = ["host all all {0} trust", "host replication all {0} trust"]
 
 
-class PatroniMember:
+def cluster_settings(upstream: PostgresServer | None) -> dict[str, object]:
+    """The dynamic configuration of a cluster, which is a standby cluster if it has an upstream."""
+    return {"ttl": 20, "loop_wait": 1, "retry_timeout": 3,  # the least that Patroni allows
+            "postgresql": {"use_pg_rewind": True, "parameters": {"wal_keep_size": "128MB"}},
+            **({"standby_cluster": {"host": upstream.address, "port": upstream.port}} if upstream else {})}
+
+
+class PatroniServer:
+    """The files and the command of one member, whoever starts it."""
+
+    def __init__(self, name: str, home: pathlib.Path, address: str, api_port: int, port: int) -> None:
+        self.name, self.home, self.address, self.api_address = name, home, address, f"{address}:{api_port}"
+        self.database = PostgresServer(home / "data", address, port)
+        self.command, self.environment = ["/usr/bin/patroni", str(home / "patroni.yml")], {"HOME": str(home)}
+
+    def configure(self, scope: str, etcd: EtcdCluster, hba: list[str], parameters: Mapping[str, object], *, upstream: PostgresServer | None = None,
+                  api_login: str = "", tags: Mapping[str, object] | None = None, **postgresql: object) -> None:
+        """`postgresql`: further keys of that section."""
+        self.home.mkdir(exist_ok=True)
+        shutil.chown(self.home, USER)
+        listen = f"{self.address}:{self.database.port}"
+        accounts = {"superuser": "postgres", "replication": "replicator", "rewind": "rewinder"}
+        (self.home / "patroni.yml").write_text(json.dumps({  # JSON is YAML
+            "scope": scope, "name": self.name, "tags": tags or {}, "watchdog": {"mode": "off"},
+            "bootstrap": {"dcs": cluster_settings(upstream), "initdb": [{"encoding": "UTF8"}, {"locale": "C"}, "no-sync"]},
+            "restapi": {"listen": self.api_address, "connect_address": self.api_address, **({"auth": api_login} if api_login else {})},
+            "etcd3": {"hosts": [f"{member.address}:{member.port}" for member in etcd.members]},
+            "postgresql": {"listen": listen, "connect_address": listen, "data_dir": str(self.database.home), "pgpass": str(self.home / "pgpass"), "bin_dir": BIN,
+                           "pg_hba": hba, "parameters": {**COMMON, **parameters},
+                           "authentication": {role: {"username": name, "password": "lab"} for role, name in accounts.items()}, **postgresql}}))
+
+
+class PatroniMember(PatroniServer):
+    """A member that is a process of a lab."""
+
     def __init__(self, cluster, number):
-        self.cluster, self.lab, self.name = cluster, cluster.lab, f"{cluster.scope}{number}"
-        self.address = cluster.lab.address(cluster.first + number)
-        self.home = cluster.lab.directory / self.name
-        self.process = None
+        name = f"{cluster.scope}{number}"
+        super().__init__(name, cluster.lab.directory / name, cluster.lab.address(cluster.first + number), cluster.api, cluster.postgres)
+        self.cluster, self.lab, self.process = cluster, cluster.lab, None
 
     def start(self, **tags):
         c = self.cluster
-        self.home.mkdir(exist_ok=True)
-        user = "postgres" if os.geteuid() == 0 else pwd.getpwuid(os.geteuid()).pw_name
-        if os.geteuid() == 0:
-            os.chown(self.home, pwd.getpwnam(user).pw_uid, -1)
-        bootstrap = json.loads(json.dumps(CONFIG["bootstrap"]))
-        if c.copies:
-            bootstrap["dcs"]["standby_cluster"] = {"host": c.copies.address, "port": c.copies.cluster.postgres}
-        config = {
-            "scope": c.scope, "namespace": "/lab/", "name": self.name, "bootstrap": bootstrap,
-            "restapi": {"listen": f"{self.address}:{c.api}", "connect_address": f"{self.address}:{c.api}"},
-            "tags": tags,
-            "etcd3": {"hosts": [f"{m.address}:{m.port}" for m in c.etcd.members]},
-            "postgresql": {
-                "listen": f"{self.address}:{c.postgres}", "connect_address": f"{self.address}:{c.postgres}",
-                "data_dir": str(self.home / "data"), "pgpass": str(self.home / "pgpass"), "bin_dir": c.bin,
-                "pg_hba": [line.format(self.lab.network) for line in HBA], "parameters": PARAMETERS,
-                "authentication": {role: {"username": name, "password": "lab"}
-                                   for role, name in (("superuser", "postgres"), ("replication", "replicator"), ("rewind", "rewinder"))},
-            },
-        }
-        if c.api_login:
-            config["restapi"]["auth"] = c.api_login
-        file = self.home / "patroni.yml"  # JSON is YAML
-        file.write_text(json.dumps(config))
-        self.process = Process(self.lab, self.name, ["/usr/bin/patroni", file], user=user, env={"HOME": str(self.home)})
+        self.database.port = c.postgres  # a test may have given the cluster the port of another
+        self.configure(c.scope, c.etcd, [line.format(self.lab.network) for line in HBA], PARAMETERS, upstream=c.copies and c.copies.database,
+                       api_login=c.api_login, tags=tags)
+        self.process = Process(self.lab, self.name, self.command, user=USER, env=self.environment)
         return self
 
     def get(self, path):
         """The status code of its REST API and what it says; (0, {}) without an answer."""
         try:
-            with urllib.request.urlopen(f"http://{self.address}:{self.cluster.api}{path}", timeout=5) as reply:
+            with urllib.request.urlopen(f"http://{self.api_address}{path}", timeout=5) as reply:
                 return reply.status, json.loads(reply.read())
         except urllib.error.HTTPError as problem:
             return problem.code, json.loads(problem.read() or b"{}")
@@ -74,12 +80,7 @@ class PatroniMember:
 
     def postmaster(self):
         """The pid of its PostgreSQL, which is no child of Patroni's, or None."""
-        try:
-            pid = int((self.home / "data" / "postmaster.pid").read_text().splitlines()[0])
-            os.kill(pid, 0)
-            return pid
-        except (OSError, ValueError, IndexError):
-            return None
+        return self.database.postmaster()
 
     def end_postmaster(self):
         """At once; it removes its shared memory itself."""
@@ -95,7 +96,7 @@ class PatroniMember:
 
     def restart(self):
         """As `patronictl restart` asks for it; returns once PostgreSQL is back."""
-        request = urllib.request.Request(f"http://{self.address}:{self.cluster.api}/restart", data=b"{}",
+        request = urllib.request.Request(f"http://{self.api_address}/restart", data=b"{}",
                                          headers={"Content-Type": "application/json"})
         with urllib.request.urlopen(request, timeout=120) as reply:
             return reply.status
@@ -111,14 +112,11 @@ class PatroniMember:
 class Patroni:
     """`copies`: the member of another cluster that this one follows, as a standby cluster. It uses addresses from `first` + 1."""
 
+    bin = BIN
     api_login = ""  # USER:PASSWORD that the REST API requires for changes
 
     def __init__(self, lab, etcd, scope, size, first, copies=None):
         self.lab, self.etcd, self.scope, self.first, self.copies = lab, etcd, scope, first, copies
-        binaries = glob.glob("/usr/lib/postgresql/*/bin")
-        if not binaries:
-            raise Failure("PostgreSQL is not installed: packaging/install-packages run")
-        self.bin = max(binaries, key=lambda p: int(p.split("/")[4]))
         addresses = [lab.address(first + number) for number in range(1, size + 1)]
         self.api, self.postgres = lab.free_port(*addresses), lab.free_port(*addresses)
         self.members = [PatroniMember(self, number) for number in range(1, size + 1)]
@@ -167,6 +165,6 @@ class Patroni:
         """An orderly one, as `patronictl switchover` asks for it."""
         leader = next(m for m in self.members if m.leads())
         question = json.dumps({"leader": leader.name, "candidate": to.name}).encode()
-        request = urllib.request.Request(f"http://{leader.address}:{self.api}/switchover", data=question, headers={"Content-Type": "application/json"})
+        request = urllib.request.Request(f"http://{leader.api_address}/switchover", data=question, headers={"Content-Type": "application/json"})
         with urllib.request.urlopen(request, timeout=60) as reply:
             return reply.read().decode()

@@ -53,6 +53,11 @@ def run(*words: object, text: str = "", user: str | None = None) -> str:
     return result.stdout
 
 
+def server_account(name: str) -> str:
+    """Who runs a server that refuses to run as root: its own account if we are root, and otherwise we do."""
+    return name if os.geteuid() == 0 else pwd.getpwuid(os.geteuid()).pw_name
+
+
 def needs_root():
     if os.geteuid() != 0:
         raise Skip("needs root")

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ..history import HOOK_TIME
+from ..history import CLIENT_TIMEOUT, HOOK_TIME
 from ..store import Session
 from ..violation import Violation
 
@@ -37,8 +37,8 @@ class Variant:
 
 
 def postgresql(addresses: list[str], password: str) -> Session:
-    from ..postgresql_session import PostgresqlSession  # only these deployments need its client library
-    return PostgresqlSession(addresses[0], 5432, "shop", dbname="shop", password=password)
+    from lab.postgres_session import PostgresqlSession  # only these deployments need its client library
+    return PostgresqlSession(addresses[0], 5432, "shop", CLIENT_TIMEOUT, dbname="shop", password=password)
 
 
 VARIANTS = {

@@ -6,15 +6,14 @@ import time
 import psycopg2  # type: ignore[import]
 from psycopg2 import extensions
 
-from .history import CLIENT_TIMEOUT
-from .store import Refused
+from .session import Refused
 
 
 class PostgresqlSession:
-    def __init__(self, host: str, port: int, user: str, dbname: str = "postgres", password: str | None = None) -> None:
+    def __init__(self, host: str, port: int, user: str, timeout: float, dbname: str = "postgres", password: str = "") -> None:
+        self.timeout = timeout
         try:
-            self.connection = psycopg2.connect(host=host, port=port, user=user, dbname=dbname, password=password, sslmode="disable", gssencmode="disable",
-                                               async_=True)
+            self.connection = psycopg2.connect(host=host, port=port, user=user, dbname=dbname, password=password, sslmode="disable", gssencmode="disable", async_=True)
             self._wait()
         except psycopg2.Error as error:
             raise OSError(str(error)) from None
@@ -34,7 +33,7 @@ class PostgresqlSession:
         self.connection.close()
 
     def _wait(self) -> None:
-        deadline = time.monotonic() + CLIENT_TIMEOUT
+        deadline = time.monotonic() + self.timeout
         while (state := self.connection.poll()) != extensions.POLL_OK:
             poller = select.poll()
             poller.register(self.connection.fileno(), select.POLLIN if state == extensions.POLL_READ else select.POLLOUT)
