@@ -118,11 +118,11 @@ class World:
     def create_ca(self, subject: str) -> None:
         self.ca = self.lab.directory / subject
         self.ca.mkdir()
-        self.shell(Page("cluster.md").commands("Setting up three nodes", 1)[0], self.ca, {"/CN=prod": f"/CN={subject}"})
+        self.shell(self.page.commands("Creating certificates", 1)[0], self.ca, {"/CN=prod": f"/CN={subject}"})
 
     def issue(self, name: str) -> None:
         """Leaves the node's three files in its working directory."""
-        for command in Page("cluster.md").commands("Setting up three nodes", 2):
+        for command in self.page.commands("Creating certificates", 2):
             self.shell(command, self.ca, {"ns1": name})
         for file in ("node.pem", "node.key", "cluster-ca.pem"):
             shutil.copy(self.ca / file, self.working_directory(name))
@@ -151,10 +151,10 @@ class World:
         return output
 
     def run_on_etcd(self, member: EtcdMember, step: int) -> str:
-        words = {"--name etcd1": "--name " + member.name, "peer-urls https://10.1.0.9": f"peer-urls http://{member.address}",
+        words = {"--name ns1": "--name " + member.name, "peer-urls https://10.1.0.9": f"peer-urls http://{member.address}",
                  "/var/lib/etcd/default": str(member.home), "etcd:etcd": f"{os.geteuid()}:{os.getegid()}", ":2379": f":{self.etcd.port}", ":2380": f":{self.etcd.peer_port}"}
         for number, each in enumerate(self.etcd.members, 1):
-            words |= {f"etcd{number}=": f"{each.name}=", f"https://10.{number}.0.9": f"http://{each.address}"}
+            words |= {f"ns{number}=": f"{each.name}=", f"https://10.{number}.0.9": f"http://{each.address}"}
         output = ""
         for command in self.page.commands("Restoring etcd", step):
             if command == "systemctl stop etcd":

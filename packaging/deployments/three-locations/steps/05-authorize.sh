@@ -1,0 +1,8 @@
+# Run as root on: db1 db2
+install -d -m 700 -o postgres -g postgres ~postgres/.ssh
+cat >> ~postgres/.ssh/authorized_keys <<END
+restrict,from="10.1.0.9" $(cat shared/ns1.pub)
+restrict,from="10.2.0.9" $(cat shared/ns2.pub)
+restrict,from="10.3.0.9" $(cat shared/ns3.pub)
+END
+chown postgres: ~postgres/.ssh/authorized_keys
