@@ -19,7 +19,7 @@ from . import packages
 
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 FOLDER = "/root/deployment"  # the operator's copy of the deployment, on each machine
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8"}
+ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8"}
 # The host's services and identity, and programs that would take the place of the package's.
 HOST_STATE = ("etc/systemd/system/*", "etc/rc?.d/*", "etc/fstab", "etc/hostname", "etc/hosts", "etc/machine-id", "etc/resolv.conf", "var/log/journal/*",
               "usr/sbin/policy-rc.d", "usr/local/*bin/fairway*", "usr/local/lib/systemd", *packages.HOST_STATE)

@@ -18,17 +18,23 @@ systemctl daemon-reload
 systemctl enable --now postgresql"""
 # What each package's first installation does. A package without an entry only has to be on the host.
 FIRST_INSTALL = {
+    "etcd-server": "systemctl enable --now etcd",
     "fairway": f"""cp -a {STAGED}/. /
 mkdir -p /etc/fairway
 sh {SCRIPTS}/fairway.postinst configure""",
+    "knot": "systemctl enable --now knot",
+    "mariadb-server": """mariadb-install-db --rpm --cross-bootstrap --user=mysql --disable-log-bin --skip-test-db
+touch /var/lib/mysql/debian-10.11.flag
+systemctl enable --now mariadb""",
     "openssh-server": "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key\nsystemctl enable --now ssh",
+    "patroni": "systemctl enable --now patroni",
     "postgresql": POSTGRESQL,
     "postgresql-15": POSTGRESQL,
     "prometheus-alertmanager": "systemctl enable --now prometheus-alertmanager",
 }
 # What these packages, or an installed Fairway, may have left on the host. The machines begin without it.
 HOST_STATE = ("etc/fairway", "etc/default/fairway", "var/lib/fairway", "etc/ssh/ssh_host_*", "etc/postgresql/*", "var/lib/postgresql/*", "var/log/postgresql/*",
-              "var/lib/prometheus/alertmanager/*")
+              "var/lib/prometheus/alertmanager/*", "var/lib/etcd/*", "var/lib/knot/*", "var/lib/mysql/*", "etc/patroni/config.yml")
 # What debhelper puts into the package's postinst.
 DEBHELPER = "systemd-sysusers fairway.conf\nsystemd-tmpfiles --create fairway.conf\nsystemctl enable fairwayd"
 APT = f"""#!/bin/sh -e

@@ -156,6 +156,8 @@ class Scenario:
             self._expect_served("G9")
             time.sleep(self.history.timing.ttl)
             self.world.switch_on(location)
+        if was_serving and self.variant.rejoin:
+            self.variant.rejoin(self, location)
         if location in self.layout.sites:
             self._expect_healthy("G9", location)
         if was_serving:

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING
 from ..history import CLIENT_TIMEOUT, HOOK_TIME
 from ..store import Session
 from ..violation import Violation
+from .cluster_checks import cluster_is_complete
+from .errant_transactions import restore_if_errant
 
 if TYPE_CHECKING:
     from .scenario import Scenario
@@ -33,6 +35,7 @@ class Variant:
     hook_time: float = HOOK_TIME
     # Each is called with the location that is lost, once writes have resumed, and with "" whenever all is in order. See Scenario.expect.
     checks: tuple[Callable[["Scenario", str], None], ...] = ()
+    rejoin: Callable[["Scenario", str], None] | None = None  # what the operator does for the site of an old primary that has started again
     expected: tuple[ExpectedFailure, ...] = ()
 
 
@@ -41,8 +44,21 @@ def postgresql(addresses: list[str], password: str) -> Session:
     return PostgresqlSession(addresses[0], 5432, "shop", CLIENT_TIMEOUT, dbname="shop", password=password)
 
 
+def mariadb(addresses: list[str], password: str) -> Session:
+    from lab.mariadb_session import MariadbSession
+    return MariadbSession(addresses[0], "shop", CLIENT_TIMEOUT, database="shop", password=password)
+
+
+def secondary_validates(scenario: "Scenario", lost: str) -> None:
+    from .secondary import expect_signed_answers  # only this deployment needs dnspython
+    expect_signed_answers(scenario, lost)
+
+
 VARIANTS = {
     "web": Variant(),
     "web-apex": Variant(),
     "postgresql": Variant(postgresql),
+    "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
+    "mariadb": Variant(mariadb, rejoin=restore_if_errant),
+    "three-locations": Variant(postgresql, checks=(cluster_is_complete, secondary_validates)),
 }
