@@ -132,6 +132,8 @@ class Scenario:
         # A name server that starts before its database rightly pages. The judge counts the pages of the disasters.
         self.expect("START", "the pages of the start are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
         self.history.pages.clear()
+        self.expect("START", "the pages about the start of the machines are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
+        self.history.pages.clear()
         self.history.before, self.history.start = self._survey(), time.time()
         self._background(self._observe)
 
