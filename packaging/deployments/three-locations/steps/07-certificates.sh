@@ -1,6 +1,7 @@
 # Run as root on: admin
 apt install openssl
 umask 077
+mkdir -p shared
 request() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
 sign() { openssl x509 -req -CA "shared/$1.pem" -CAkey "/root/$1.key" -days 825 -copy_extensions copy -out "$2"; }
 request -x509 -days 3650 -subj /CN=prod -keyout /root/cluster-ca.key -out shared/cluster-ca.pem
