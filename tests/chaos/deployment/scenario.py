@@ -129,9 +129,6 @@ class Scenario:
             if "hooks" in self.layout.settings and not self.layout.nodes[node.name]["node"].get("witness"):
                 self._command("START", node, "preflight", self._short_name)
         self._check("")
-        # A name server that starts before its database rightly pages. The judge counts the pages of the disasters.
-        self.expect("START", "the pages of the start are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
-        self.history.pages.clear()
         self.expect("START", "the pages about the start of the machines are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
         self.history.pages.clear()
         self.history.before, self.history.start = self._survey(), time.time()
