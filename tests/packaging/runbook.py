@@ -2,20 +2,16 @@
 """The worked runbook for PostgreSQL, as it is installed, on a real primary and standby with fairwayd in front."""
 
 import os
+import shutil
 import subprocess
 
 from packages import PACKAGING, CHECKS, HEAD, SHOP, Fairwayd, check, equal, shop, story, tell, two_sites, wait_until, words
+from lab.fairwayd import program
 
-SCRIPTS = PACKAGING / "runbooks" / "postgresql"
 QUICK = "defaults: {check: {rise: 2, hold_down: 1s}}\n"  # the rejoined standby may take over soon
 HOOKS = """
 failover: approval
-hooks:
-  fence:    {exec: ["$scripts/fence.sh"], timeout: 60s}
-  promote:  {exec: ["$scripts/promote.sh"], timeout: 60s}
-  failback: {exec: ["$scripts/failback.sh"], timeout: 120s}
-  unfence:  {exec: ["$scripts/unfence.sh"], timeout: 60s}
-  preflight: {exec: ["$scripts/preflight.sh"], timeout: 60s}
+hooks: {use: postgresql, sites: "$sites", failback: {timeout: 120s}}
 """
 # What stands for ssh: the machines are this one, and one that "is off" does not answer.
 REMOTE = """#!/bin/bash
@@ -43,8 +39,12 @@ class World:
         self.configuration = lab.directory / "sites.conf"
         self.configuration.write_text("\n".join(lines) + "\n")
         lab.at_close.append(self.stop_all)
-        self.fairway = Fairwayd(lab, HEAD + QUICK + CHECKS + shop(HOOKS), scripts=SCRIPTS, **words(self.east, self.west))
-        self.fairway.start(env=self.env())
+        self.fairway = Fairwayd(lab, HEAD + QUICK + CHECKS + shop(HOOKS), sites=self.configuration, **words(self.east, self.west))
+        prefix = lab.directory / "prefix"
+        self.scripts = shutil.copytree(PACKAGING / "runbooks/postgresql", prefix / "libexec/fairway/postgresql")
+        (prefix / "sbin").mkdir()
+        self.fairway.program = shutil.copy(program("fairwayd"), prefix / "sbin")
+        self.fairway.start()
         wait_until("both databases are seen", lambda: self.roles() == {"east": "primary", "west": "standby"}, 30)
         wait_until("the lag of the standby is known", lambda: self.fairway.endpoint(SHOP, "west")["lag_ms"] is not None, 30)
 
@@ -55,7 +55,7 @@ class World:
         return {e["datacenter"]: e.get("role") for e in self.fairway.service(SHOP)["endpoints"]}
 
     def step(self, script, from_, to, *arguments):
-        return subprocess.run([SCRIPTS / script, *arguments], capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL,
+        return subprocess.run([self.scripts / script, *arguments], capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL,
                               env={**os.environ, **self.env(FAIRWAY_FROM=from_, FAIRWAY_TO=to)})
 
     def succeeds(self, script, from_, to, *arguments):
@@ -70,9 +70,10 @@ class World:
                            capture_output=True)
 
 
-@story("fairwayctl preflight tries the hooks and leaves the primary running")
+@story("fairwayctl preflight tries the hooks, reports the missing cut_off, and leaves the primary running")
 def _(world):
-    world.fairway.ctl("preflight", SHOP, timeout=120)
+    result = world.fairway.try_ctl("preflight", SHOP, timeout=120)
+    check(result.returncode == 0 and "has no cut_off" in result.stderr, f"it passes with a warning: {result.stdout}{result.stderr}")
     check(world.east.database.is_primary(), "east is still the primary")
 
 
@@ -117,8 +118,11 @@ def _(world):
     result = world.step("fence.sh", "east", "west")
     equal(result.returncode, 1, f"fence.sh: {result.stdout}{result.stderr}")
     check("cut_off" in result.stderr, f"it says what is missing: {result.stderr}")
+    power_off = world.lab.directory / "power-off"
+    power_off.write_text(f"#!/bin/sh\ntouch {world.lab.directory}/power-$1\n")
+    power_off.chmod(0o755)
     with open(world.configuration, "a") as file:
-        file.write(f"cut_off() {{ touch {world.lab.directory}/power-$1; }}\n")
+        file.write(f"cut_off={power_off}\n")
     check("cut off east" in world.succeeds("fence.sh", "east", "west"), "it says what it did")
     check((world.lab.directory / "power-east").exists(), "the power was cut")
     (world.lab.directory / "off-east").unlink()
