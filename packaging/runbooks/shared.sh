@@ -2,7 +2,7 @@
 # What the hooks of all products share. Each common.sh sources it after setting $configuration and the defaults of its settings.
 
 fail() { echo "$*" >&2; exit 1; }
-# For promote and failback: the target is still a standby. For rejoin: the site cannot be reached, and is unchanged.
+# For promote and failback: the target is still a standby. For rejoin: a site is down, and nothing was changed.
 refuse() { echo "$*" >&2; exit 113; }
 
 # ---- The settings

@@ -239,6 +239,7 @@ def _(w: World) -> None:
     check(w.hooks.was_cut_off(), "the dead site is cut off")
     w.hooks.run("promote", "east", "west")
     w.hooks.run("rejoin", "east", "west", 113, superseded=1, seconds_left=32)
+    w.hooks.run("rejoin", "west", "east", 113, "Patroni of east does not answer", superseded=1)
     w.hooks.ssh_fails("east1", None)
     w.east.start()
     wait_until("east is a primary again", lambda: w.sql(w.east, "INSERT INTO orders VALUES (1234567892)") is not None, 60, every=0.5)

@@ -259,6 +259,20 @@ def power_loss(world: World) -> None:
     equal(west.sql("SELECT sync_state FROM pg_stat_replication"), ["sync"], "east as a standby")
 
 
+@story("rejoin refuses while the new primary is down, so that Fairway retries it")
+def new_primary_down(world: World) -> None:
+    east, west = world.pair()
+    east.power_off()
+    world.hook("promote", east, west)
+    east.boot()
+    west.crash()
+    world.hook("rejoin", east, west, REFUSED, "does not run", SUPERSEDED=1)
+    check(east.is_primary(), "nothing was changed")
+    west.boot()
+    world.hook("rejoin", east, west, SUPERSEDED=1)
+    east.replicates(west)
+
+
 @story("a third standby that is ahead is rewound and follows with its slot, and a quorum is lowered only as far as needed")
 def third_ahead(world: World) -> None:
     world.clear(*world.servers)

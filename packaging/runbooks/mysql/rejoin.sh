@@ -8,7 +8,12 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
 
-look "$to" || fail "$said"
+# Fairway retries a refusal. After a failure the old primary would stay writable.
+look "$to" || {
+    [[ $? == "$HUNG" || $outcome != failed ]] || fail "$said"
+    refuse "$said; nothing was changed"
+}
+is "$to" running yes || refuse "the server of $to does not run; nothing was changed"
 { writable "$to" && ! is_replica "$to"; } || fail "the server of $to is not a primary: check the order of the arguments"
 
 deadline=$((SECONDS + $(at_most 60 30)))

@@ -10,8 +10,13 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
 
-await 10 look "$to" || fail "Patroni of $to does not answer: $said"
-is_primary "$to" || fail "the cluster of $to is not a primary: check the order of the arguments"
+# Fairway retries a refusal. After a failure the old primary would stay writable.
+await 10 look "$to" || {
+    [ "$verdict" != local ] || fail "cannot ask Patroni of $to: $said"
+    refuse "Patroni of $to does not answer ($said); nothing was changed"
+}
+! is_standby "$to" || fail "the cluster of $to is not a primary: check the order of the arguments"
+is_primary "$to" || refuse "the cluster of $to has no running primary; nothing was changed"
 await "$(at_most 60 30)" look "$from" || {
     [ "$verdict" != local ] || fail "cannot ask Patroni of $from: $said"
     # Its PostgreSQL may still run as a primary.

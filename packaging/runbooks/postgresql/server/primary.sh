@@ -2,11 +2,11 @@
 # Runs on the machine of the new primary: promotes it, and relaxes and restores synchronous replication.
 
 # Reports what a standby needs to know in order to follow this server.
-describe_primary() {
+describe_primary() { # [OUTCOME if it cannot be queried]
     local position slot standby_names
     sql "SELECT pg_current_wal_flush_lsn(), current_setting('primary_slot_name', true), current_setting('synchronous_standby_names')" ||
         sql "SELECT pg_current_wal_flush_lsn(), '', current_setting('synchronous_standby_names')" ||
-        fail "cannot query the primary: $result"
+        fail "cannot query the primary: $result" "${1:-}"
     IFS='|' read -r position slot standby_names <<<"${result##*$'\n'}"
     if get fairway.standby_names; then standby_names=$value; fi
     report system "$system"
@@ -143,9 +143,10 @@ ensure_commits() {
 
 prepare_rejoin() {
     begin_change
-    [[ $postmaster && $role == primary && ! -e $data/standby.signal ]] || fail "the database is not a running primary. Check the order: rejoin.sh FROM TO."
+    [[ $role == primary && ! -e $data/standby.signal ]] || fail "the database is not a running primary. Check the order: rejoin.sh FROM TO."
+    [[ $postmaster ]] || fail "the database does not run." refused
     first_checkpoint
-    describe_primary
+    describe_primary refused
 }
 
 enough_standbys() { count_standbys "state = 'streaming'"; ((able >= needed)); }
