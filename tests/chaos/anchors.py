@@ -26,6 +26,12 @@ def has_occurred(history: History, anchor: str) -> bool:
     return any(h.step in {"rejoined": ("rejoin", "failback"), "unfenced": ("unfence",)}[anchor] for h in succeeded)
 
 
+def needs_restore(history: History) -> str:
+    """The site that its latest rejoin hook has asked to restore, if any."""
+    latest = {h.source: h for h in history.hooks if h.step == "rejoin" and h.end < math.inf}
+    return next((site for site, h in latest.items() if h.status and "errant transactions" in h.last_line), "")
+
+
 def is_idle(history: History) -> bool:
     """No site is down, and nothing has happened for a while. The takeover of a hook that was interrupted is worth waiting for."""
     hooks = [h for h in history.hooks if h.step != "preflight"]

@@ -189,12 +189,12 @@ def _(lab: Lab) -> None:
     refused("rename reaches ns2").is_found("", "the nodes have different names for a datacenter")
 
 
-@story("NOTE: only a fault of its own node explains a rejoin that was lost")
+@story("NOTE: a rejoin that was lost with its node runs again")
 def _(lab: Lab) -> None:
-    def lost(node: str) -> ClusterCase:
-        return switched().runs("ns2", "rejoin", 14, 15, None).suffers(node, "node_power", 15, 20).stops_replicating("east")
-    lost("ns2").is_found("", "its node lost power")
-    lost("ns3").is_found("NOTE", "another node did")
+    def lost() -> ClusterCase:
+        return switched().runs("ns2", "rejoin", 14, 15, None).suffers("ns2", "node_power", 15, 20)
+    lost().runs("ns3", "rejoin", 40, 41).is_found("", "on another node")
+    lost().stops_replicating("east").is_found("NOTE", "it does not")
 
 
 @story("PAGES: a node that is listed before it runs may cause one page, and other planned work none")

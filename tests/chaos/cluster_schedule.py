@@ -26,7 +26,7 @@ def draw_cluster(store: str, seed: int, witness: bool | None = None, etcd_auth: 
     elif theme == "routine":
         events = _routine(rng)
     else:
-        single = draw(store, seed)
+        single = draw(store, seed, states=False)
         setup, events = single.setup, [*single.events, _work(rng, rng.uniform(0, 10)), _node_fault(rng, rng.uniform(0, 14))][:len(single.events) + rng.choice((1, 2))]
     events = [e for n, e in enumerate(events) if e.kind not in ONCE or all(other.kind != e.kind for other in events[:n])]
     first = min(e.at for e in events if not e.anchor)

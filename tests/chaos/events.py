@@ -5,14 +5,14 @@ import signal
 import time
 from collections.abc import Callable
 
-from . import processes
-from .anchors import has_occurred
+from . import data_faults, processes
+from .anchors import has_occurred, is_idle, needs_restore
 from .history import Fault, History, Promise
 from .name_server import Fairway, NameServer
 from .network import OFF
 from .page_rules import awaits_page
 from .power import Power
-from .schedule import Event
+from .schedule import DATA_FAULTS, Event
 from .store import Store
 
 ANCHOR_PATIENCE = 22  # an event whose anchor has not occurred so many seconds after the start begins anyway
@@ -31,14 +31,18 @@ class Events:
 
     def __init__(self, store: Store, power: Power, server: Fairway, history: History) -> None:
         self.store, self.power, self.server, self.history = store, power, server, history
+        self.unfinished: list[Event] = []
 
     def primary(self) -> str:
         promoted = (h.target for h in reversed(self.history.hooks) if h.step in ("promote", "failback") and h.status == 0)
         return next(promoted, self.history.sites[0])
 
     def carry_out(self, event: Event) -> None:
+        self.unfinished.append(event)
         if event.anchor == "boot":
             sleep_until(lambda: self.power.boots, ANCHOR_PATIENCE + 5)
+        elif event.anchor == "errant":
+            sleep_until(lambda: needs_restore(self.history) or has_occurred(self.history, "rejoined") or is_idle(self.history), 120)
         elif event.anchor == "before_fence":
             (self.store.logs / GATE).touch()
             sleep_until(lambda: has_occurred(self.history, "fence"), 3 * ANCHOR_PATIENCE)
@@ -46,6 +50,7 @@ class Events:
             sleep_until(lambda: any(h.step in ANCHOR_STEPS[event.anchor] for h in self.history.hooks), ANCHOR_PATIENCE)
         time.sleep(event.at)
         self._begin(event, self._site(event.role))
+        self.unfinished.remove(event)
 
     def _site(self, role: str) -> str:
         primary = self.primary()
@@ -61,8 +66,41 @@ class Events:
             self.server.command(event.kind)
         elif event.kind in ("drain", "freeze"):
             self._override(event, *([site] if site else []))
+        elif event.kind == "restore":
+            self._restore()
+        elif event.kind in DATA_FAULTS:
+            self._data_fault(event, site)
         else:
             self._fault(event, site)
+
+    def _restore(self) -> None:
+        """The operator waits until nothing else happens. The time of the restore counts as a fault."""
+        def is_calm() -> bool:
+            return max([0, *(f.end for f in self.history.faults), *(h.end for h in self.history.hooks)]) < time.time() - 2
+
+        if needs_restore(self.history):
+            sleep_until(lambda: len(self.unfinished) == 1 and is_calm(), 120)
+        if not (site := needs_restore(self.history)) or site == self.primary():
+            return
+        fault = self.power.begin("restore", site)
+        sleep_until(lambda: all(x.end < math.inf for x in self.history.hooks) and time.time() > fault.start + 2, 60)
+        processes.kill(site, *self.store.programs)
+        self.store.restore(site, self.primary())
+        self.power.end(fault)
+        self.server.command("rejoin", "shop")
+
+    def _data_fault(self, event: Event, site: str) -> None:
+        fault = self.power.begin(event.kind, site)
+        repair = data_faults.begin(event.kind, self.store, site, self.primary())
+        sleep_until(lambda: event.until and has_occurred(self.history, event.until), event.lasts)
+        repair()
+        if event.kind == "full_disk":  # MariaDB retries a write after 60 s, and PostgreSQL may have ended
+            sleep_until(lambda: not self.store.is_running(site) or any(w.sent > time.time() - 1 for w in self.history.writes[-5:]), 70)
+            sleep_until(lambda: not any(h.end == math.inf for h in self.history.hooks), 60)
+            with self.power.lock:
+                if not self.power.active(site, *OFF, "crash", "restart") and not self.store.is_running(site):
+                    self.store.start(site)
+        self.power.end(fault)
 
     def _override(self, event: Event, *scope: str) -> None:
         if self.server.command(event.kind, *scope, "--reason", "chaos test").status in (0, 3):

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from .history import CLIENT, History, HookRun, Write
 from .promotions import RECOVERY, REFUSED, Promotion, primary_at
-from .violation import NODE_DOWN, Violation
+from .violation import HARMLESS, NODE_DOWN, Violation
 
 FINAL = 3.0  # the last seconds of a history show its final state
 
@@ -33,17 +33,9 @@ def one_primary_serves(history: History, stray: list[Write]) -> Iterator[Violati
 
 
 def _was_hindered(history: History, run: HookRun, site: str) -> bool:
-    """Whether a fault struck this hook's work on a site: the site, the new primary, or the node that ran the hook.
-
-    A site that has just booted is no hindrance to its rejoin, which is made for that.
-    """
-    def strikes(kind: str, place: str) -> bool:
-        return place in (site, run.target) or (place == run.node and kind in (*NODE_DOWN, "blind"))
-
-    def aftermath(kind: str, place: str) -> float:
-        return 0 if place == run.source and kind in ("power", "cut_off", "partition") else RECOVERY
-
-    return any(strikes(f.kind, f.place) and f.overlaps(run.start - aftermath(f.kind, f.place), run.end) for f in history.faults)
+    """Whether a fault kept this hook from redirecting a standby: one of that site, of the new primary, or of the node that ran the hook."""
+    return any(f.kind not in HARMLESS and (f.place in (site, run.target) or (f.place == run.node and f.kind in (*NODE_DOWN, "blind")))
+               and f.overlaps(run.start - RECOVERY, run.end) for f in history.faults)
 
 
 def _is_errant(history: History, promotions: list[Promotion], site: str) -> bool:
@@ -53,10 +45,9 @@ def _is_errant(history: History, promotions: list[Promotion], site: str) -> bool
 
 
 def left_behind(history: History, promotions: list[Promotion]) -> set[str]:
-    """The sites for which the manual has the operator run rejoin.sh, which the scripted operator does not do.
+    """The sites that need more than a command which status offers.
 
-    These are an old primary whose rejoin hook has failed because of a fault or of errant transactions, a further standby that had a fault
-    during a promotion, and what replicates from such a site.
+    These are an old primary with errant transactions, a further standby that had a fault during a promotion, and what replicates from such a site.
     """
     behind: set[str] = set()
     promoting = [p.run for p in promotions]
@@ -65,7 +56,7 @@ def left_behind(history: History, promotions: list[Promotion]) -> set[str]:
             behind = {site for site in history.sites if site not in (run.source, run.target) and (site in behind or _was_hindered(history, run, site))}
         if run.step == "rejoin" or (run.step == "failback" and run in promoting):
             behind.discard(run.source)
-            if run.status not in (0, REFUSED) and (_was_hindered(history, run, run.source) or _is_errant(history, promotions, run.source)):
+            if run.status not in (0, REFUSED) and _is_errant(history, promotions, run.source):
                 behind.add(run.source)
     if history.cascade and history.sites[1] in behind:
         behind.add(history.sites[2])

@@ -97,7 +97,7 @@ class HookRun:
 
 @dataclass
 class Fault:
-    """`kind` is one of schedule.FAULTS or CLUSTER_FAULTS, `etcd_power`, or `cut_off` while a hook keeps a site powered off."""
+    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, or `cut_off` while a hook keeps a site powered off."""
 
     kind: str
     site: str
@@ -161,6 +161,7 @@ class History:
     timing: Timing
     synchronous: bool = False
     cascade: bool = False   # the third site begins as a standby of the second
+    reader: bool = False    # the first site has a further standby in the second
     start: float = 0
     end: float = 0
     writes: list[Write] = field(default_factory=list)

@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from . import answer_rules, final_rules, hook_rules, loss_rules, page_rules, recovery_rules, switch_rules
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Promise, Write
 from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, rejoined_at, target_of
-from .violation import NODE_DOWN, REPLICATION, SLACK, Violation, concerns
+from .schedule import APPLY_FAULTS
+from .violation import HARMLESS, NODE_DOWN, REPLICATION, SLACK, Violation, concerns
 
 KNOWN = 9.0  # after so long status must allow for a node that is down or cannot reach etcd (G6)
 
@@ -190,7 +191,10 @@ def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tupl
 
 
 def _is_second_fault(history: History, fault: Fault, loss: Fault, promise: Promise, until: float) -> bool:
-    """What happens to the machines of the lost site is none. Nor is a fault of the cluster that status has had time to notice."""
+    """What happens to the machines of the lost site is none. Nor is a fault of the cluster or of a standby's apply that status has had time to notice."""
+    noticed = promise.at - 2 * history.timing.interval - history.timing.timeout - SLACK / 2
+    if fault.kind in HARMLESS or (fault.kind in APPLY_FAULTS and fault.start < noticed):
+        return False
     if not fault.machine:
         return fault is not loss and fault.overlaps(promise.at - SLACK, until) and (fault.kind, fault.site) != ("cut_off", loss.site)
     return history.machines[fault.machine] != loss.site and promise.at - KNOWN < fault.start < until and fault.end > promise.at - SLACK

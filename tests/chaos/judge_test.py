@@ -13,7 +13,7 @@ from chaos.history import Answer, Page, Tables, Write  # noqa: E402
 from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import awaits_page  # noqa: E402
 from chaos.pager import page_of  # noqa: E402
-from chaos.schedule import FAULTS, ROUTINE, STORES, draw  # noqa: E402
+from chaos.schedule import DATA_FAULTS, FAULTS, ROUTINE, STORES, draw  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, equal, story, tell  # noqa: E402
 
@@ -89,6 +89,9 @@ def _(lab: Lab) -> None:
     lost(isolated()).is_found("G2", "the standby still reaches it")
     lost(isolated().fault("slow", "west", 20, 45)).is_found("G2", "the link to the standby is only slow")
     lost(isolated(*three).fault("stall", "west", 20, 45)).is_found("G2", "another standby still reaches it")
+    with_reader = isolated().fault("stall", "west", 20, 45)
+    with_reader.history.reader = True
+    lost(with_reader).is_found("G2", "a second standby in west still reaches it")
     lost(isolated().fault("stall", "west", 16, 45), 16).is_found("G2", "the replication had visibly stalled before")
     lost(isolated(fence=30).fault("stall", "west", 20, 45)).is_found("", "11.9 s, of which 7 s are the detection and the fence")
     lost(isolated(fence=32).fault("stall", "west", 20, 45)).is_found("G2", "13.9 s")
@@ -173,6 +176,9 @@ def _(lab: Lab) -> None:
     power_loss().promised(19.9).fault("kill", "", 22, 23).takes_over(39).is_found("", "a second fault")
     power_loss().promised(19.9).fault("kill", "", 37, 38).takes_over(39).is_found("G6", "a second fault after the deadline")
     power_loss().promised(19.9).command("freeze", 22, 22.1).takes_over(39).is_found("", "an operator froze the service")
+    power_loss().promised(19.9).fault("block_apply", "west", 10, 38).takes_over(39).is_found("G6", "status has had time to see that the standby does not apply")
+    power_loss().promised(19.9).fault("break_apply", "west", 19, 38).takes_over(39).is_found("", "it has not")
+    power_loss().promised(19.9).fault("block_archive", "east", 19, 38).takes_over(39).is_found("G6", "the archive is no second fault")
     stalled = power_loss().promised(19.9).takes_over(39)
     stalled.history.stalls.append((30, 34))
     stalled.is_found("", "the machine stalled")
@@ -298,6 +304,7 @@ def _(lab: Lab) -> None:
     refused().is_found("SWITCH", "it is refused")
     refused(4).is_found("SWITCH", "it never ends")
     refused().command("reload", 40.5, 40.6).is_found("SWITCH", "a reload is no obstacle")
+    refused().fault("block_archive", "east", 35, 45).is_found("SWITCH", "nor is the archive")
     refused().fault("stall", "west", 10, 15).is_found("SWITCH", "a fault healed long ago")
     refused().fault("stall", "west", 42, 45).is_found("SWITCH", "a fault follows")
     refused().command("drain west --reason work", 5, 5.1).command("undrain west", 10, 10.1).is_found("SWITCH", "a drain ended long ago")
@@ -325,7 +332,7 @@ def _(lab: Lab) -> None:
     power_loss().writes("west", 27, END, "west").writes("east", 41, END).is_found("END", "the client has stayed with the replaced primary")
 
 
-@story("NOTE: a database replicates at the end, unless a fault has left its rejoin to the operator")
+@story("NOTE: a database replicates at the end, unless a fault has kept it from being redirected")
 def _(lab: Lab) -> None:
     def rejoin(status: int) -> Case:
         return power_loss().takes_over(28).hook("rejoin", 41, 44, status).stops_replicating("east")
@@ -334,14 +341,10 @@ def _(lab: Lab) -> None:
         return power_loss("east", "west", "north").takes_over(28).stops_replicating("north")
     power_loss().takes_over(28).stops_replicating("east").is_found("NOTE", "rejoin never ran")
     rejoin(1).is_found("NOTE", "rejoin failed after a boot")
-    rejoin(1).fault("crash", "east", 50, 52).is_found("NOTE", "a fault followed")
-    rejoin(0).fault("crash", "east", 42, 43).is_found("NOTE", "rejoin reported success")
-    rejoin(113).fault("power", "east", 42, 46).is_found("NOTE", "a refused rejoin was not retried")
-    equal(rejoin(1).fault("power", "east", 42, 46).is_found("", "it lost power during rejoin").notes, ["east does not replicate"], "notes")
-    rejoin(1).fault("crash", "west", 42, 43).is_found("", "the new primary crashed during rejoin")
-    rejoin(1).fault("power", "east", 42, 46).hook("rejoin", 50, 52).is_found("NOTE", "a second rejoin reported success")
+    rejoin(0).is_found("NOTE", "rejoin reported success")
+    rejoin(1).fault("power", "east", 42, 46).is_found("NOTE", "a rejoin that a fault interrupted was not run again")
     third().is_found("NOTE", "a further standby was not redirected")
-    third().fault("power", "north", 25, 35).is_found("", "it was down during the promotion")
+    equal(third().fault("power", "north", 25, 35).is_found("", "it was down during the promotion").notes, ["north does not replicate"], "notes")
     third().fault("power", "north", 35, 45).is_found("NOTE", "it was down later")
     Case().writes("east", 0, END).fault("stall", "west", 10, 20).stops_replicating("west").is_found("NOTE", "replication did not resume")
     Case().writes("east", 0, END).command("approve nothing", 10, 10.1, 2).is_found("NOTE", "status offered an invalid command")
@@ -386,9 +389,17 @@ def _(lab: Lab) -> None:
 @story("seeds draw two to four events, and every kind of event")
 def _(lab: Lab) -> None:
     for store in STORES:
-        schedules = [draw(store, seed) for seed in range(1, 101)]
+        schedules = [draw(store, seed, states=False) for seed in range(1, 101)]
         equal({len(s.events) for s in schedules}, {2, 3, 4}, "numbers of events")
         equal({e.kind for s in schedules for e in s.events}, {*FAULTS, *ROUTINE}, "kinds")
+
+
+@story("100 seeds draw every state of the databases, and a state changes no other event")
+def _(lab: Lab) -> None:
+    schedules = [(draw(store, seed), draw(store, seed, states=False)) for store in STORES for seed in range(1, 101)]
+    equal({e.kind for s, _ in schedules for e in s.events} - {*FAULTS, *ROUTINE}, {*DATA_FAULTS, "restore"}, "kinds")
+    equal([name for name in ("reader", "logical_slot", "archive", "small_disk") if not any(getattr(s.setup, name) for s, _ in schedules)], [], "missing setups")
+    equal([s.name for s, plain in schedules if {(e.kind, e.role, e.lasts) for e in plain.events} - {(e.kind, e.role, e.lasts) for e in s.events}], [], "changed seeds")
 
 
 tell()

@@ -75,6 +75,8 @@ def _was_isolated(history: History, promotions: list[Promotion], promotion: Prom
 
     partitions = history.faults_during(write.sent, write.acknowledged, ("partition",), promotion.old)
     links = [breaks(standby) for standby in _direct_standbys(history, promotions, promotion)]
+    if history.reader and promotion.old == history.sites[0]:  # it has a link of its own, which no fault of the other standby breaks
+        links.append(history.faults_during(write.sent, write.acknowledged, ("power", "cut_off"), history.sites[1]))
     if write.site != promotion.old or not partitions or not all(links):
         return False
     last_link_lost = max((min(f.start for f in faults) for faults in links), default=-math.inf)

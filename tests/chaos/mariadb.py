@@ -1,14 +1,16 @@
 """MariaDB with GTID replication; synchronous means semisynchronous without a timeout."""
 
 import pathlib
+import shutil
 import signal
 
 from lab import Failure, mariadb
 from lab.mariadb_session import MariadbSession
+from lab.world import run
 
 from . import processes
 from .history import CLIENT_TIMEOUT
-from .network import address
+from .network import READER, address
 from .store import Session, Store, wait_for
 
 SEMISYNCHRONOUS = {"rpl_semi_sync_master_enabled": 1, "rpl_semi_sync_slave_enabled": 1, "rpl_semi_sync_master_wait_point": "AFTER_SYNC",
@@ -16,6 +18,7 @@ SEMISYNCHRONOUS = {"rpl_semi_sync_master_enabled": 1, "rpl_semi_sync_slave_enabl
 SCHEMA = """
 CREATE DATABASE shop;
 CREATE TABLE shop.orders (id int PRIMARY KEY, note text) ENGINE=InnoDB;
+CREATE TABLE shop.prices (id int PRIMARY KEY, amount int) ENGINE=InnoDB;
 CREATE USER fairway, app, root;
 CREATE USER replicator IDENTIFIED BY 'chaos';
 GRANT SLAVE MONITOR ON *.* TO fairway;
@@ -26,7 +29,7 @@ GRANT ALL ON *.* TO root;
 
 
 class Mariadb(Store):
-    runbook, user, port, programs = "mysql", "mysql", 3306, ("mariadbd",)
+    runbook, user, administrator, port, programs = "mysql", "mysql", "root", 3306, ("mariadbd",)
 
     @classmethod
     def make_template(cls, directory: pathlib.Path) -> None:
@@ -42,16 +45,32 @@ class Mariadb(Store):
                     "innodb_flush_log_at_trx_commit": 2}  # SIGKILL keeps the page cache
         if site != self.setup.sites[0]:  # a replica that waits for replicas of its own would stand still
             settings.update(read_only=1, rpl_semi_sync_master_enabled=0)
+        if site == READER:  # it acknowledges no commit
+            settings.update(rpl_semi_sync_slave_enabled=0)
         self.write(log, "")
         self.write(self.data(site) / "fairway.cnf", "")
-        options = mariadb.options(self.data(site), self.setup.sites.index(site) + 1, **settings)
+        options = mariadb.options(self.data(site), self.servers.index(site) + 1, **settings)
         self.write(home / "my.cnf", "\n".join(["[mysqld]", *options, f"!include {self.data(site)}/fairway.cnf", ""]))
 
     def begin_replication(self) -> None:
-        for site in self.setup.sites[1:]:
+        for site in self.servers[1:]:
             if self.ask(site, *mariadb.replicate_from(address(self.upstream(site)), self.port, "replicator", "chaos"), user="root") is None:
                 raise Failure(f"replication to {site} was not started")
             wait_for(f"{site} replicates", lambda: self.ask(site, "SHOW STATUS LIKE 'Slave_running'") == [("Slave_running", "ON")])
+
+    def restore(self, site: str, primary: str) -> None:
+        backup = self.machines / site / "backup"
+        tool = "mariadb-backup", "--no-defaults", f"--target-dir={backup}", "--innodb-use-native-aio=0"
+        run(*tool, "--backup", "--user=root", f"--socket={self.machines / primary / 'socket'}", f"--datadir={self.data(primary)}")
+        run(*tool, "--prepare")
+        position = (backup / "xtrabackup_binlog_info").read_text().split()[2]
+        shutil.rmtree(self.data(site))
+        backup.rename(self.data(site))
+        (self.data(site) / "fairway.cnf").write_text("[mysqld]\nread_only = ON\n")
+        run("chown", "-R", f"{self.user}:", self.data(site))
+        self.start(site)
+        wait_for(f"{site} has the position of its backup",
+                 lambda: self.ask(site, "RESET MASTER", f"SET GLOBAL gtid_slave_pos = '{position}'", user="root") is not None)
 
     def start(self, site: str) -> None:
         processes.spawn(site, self.logs / f"{site}.log", *self.server(site).split(), user=self.user)

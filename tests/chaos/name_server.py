@@ -13,7 +13,7 @@ from lab.fairwayd import SANITIZERS, ControlSocket
 from . import application, pager, processes
 from .clients import SERVICE, ZONE
 from .history import DEFAULT, Command, site_of
-from .network import NAME_SERVER, ROUTER, address
+from .network import NAME_SERVER, READER, READER_SITE, ROUTER, address
 from .store import Store
 
 POWER_SWITCH_PORT = 9000
@@ -67,14 +67,16 @@ class NameServer:
 
     def configuration(self) -> dict[str, Any]:
         setup, timing = self.store.setup, self.store.setup.timing
+        endpoints: dict[str, object] = {site: {"addresses": [address(site)]} for site in setup.sites}
+        second = {"addresses": [address(READER_SITE)], "targets": {"db": [address(READER_SITE), address(READER)]}}
         service: dict[str, object] = {
             "policy": {"type": "active_passive", "follow": "primary", "order": setup.sites}, "failover": "automatic" if setup.automatic else "approval",
-            "application": "web", "stateful": "db", "endpoints": {site: {"addresses": [address(site)]} for site in setup.sites},
+            "application": "web", "stateful": "db", "endpoints": endpoints | ({READER_SITE: second} if setup.reader else {}),
             "hooks": {step: {"exec": [str(WRAPPER), str(self.store.logs), str(self.hooks / f"{step}.sh")], "timeout": f"{seconds}s"}
                       for step, seconds in HOOK_TIMEOUTS.items() if (self.hooks / f"{step}.sh").exists()}}
         services: dict[str, object] = {SERVICE: service}
         if setup.on_call:
-            services |= stateless_services(service["endpoints"], list(setup.sites))
+            services |= stateless_services(endpoints, list(setup.sites))
         configuration: dict[str, object] = {
             "dns": {"listen": [f"{address(self.place)}:53"]}, "http": {"listen": f"{address(self.place)}:8053"}, "control": {"socket": str(self.socket)},
             "state": {"directory": str(self.state)}, "zones": {"gtm.example.com": {"nameservers": {"ns1": [address(NAME_SERVER)]}}},

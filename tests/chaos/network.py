@@ -10,7 +10,8 @@ from .history import Fault
 NAME_SERVER = "ns"
 NODES = ("ns1", "ns2", "ns3", "ns4")
 MEMBERS = ("etcd1", "etcd2", "etcd3")
-PLACES = ("east", "west", "north", NAME_SERVER, *NODES, *MEMBERS)
+READER, READER_SITE = "reader", "west"  # the machine of a second standby, and its site
+PLACES = ("east", "west", "north", NAME_SERVER, *NODES, *MEMBERS, READER)
 OFF = ("power", "cut_off", "node_power", "node_wipe", "etcd_power", "etcd_restore")  # faults during which a machine has no power
 ROUTER = "10.78.0.1"  # the test itself: the client, the power switch, Patroni's etcd
 
@@ -20,13 +21,17 @@ def address(place: str) -> str:
 
 
 class Network:
-    def __init__(self, sites: tuple[str, ...], machines: dict[str, str], replication_port: int, probe_ports: tuple[int, ...]) -> None:
+    def __init__(self, sites: tuple[str, ...], machines: dict[str, str], replication_port: int, probe_ports: tuple[int, ...], reader: bool = False) -> None:
         """`machines`: the datacenter of each name server and etcd member."""
-        self.machines = machines
+        self.machines, self.reader = machines, reader
         self.sites, self.replication_port, self.probe_ports, self.lock = sites, replication_port, probe_ports, threading.Lock()
         self.router = network.Network(ROUTER)
-        for place in (*sites, *machines):
+        for place in (*sites, *machines, *[READER] * reader):
             self.router.add(place, address(place))
+
+    def with_reader(self, place: str) -> list[str]:
+        """A second standby shares its site's power and its link to the name server, and has a replication link of its own."""
+        return [place, READER] if self.reader and place == READER_SITE else [place]
 
     def apply(self, faults: list[Fault]) -> None:
         """Replaces the packet filter by one for those of these faults that have not ended."""
@@ -43,14 +48,14 @@ class Network:
         site, other_sites = [fault.site], [other for other in self.sites if other != fault.site]
         elsewhere = [machine for machine, there in self.machines.items() if there != fault.site]
         if fault.kind in OFF:
-            return disconnect([fault.place])
+            return disconnect(self.with_reader(fault.place))
         if fault.kind == "partition":
             local = [machine for machine in self.machines if machine not in elsewhere]
-            return partition(site + local, elsewhere) + partition(local, other_sites)
+            return partition(self.with_reader(fault.site) + local, elsewhere) + partition(local, other_sites)
         if fault.kind in ("blind", "isolate", "etcd_cut"):
             return partition([fault.machine], {"blind": site, "isolate": list(NODES), "etcd_cut": list(MEMBERS)}[fault.kind])
         if fault.kind == "firewall":
-            return partition(elsewhere, site, DROP, self.probe_ports)
+            return partition(elsewhere, self.with_reader(fault.site), DROP, self.probe_ports)
         if fault.kind in ("cut", "stall", "slow"):
             action, ports = {"cut": RESET, "stall": DROP, "slow": throttle(4)}[fault.kind], [self.replication_port]
             return partition(site, other_sites, action, ports) + partition(other_sites, site, action, ports)

@@ -1,6 +1,7 @@
 """PostgreSQL with streaming replication. Its settings are beside the data directory, as in Debian."""
 
 import pathlib
+import shutil
 import signal
 
 from lab import Failure
@@ -23,12 +24,13 @@ SCHEMA = """CREATE ROLE fairway LOGIN IN ROLE pg_monitor
 CREATE ROLE replicator LOGIN REPLICATION SUPERUSER
 CREATE ROLE app LOGIN
 CREATE TABLE orders (id int, note text)
-GRANT ALL ON orders TO app
+CREATE TABLE prices (id int, amount int)
+GRANT ALL ON orders, prices TO app
 """
 
 
 class Postgresql(Store):
-    runbook, user, port = "postgresql", "postgres", 5432
+    runbook, user, administrator, port = "postgresql", "postgres", "postgres", 5432
     programs: tuple[str, ...] = ("postgres",)
 
     @classmethod
@@ -51,7 +53,13 @@ class Postgresql(Store):
 
     def configure(self, site: str) -> None:
         settings = {**SETTINGS, "listen_addresses": "*", "unix_socket_directories": self.machines / site, "cluster_name": site,
-                    "include_if_exists": self.read_only_file(site)}
+                    "include_if_exists": self.read_only_file(site), "max_standby_streaming_delay": -1}  # a report blocks replay until it ends
+        if self.setup.logical_slot:
+            settings["wal_level"] = "logical"
+        if self.setup.small_disk:  # a full disk then fails inserts, and does not end the server at once
+            settings["wal_init_zero"] = "on"
+        if self.setup.archive:
+            settings |= self._archive_settings()
         if not self.setup.slots:
             settings["wal_keep_size"] = "128MB"
         if self.setup.synchronous:
@@ -62,8 +70,17 @@ class Postgresql(Store):
             slot = {"primary_slot_name": site} if self.setup.slots else {}
             self.server(site).make_standby(primary_conninfo=f"{self.conninfo(self.upstream(site))} application_name={site}", **slot)
 
+    def _archive_settings(self) -> dict[str, str]:
+        archive = self.machines / "archive"
+        archive.mkdir(exist_ok=True)
+        shutil.chown(archive, self.user)
+        return {"archive_mode": "on", "restore_command": f"cp {archive}/%f %p 2>/dev/null",
+                "archive_command": f"while [ -e {archive}.blocked ]; do sleep 0.5; done; cp %p {archive}/%f.new && mv {archive}/%f.new {archive}/%f"}
+
     def begin_replication(self) -> None:
-        for site in self.setup.sites[1:]:
+        if self.setup.logical_slot and not self.ask(self.setup.sites[0], "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')", user="postgres"):
+            raise Failure("the logical slot was not created")
+        for site in self.servers[1:]:
             if self.setup.slots and not self.ask(self.upstream(site), f"SELECT pg_create_physical_replication_slot('{site}', true)", user="postgres"):
                 raise Failure(f"the slot of {site} was not created")
             wait_for(f"{site} streams", lambda: self.ask(self.upstream(site), streaming_to(site), user="postgres"))

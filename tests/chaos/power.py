@@ -38,7 +38,7 @@ class Power:
             faults = [Fault(kind, site, now, machine=machine) for kind, site, machine in wanted]
             self.history.faults.extend(faults)
             self._apply()
-            for place in (fault.place for fault in faults if fault.kind in OFF):
+            for place in (place for fault in faults if fault.kind in OFF for place in self.network.with_reader(fault.place)):
                 processes.kill(place)
                 with inside(place):  # a machine without power forgets its connections, and what they had yet to send
                     run("ss", "--kill", "--tcp", "state", "connected")
@@ -48,8 +48,8 @@ class Power:
         with self.lock:
             fault.end = time.time()
             if fault.kind in OFF and not fault.machine and not self.active(fault.site, *OFF):
-                if self.store.setup.autostart:
-                    self.store.boot(fault.site)
+                for place in self.network.with_reader(fault.site) if self.store.setup.autostart else ():
+                    self.store.boot(place)
                 self.boots.append(time.time())
             self._apply()
             fault.end = time.time()

@@ -35,7 +35,7 @@ def asks_for_switch(command: Command) -> bool:
 
 def was_healthy(history: History, site: str, start: float, end: float) -> bool:
     wrote = any(w.site == site and start - 1 <= w.acknowledged <= start for w in history.writes)
-    return wrote and not history.faults_during(start - RECOVERY, end, (*OUTAGES, "read_only"), site)
+    return wrote and not history.faults_during(start - RECOVERY, end, (*OUTAGES, "read_only", "full_disk"), site)
 
 
 def last_switch_ended(history: History, run: HookRun) -> float:

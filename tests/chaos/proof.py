@@ -36,7 +36,7 @@ def finds(guarantee: str, store: str, schedules: list[Schedule], programs: pathl
 def add_story(guarantee: str, store: str, seeds: tuple[int, ...]) -> None:
     @story(f"{RELEASE} violates {guarantee}")
     def _(release: Release) -> None:
-        finds(guarantee, store, [draw(store, seed) for seed in seeds], release.programs, release.hooks)
+        finds(guarantee, store, [draw(store, seed, states=False) for seed in seeds], release.programs, release.hooks)
 
 
 for name, (store_name, its_seeds) in SEEDS.items():

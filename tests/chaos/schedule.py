@@ -9,10 +9,15 @@ from .history import DEFAULT, SHORT, Timing
 STORES = ("postgresql", "patroni", "mariadb")
 # partition: between the name server and a site. firewall: the same for the database's port alone. kill: kill -9 of fairwayd.
 FAULTS = ("power", "crash", "hang", "restart", "read_only", "cut", "stall", "slow", "partition", "firewall", "kill")
+# Inside a database (data_faults.py). The standby receives and does not apply: it was told to stop, a report blocks it, or its applier has failed.
+APPLY_FAULTS = ("stop_apply", "block_apply", "break_apply")
+DATA_FAULTS = (*APPLY_FAULTS, "full_disk", "block_archive")
 ROUTINE = ("switchover", "failback", "drain", "freeze", "reload", "upgrade")
 # Of one node. node_wipe: it loses its power and returns with an empty disk. stop: an orderly one. It cannot reach etcd (etcd_cut), the other
 # nodes (isolate), or a site (blind). etcd_restore: all members are restored from a snapshot of the start.
 CLUSTER_FAULTS = ("node_power", "node_wipe", "stop", "kill", "etcd_cut", "isolate", "blind", "etcd_restore")
+STATES = {"postgresql": ("reader", "stop_apply", "block_apply", "full_disk", "logical_slot", "archive"),
+          "mariadb": ("reader", "stop_apply", "block_apply", "break_apply", "full_disk", "restore", "restore")}
 
 
 @dataclass(frozen=True)
@@ -37,6 +42,10 @@ class Setup:
     cascade: bool = False
     slots: bool = False
     pgbouncer: bool = False
+    reader: bool = False         # west has a second standby, which Fairway probes and the hooks do not know
+    logical_slot: bool = False   # the first primary has one, and nobody consumes it
+    archive: bool = False        # all servers archive WAL, and restore it from there
+    small_disk: bool = False     # each data directory is a file system that can be filled
     automatic: bool = True
     deep_check: bool = False     # the application's health page fails while its database does not answer
     hidden_switch: bool = False  # a partition also hides the site's power switch, so cut_off fails
@@ -47,7 +56,8 @@ class Setup:
     cluster: ClusterSetup | None = None
 
     def __str__(self) -> str:
-        options = [name for name in ("cascade", "slots", "pgbouncer", "deep_check", "hidden_switch", "on_call") if getattr(self, name)]
+        options = [name for name in ("cascade", "slots", "pgbouncer", "reader", "logical_slot", "archive", "deep_check", "hidden_switch", "on_call")
+                   if getattr(self, name)]
         options += [str(self.cluster)] if self.cluster else []
         return ",".join([f"{len(self.sites)}-sites", "sync" if self.synchronous else "async", "automatic" if self.automatic else "approval", *options])
 
@@ -56,7 +66,8 @@ class Setup:
 class Event:
     """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot. A cluster has more: see anchors.py.
 
-    With the anchor `before_fence` the fence waits until the fault has begun and the primary has accepted further writes.
+    With the anchor `before_fence` the fence waits until the fault has begun and the primary has accepted further writes. `restore` has the anchor
+    `errant`: it happens only if a rejoin hook asks for it.
     """
 
     kind: str
@@ -80,8 +91,11 @@ class Schedule:
     events: tuple[Event, ...]
 
 
-def draw(store: str, seed: int) -> Schedule:
-    """One event that can move the primary, and one to three that overlap it or its consequences. proof.py names seeds: run it after a change here."""
+def draw(store: str, seed: int, states: bool = True) -> Schedule:
+    """One event that can move the primary, and one to three that overlap it or its consequences. proof.py names seeds: run it after a change here.
+
+    With `states`, two of four consecutive seeds also get a state of the databases. That changes no other choice.
+    """
     rng = random.Random(f"{store}/{seed}")
     setup = draw_setup(store, rng)
     kind = weighted(rng, power=32, switchover=24, crash=12, hang=8, partition=10, firewall=6, restart=3, read_only=5)
@@ -89,9 +103,30 @@ def draw(store: str, seed: int) -> Schedule:
     if main.lasts and kind != "restart" and rng.random() < 0.8:
         main = dataclasses.replace(main, lasts=25 if kind in ("power", "crash", "hang") else 16)
     events = [main, *(draw_companion(rng, setup, main) for _ in range(rng.choice((1, 1, 2, 2, 3))))]
+    if states and store in STATES and seed % 4 >= 2:
+        setup, more = _draw_state(random.Random(f"{store}/state/{seed}"), store, setup, main)
+        events += more
     first = min(e.at for e in events if not e.anchor)
     events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
     return Schedule(str(seed), setup, tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
+
+
+def _draw_state(rng: random.Random, store: str, setup: Setup, main: Event) -> tuple[Setup, list[Event]]:
+    """Its fault begins before the main event."""
+    state, lead = rng.choice(STATES[store]), rng.uniform(1, 12)
+    at = round(main.at - lead, 1)
+    if state in APPLY_FAULTS:  # it outlasts the time of G6, unless `promote` has dealt with it
+        return setup, [Event(state, "standby", at, round(lead + 40, 1), until="decided")]
+    lasts = round(lead + rng.uniform(6, 16), 1)
+    if state == "reader":  # the standby that the hooks promote falls behind the other one
+        return dataclasses.replace(setup, reader=True, slots=False), [Event(rng.choice(("cut", "stall")), "standby", at, lasts)]
+    if state == "full_disk":
+        return dataclasses.replace(setup, small_disk=True), [Event(state, "primary", at, lasts)]
+    if state == "archive":
+        return dataclasses.replace(setup, archive=True), [Event("block_archive", "primary", at, lasts)]
+    if state == "restore":
+        return setup, [Event(state, anchor="errant")]
+    return dataclasses.replace(setup, logical_slot=True), []
 
 
 def with_on_call(schedule: Schedule, on_call: bool | None) -> Schedule:
@@ -147,6 +182,17 @@ FIXED = {schedule.name: schedule for schedule in (
     Schedule("on-call-approval", Setup(timing=DEFAULT, automatic=False, on_call=True), (Event("power", "primary", 0, 60),)),
     Schedule("on-call-drain", Setup(timing=DEFAULT, on_call=True), (Event("drain", "standby", 0, 90), Event("crash", "primary", 3, 10))),
     Schedule("on-call-switchover", Setup(timing=DEFAULT, on_call=True), (Event("switchover", "standby"), Event("drain", "standby", 25, 20))),
+    # States of the databases. The last four are for one store each.
+    Schedule("reader-ahead", Setup(reader=True), (Event("cut", "standby", 0, 30), Event("power", "primary", 15, 25))),
+    Schedule("reader-switchover", Setup(reader=True), (Event("switchover", "standby"),)),
+    Schedule("stopped-apply", Setup(), (Event("stop_apply", "standby", 0, 50, until="decided"), Event("power", "primary", 8, 45))),
+    Schedule("blocked-apply", Setup(), (Event("block_apply", "standby", 0, 50, until="decided"), Event("power", "primary", 8, 45))),
+    Schedule("blocked-switchover", Setup(), (Event("block_apply", "standby", 0, 50, until="decided"), Event("switchover", "standby", 8))),
+    Schedule("full-disk", Setup(small_disk=True), (Event("full_disk", "primary", 0, 25), Event("switchover", "standby", 3))),
+    Schedule("postgresql-slot", Setup(logical_slot=True), (Event("switchover", "standby"),)),
+    Schedule("postgresql-archive", Setup(archive=True), (Event("block_archive", "primary", 0, 20), Event("switchover", "standby", 2))),
+    Schedule("mariadb-broken-apply", Setup(), (Event("break_apply", "standby", 0, 50, until="decided"), Event("power", "primary", 8, 60))),
+    Schedule("mariadb-restore", Setup(), (Event("partition", "primary", 0, 60), Event("restore", anchor="errant"))),
     # Short ones, for CI.
     Schedule("short-power-loss", Setup(synchronous=True), (Event("power", "primary", 0, 25), Event("reload", at=2))),
     Schedule("short-lagging-switchover", Setup(slots=True), (Event("stall", "standby", 0, 5), Event("switchover", "standby", 1))),

@@ -6,6 +6,7 @@ import re
 import time
 from collections.abc import Callable, Iterator
 
+from .anchors import needs_restore
 from .history import History, Request
 from .name_server import Fairway
 from .page_rules import awaits_page
@@ -48,6 +49,8 @@ class Operator:
         self._record_request(any(words[0] == "approve" for words in offers), now)
         if self.history.on_call and awaits_page(self.history, now):
             offers = set()
+        if needs_restore(self.history):  # the event `restore` does that first
+            offers = {words for words in offers if words[0] != "rejoin"}
         self.due = {words: self.due.get(words, now + self.reaction) for words in offers if not accepts_risk(words) and self.tries[words] < TRIES}
         for words, due in sorted(self.due.items()):
             if due <= now and not any(c.words == words and c.status is None for c in self.server.commands):

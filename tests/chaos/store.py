@@ -12,9 +12,11 @@ from lab.session import Refused, Session
 from lab.world import run
 
 from . import processes
+from .network import READER
 from .schedule import Setup
 
 PADDING = 300  # bytes in each row, so that a slowed link falls behind
+DISK = "1g"    # the size of a `small_disk`
 
 
 def wait_for(what: str, condition: Callable[[], object], within: float = 120) -> None:
@@ -28,6 +30,7 @@ def wait_for(what: str, condition: Callable[[], object], within: float = 120) ->
 class Store(abc.ABC):
     runbook: str               # the directory of its hooks
     user: str                  # who runs the server
+    administrator: str         # the account that may do everything
     port: int
     programs: tuple[str, ...]  # the names of its processes
     slowness = 1               # a factor for the timeouts of its hooks in a cluster
@@ -73,12 +76,21 @@ class Store(abc.ABC):
     def begin_replication(self) -> None:
         """Once all servers answer."""
 
+    def restore(self, site: str, primary: str) -> None:
+        """Replaces a stopped server's data by a backup of the primary and starts it, as the product's guide says."""
+        raise Failure("this store is not restored from a backup")
+
     def boot(self, site: str) -> None:
         self.start(site)
 
     @property
     def client_port(self) -> int:
         return self.port
+
+    @property
+    def servers(self) -> tuple[str, ...]:
+        """The first is the primary."""
+        return (*self.setup.sites, *[READER] * self.setup.reader)
 
     def data(self, site: str) -> pathlib.Path:
         return self.machines / site / "data"
@@ -109,13 +121,15 @@ class Store(abc.ABC):
 
     def install(self, template: pathlib.Path) -> None:
         self.prepare()
-        for site in self.setup.sites:
+        for site in self.servers:
             (self.machines / site).mkdir()
             shutil.chown(self.machines / site, self.user, self.user)
-            run("cp", "-a", template, self.data(site))
+            if self.setup.small_disk:
+                run("mount", "--mkdir", "-t", "tmpfs", "-o", f"size={DISK}", "tmpfs", self.data(site))
+            run("cp", "-aT", template, self.data(site))
             self.configure(site)
             self.boot(site)
-        wait_for("all databases answer", lambda: all(self.ask(site, "SELECT 1") for site in self.setup.sites))
+        wait_for("all databases answer", lambda: all(self.ask(site, "SELECT 1") for site in self.servers))
         self.begin_replication()
 
     def remote(self, unreachable: object) -> str:

@@ -7,7 +7,7 @@ from .final_rules import left_behind
 from .history import Command, History
 from .promotions import Promotion, asks_for_switch, primary_at, rejoined_at, target_of
 from .recovery_rules import flapped, override_ended
-from .violation import Violation, concerns, long_stalls
+from .violation import HARMLESS, Violation, concerns, long_stalls
 
 SETTLED = 12.0  # so long after a fault, an override or a hook, the probes have seen the system healthy again
 
@@ -21,7 +21,7 @@ def _is_healthy(history: History, promotions: list[Promotion], command: Command)
     earlier = [p for p in promotions if p.run.start < command.start]
     accepted = min((h.start for h in hooks if h.start > command.start), default=end)  # a later request for a switch does not replace this one
     # TCP backs off during a fault, so its effect can last as long again.
-    faulty = any(f.start < end and f.end + (f.end - f.start) > start for f in history.faults)
+    faulty = any(f.kind not in HARMLESS and f.start < end and f.end + (f.end - f.start) > start for f in history.faults)
     overridden = any(c.words[0] in ("drain", "freeze") and c.status != 1 and override_ended(history, c) > start for c in others)
     busy = (any(h.step != "preflight" and h.start < command.start for h in hooks) or any(r.start < command.start and r.end > start for r in history.requests)
             or any(((asks_for_switch(c) and c.start < accepted) or c.words[0] == "upgrade") and not c.offered and c.end > command.start for c in others)

@@ -36,8 +36,8 @@ class Trial:
         setup = schedule.setup
         self.store, self.schedule, self.programs, self.errors = store, schedule, programs, list[str]()
         self.history = History(setup.sites, setup.timing, setup.synchronous, setup.cascade, passes={site: [] for site in setup.sites}, on_call=setup.on_call,
-                               unseen=store.unseen, rewinds=store.runbook != "mysql")
-        self.power = Power(store, Network(setup.sites, self._machines(), store.port, (int(str(store.check()["port"])),)), self.history)
+                               unseen=(*store.unseen, "full_disk"), reader=setup.reader, rewinds=store.runbook != "mysql")
+        self.power = Power(store, Network(setup.sites, self._machines(), store.port, (int(str(store.check()["port"])),), setup.reader), self.history)
         self.server, self.events = self._fairway(programs, hooks)
         self.clients, self.hook_log = Clients(store, self.history, self.server.addresses), HookLog(store.logs, self.history.hooks)
         self.operator = Operator(self.server, self.history, setup.reaction, self.background)

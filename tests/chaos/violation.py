@@ -4,11 +4,13 @@ from dataclasses import dataclass
 
 from .history import SERVICES, Command, History
 from .promotions import OUTAGES
+from .schedule import APPLY_FAULTS
 
 SLACK = 3.0  # for process starts and scheduling
 REPLICATION = ("cut", "stall", "slow")
+HARMLESS = ("block_archive",)  # faults that keep neither a failover nor a switchover from succeeding
 NODE_DOWN = ("node_power", "node_wipe", "stop", "kill")
-VISIBLE = (*OUTAGES, *REPLICATION, "read_only", "blind")  # faults that probes can find
+VISIBLE = (*OUTAGES, *REPLICATION, *APPLY_FAULTS, "read_only", "full_disk", "blind")  # faults that probes can find
 
 
 @dataclass(frozen=True)
