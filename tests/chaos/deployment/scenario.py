@@ -125,9 +125,7 @@ class Scenario:
         self._expect_served("START")
         for site in self.layout.sites:
             self._expect_healthy("START", site)
-        for node in self.nodes.values():
-            if "hooks" in self.layout.settings and not self.layout.nodes[node.name]["node"].get("witness"):
-                self._command("START", node, "preflight", self._short_name)
+        self._preflight("START")
         self._check("")
         self.expect("START", "the pages about the start of the machines are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
         self.history.pages.clear()
@@ -164,7 +162,13 @@ class Scenario:
             self._expect_healthy("G9", location)
         if was_serving:
             self._move(location)
+        self._preflight("END")
         self._check("")
+
+    def _preflight(self, rule: str) -> None:
+        for node in self.nodes.values():
+            if "hooks" in self.layout.settings and not self.layout.nodes[node.name]["node"].get("witness"):
+                self._command(rule, node, "preflight", self._short_name)
 
     def _move(self, site: str) -> None:
         """A switchover on a name server that runs hooks. Without a database, a failback on each name server that needs one."""
