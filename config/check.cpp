@@ -323,7 +323,7 @@ std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
     const auto& [check, target, port, host, sni, datacenter, stateful] = probe;
     const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
-                 proxy_protocol] = *check;
+                 proxy_protocol, any_role] = *check; // `any_role` changes no probe
     KeyText key;
     key.add("target", probe.target_text());
     key.add("host", host);
@@ -376,6 +376,14 @@ template<class F> std::string beyond(F add, const auto& given, const auto& usual
 std::string_view kind_name(const CheckKind& kind) { return kind_traits(kind).name; }
 std::optional<std::uint16_t> default_port(const CheckKind& kind) { return kind_traits(kind).port; }
 Reports reports_of(const CheckKind& kind) { return kind_traits(kind).reports; }
+
+bool needs_primary(const Check& check) {
+    const bool forwards = std::holds_alternative<EtcdCheck>(check.kind) ||
+                          std::holds_alternative<ZookeeperCheck>(check.kind) ||
+                          std::holds_alternative<NatsCheck>(check.kind);
+    return reports_of(check.kind).role && !forwards && !check.any_role &&
+           check.requirements.role != Role::standby;
+}
 
 bool depends_on_tier(const CheckKind& kind) {
     return std::holds_alternative<HttpCheck>(kind) || std::holds_alternative<TlsCheck>(kind) ||

@@ -57,6 +57,7 @@ struct Check {
     bool all_addresses =
         false; ///< of a target given by name: each is looked at, not the one that passed last
     bool proxy_protocol = false; ///< begin as a proxy does that stands in front of the target
+    bool any_role = false;       ///< it says `role: any`: the service also works beside a standby
     bool operator==(const Check&) const = default;
 };
 using CheckPtr = std::shared_ptr<const Check>;
@@ -71,6 +72,10 @@ struct Reports {
     bool role = false, quorum = false, lag = false, load = false;
 };
 Reports reports_of(const CheckKind& kind);
+
+/// Whether a service needs the primary of what this check probes. It does not if the followers of the store forward
+/// writes, or if the check accepts a standby in so many words.
+bool needs_primary(const Check& check);
 
 /// Kinds of both tiers whose answers may be about our account, certificate or question.
 bool depends_on_tier(const CheckKind& kind);

@@ -19,7 +19,7 @@ enum class AlarmId : std::uint8_t {
     redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
     // Databases and failover
     no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
-    cannot_commit, diverging, approval, preflight, rejoin, unfenced, replication_relaxed,
+    cannot_commit, missing_primary, only_standbys, not_promotable, diverging, approval, preflight, rejoin, unfenced, replication_relaxed,
     // Planned work
     frozen, hold_window, drill,
     // This name server

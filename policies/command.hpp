@@ -132,8 +132,13 @@ struct Preflight {
     std::string service;
 };
 
+/// Runs the rejoin hook again, after it has failed or was lost with its node.
+struct RetryRejoin {
+    std::string service;
+};
+
 struct Command {
-    std::variant<SetOverride, EndOverride, Failover, Failback, Approve, Move, Abort, Preflight> what;
+    std::variant<SetOverride, EndOverride, Failover, Failback, Approve, Move, Abort, Preflight, RetryRejoin> what;
     std::string operator_name;
     bool while_frozen = false; ///< said in the knowledge that a freeze holds what it is about
 };

@@ -5,6 +5,7 @@
 #include "config/check.hpp"
 #include "config/time.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -61,6 +62,12 @@ std::string_view to_string(Reason r); ///< the label: "timeout_connect"
 bool is_silence(Reason r);            ///< judged by self-doubt before it may take a member down (L4)
 bool is_evidence(Reason r);           ///< the target has spoken
 
+/// PostgreSQL stops replay, and shuts down when it is promoted, if one of these settings is lower than on the primary
+/// (xlogrecovery.c, RecoveryRequiresIntParameter).
+inline constexpr std::array<std::string_view, 5> replay_limit_names{
+    "max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions", "max_locks_per_transaction"};
+using ReplayLimits = std::array<std::uint32_t, replay_limit_names.size()>;
+
 /// What a stateful member says about itself, beside whether it works (L1). Absent means it did not say.
 struct Facts {
     std::optional<Role> role;
@@ -81,6 +88,10 @@ struct Facts {
     bool awaits_standby = false;  ///< a primary acknowledges a commit only when a standby has it
     std::string cannot_commit;    ///< why a primary that is not read-only completes no write; empty: it does
     bool paused = false;          ///< its manager (Patroni) is in maintenance mode
+    bool stopping = false;        ///< it admits no new session, and open ones may still write
+    std::optional<std::uint64_t> applied; ///< how much of `position` a standby has applied
+    std::string cannot_apply;             ///< the error at which a standby's applier has stopped
+    std::optional<ReplayLimits> limits;
     /// What a standby was told last of its primary's own position, and how long before the look's end (L16).
     std::optional<std::uint64_t> told_position;
     std::optional<Duration> told_ago;

@@ -24,7 +24,7 @@ constexpr auto permission_rows = std::to_array<PermissionRow>({
     {"failover", true, {"failover"}},
     {"failback", true, {"failback"}},
     {"switch", true, {"switch", "abort"}},
-    {"approve", true, {"approve"}},
+    {"approve", true, {"approve", "rejoin"}},
     {"preflight", true, {"preflight"}},
     {"drill", false, {"drill", "abort-drill"}},
     {"latency", false, {"latency"}},

@@ -82,6 +82,7 @@ struct Switch {
     std::uint64_t progress = 0;          ///< results of its hooks and approvals: tells an outdated copy
     bool overtaken = false;              ///< another node has moved the latch while a hook was requested
     std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
+    std::vector<std::string> warnings{}; ///< that its hooks have printed
 
     bool waits() const { return step == SwitchStep::awaiting_approval; }
     SwitchStep next_step() const { return waits() ? resume : step; }
@@ -139,6 +140,7 @@ struct HookResult {
     bool first_fence = false;
     bool refused = false;  ///< it failed, and states that it has changed nothing
     std::vector<std::string> warnings{}; ///< what a promotion has relaxed, or a preflight has noticed
+    std::vector<std::string> promotes{}; ///< preflight: the servers that `promote` would act on, as HOST:PORT
     std::string cannot_fence{};          ///< preflight: why an unreachable machine could not be fenced
 };
 

@@ -144,6 +144,7 @@ NamedCheck& add_check(const Mapping& m, const std::string& said, const Place& pl
         read_timing(m, check->timing);
         read_reporting(m, *check, b);
         read_requirements(m, check->requirements);
+        check->any_role = m.has("role") && !check->requirements.role;
         if (b.problems.errors() == before) review_conflicts(m, *check);
         bool untested = false;
         if (m.read("untested", untested) && untested)

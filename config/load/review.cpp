@@ -112,6 +112,23 @@ void databases_are_shared(Binding& b) {
     }
 }
 
+/// Programs and reports may name no role at all, so nothing is known of them beforehand.
+void order_ignores_role(const Service& s, const ServiceNotes& notes, Binding& b) {
+    if (!s.stateful || !std::holds_alternative<ActivePassive>(s.policy) || s.follows_primary() || s.group) return;
+    const Check* blind = nullptr;
+    bool demands_role = false;
+    each_check(*s.stateful, [&](CheckIndex c, bool required) {
+        const Check& check = *b.model.checks[c];
+        const bool opaque = std::holds_alternative<ExecCheck>(check.kind) || std::holds_alternative<PushCheck>(check.kind);
+        demands_role |= required && check.requirements.role;
+        if (required && !opaque && needs_primary(check)) blind = &check;
+    });
+    if (!blind || demands_role) return;
+    b.problems.warning(notes.policy, "the answer does not follow the role of the database, so clients can be sent to a "
+                                     "read-only standby. Add `follow: primary` to the policy. If the service works "
+                                     "beside a standby, set `role: any` in the check " + blind->name);
+}
+
 void negative_ttl(const Service& s, const ServiceNotes& notes, Binding& b) {
     const auto zone = b.zone_of(s.name);
     if (!zone || b.zones[*zone].negative_ttl <= s.ttl.min) return;
@@ -384,6 +401,7 @@ void review_services(Binding& b) {
         sites_are_apart(s, b.services[i], b);
         review_hooks(b.model.services[i], b.services[i].name, b);
         silence_needs_a_witness(s, b.services[i], b);
+        order_ignores_role(s, b.services[i], b);
         review_cluster(b, s, b.services[i].name);
     }
 }

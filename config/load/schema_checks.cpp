@@ -174,8 +174,10 @@ constexpr Key checks_keys[] = {
      "`0.75`."},
     {"checks.*.facts.load", text, "",
      "A JSON pointer to the current load, as a number in the unit of `capacity`."},
-    Key{"checks.*.role", word, "any", "The replication role that a target must have to pass."}.one_of(
-        "primary | standby | any"),
+    Key{"checks.*.role", word, "any",
+        "The replication role that a target must have to pass. An explicit `any` also declares that an "
+        "`active_passive` service works beside a standby, because it only reads or uses a remote primary."}
+        .one_of("primary | standby | any"),
     Key{"checks.*.max_lag", duration, "",
         "The maximum replication lag. A target that is further behind is not used, even as a backup, and a "
         "failover to it needs approval."}

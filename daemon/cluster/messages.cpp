@@ -204,6 +204,10 @@ struct FlatCommand {
     bool dry_run = false, two_primaries = false, unknown = false, without_cluster = false, force = false;
 };
 
+/// A retry of a rejoin travels as the approval of a switch that cannot exist, which an older node refuses in
+/// good order.
+constexpr std::string_view rejoin_of = "rejoin of ";
+
 FlatCommand flatten(const Command& command) {
     using Kind = FlatCommand::Kind;
     if (const auto* c = std::get_if<Failover>(&command.what))
@@ -215,6 +219,8 @@ FlatCommand flatten(const Command& command) {
     if (const auto* c = std::get_if<Move>(&command.what)) return {Kind::move, c->service, c->to, c->dry_run};
     if (const auto* c = std::get_if<Abort>(&command.what))
         return {.kind = Kind::abort, .subject = c->service, .force = c->force};
+    if (const auto* c = std::get_if<RetryRejoin>(&command.what))
+        return {Kind::approve, std::string(rejoin_of) + c->service};
     return {};
 }
 
@@ -223,7 +229,9 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
     switch (c.kind) {
     case Kind::failover: return Failover{c.subject, c.to, false, c.two_primaries, c.unknown};
     case Kind::failback: return Failback{c.subject};
-    case Kind::approve: return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster};
+    case Kind::approve:
+        if (c.subject.starts_with(rejoin_of)) return RetryRejoin{c.subject.substr(rejoin_of.size())};
+        return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster};
     case Kind::move: return Move{c.subject, c.to, c.dry_run};
     default: return Abort{c.subject, c.force};
     }

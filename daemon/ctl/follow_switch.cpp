@@ -4,6 +4,7 @@
 #include "daemon/ctl/command.hpp"
 
 #include <chrono>
+#include <set>
 #include <thread>
 
 namespace fairway::ctl {
@@ -60,6 +61,7 @@ daemon::JsonValue find_service(const daemon::JsonValue& report, const std::strin
 
 int follow_switch(Context& c, const std::string& service, const std::string& to) {
     std::string shown, seen, own;
+    std::set<std::string> warnings;
     const auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
         daemon::JsonValue report;
@@ -69,6 +71,9 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         if (own.empty() && !running.is_null()) own = identity(running);
         if (running.is_null() || identity(running) != own) return ended(c, now, to.empty() ? seen : to, own);
         seen = running.text("to");
+        for (const auto& warning : running.at("warnings").items())
+            if (warnings.insert(warning.text()).second)
+                c.terminal.note(as_sentence("Warning: " + warning.text()));
         const std::string step = running.text("step");
         if (step == "awaiting approval") return needs_person(c, running);
         if (step != shown) c.terminal.note(running.text("from") + " -> " + seen + ": " + step);

@@ -54,6 +54,7 @@ void read_detail(policies::HookResult& result) {
     result.refused = result.detail.starts_with("exit status 113");
     result.warnings = marked_lines(result.detail, "FAIRWAY_WARNING=");
     std::erase(result.warnings, "");
+    result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
     for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))
         result.cannot_fence = why.empty() ? "an unreachable machine cannot be fenced" : why;
 }

@@ -172,6 +172,7 @@ struct NameCheck {
     std::string operator()(const Move& c) const { return both(c.service, c.to); }
     std::string operator()(const Abort& c) const { return service(c.service); }
     std::string operator()(const Preflight& c) const { return service(c.service); }
+    std::string operator()(const RetryRejoin& c) const { return service(c.service); }
     std::string operator()(const Approve&) const { return {}; } // a switch that has ended was known
 };
 
@@ -229,6 +230,7 @@ What approve(Fields& f) {
 }
 What move(Fields& f) { return Move{f.name("service", true), f.required("to"), f.flag("dry_run")}; }
 What preflight(Fields& f) { return Preflight{f.name("service", true)}; }
+What retry_rejoin(Fields& f) { return RetryRejoin{f.name("service", true)}; }
 What abort_switch(Fields& f) { return Abort{f.name("service", true), f.flag("force")}; }
 
 struct Reader {
@@ -253,6 +255,7 @@ constexpr auto readers = std::to_array<Reader>({{"drain", set_drain},
                                                 {"switch", move},
                                                 {"abort", abort_switch},
                                                 {"preflight", preflight},
+                                                {"rejoin", retry_rejoin},
                                                 {"drill", lose},
                                                 {"abort-drill", end_lose}});
 }

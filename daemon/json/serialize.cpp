@@ -100,6 +100,7 @@ Json shown(const std::optional<Switch>& running) {
             {"announced", std::chrono::floor<std::chrono::milliseconds>(s.announced).count()},
             {"failure", s.failure},
             {"no_loss", s.no_loss},
+            {"warnings", s.warnings},
             {"fence_warning", fence_text(s)}};
 }
 
@@ -352,6 +353,7 @@ struct CommandWords {
     }
     Json operator()(const Failback& c) const { return {{"command", "failback"}, {"service", c.service}}; }
     Json operator()(const Preflight& c) const { return {{"command", "preflight"}, {"service", c.service}}; }
+    Json operator()(const RetryRejoin& c) const { return {{"command", "rejoin"}, {"service", c.service}}; }
     Json operator()(const Approve& c) const {
         return {{"command", "approve"}, {"id", c.switch_id}, {"dry_run", c.dry_run}};
     }

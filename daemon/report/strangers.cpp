@@ -14,9 +14,12 @@ namespace {
 
 /// These words precede the output of a hook (policies/service/runbook.cpp and rejoin.cpp), or the reply of a
 /// cluster's API server (daemon/kubernetes_clusters.cpp).
-constexpr std::array<std::string_view, 5> foreign_words{
-    " hook failed: ", " hook is not known to have ended: ", " hook failed and was not required: ",
-    " hook warns: ", " cannot be watched: "};
+constexpr std::array<std::string_view, 6> foreign_words{" hook failed: ",
+                                                        " hook is not known to have ended: ",
+                                                        " hook failed and was not required: ",
+                                                        " hook warns: ",
+                                                        " cannot be watched: ",
+                                                        " applier has stopped: "};
 
 /// What a database said stands in brackets behind these: policies/service/unreadable.cpp. The last two are in
 /// records that earlier versions stored.
@@ -106,6 +109,7 @@ policies::Report for_strangers(const policies::Report& report) {
         if (s.stake) s.stake->known = quotes.without(s.stake->known);
         if (s.stake) s.stake->loss = quotes.without(s.stake->loss);
         s.reason = for_strangers(s.reason);
+        s.automatic_off = for_strangers(s.automatic_off);
         if (s.last_switch) s.last_switch->reason = for_strangers(s.last_switch->reason);
         for (auto& p : s.preflights) {
             p.failure = for_strangers(p.failure);
@@ -113,6 +117,7 @@ policies::Report for_strangers(const policies::Report& report) {
         }
         for (auto& e : s.endpoints) e.reason = for_strangers(e.reason);
         if (s.running) s.running->failure = for_strangers(s.running->failure);
+        if (s.running) s.running->warnings.clear();
         if (s.running) s.running->reason = for_strangers(s.running->reason);
     }
     return told;

@@ -15,7 +15,7 @@ GUIDES = {
     "real-user-measurement": "latency-map",
     "overrides": "drain undrain maintenance force freeze unfreeze",
     "releases": "weight",
-    "runbook": "failover failback switch approve preflight",
+    "runbook": "failover failback switch approve preflight rejoin",
     "drills": "what-if drill",
     "configuration": "reload check-config",
     "upgrading": "upgrade version",

@@ -314,6 +314,14 @@ paths:
       requestBody:
         content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
+  /v1/rejoin:
+    post:
+      tags: [write]
+      summary: Run the rejoin hook again, after it has failed or was lost with its name server
+      parameters: [{$ref: "#/components/parameters/Key"}]
+      requestBody:
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, while_frozen: {type: boolean}}}}}
+      responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/drill:
     post:
       tags: [write]
@@ -599,6 +607,7 @@ components:
         announced: {type: integer, description: "for a switchover, the lifetime in ms of the answers given before it was requested"}
         failure: {type: string}
         no_loss: {type: boolean, description: it was requested while the primary was healthy and may lose no write}
+        warnings: {type: array, items: {type: string}, description: what its hooks have reported without failing}
         fence_warning: {type: string, description: "set if its fence failed, was skipped, or keeps a healthy primary down"}
     Followed:
       type: object

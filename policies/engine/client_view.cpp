@@ -63,7 +63,7 @@ std::optional<Duration> loss_if_left(const ServiceState& s, const ServiceContext
     if (s.fault && s.fault->lag && s.fault->datacenter == c.datacenter(e) &&
         std::chrono::abs(c.now.at(s.fault->at) - failure) < 1s)
         return s.fault->lag;
-    if (const auto lag = fault_of(c, e, failure).lag) return lag;
+    if (const auto lag = fault_of(s, c, e, failure).lag) return lag;
     const bool quorum = c.service.consistency == Service::Consistency::strong && !c.service.follows_primary();
     return quorum ? std::optional(Duration{}) : std::nullopt;
 }

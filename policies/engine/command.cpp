@@ -55,6 +55,7 @@ std::vector<ServiceIndex> Engine::State::touched(const Command& command) const {
         if (auto* c = std::get_if<Failback>(&command.what)) return named(c->service);
         if (auto* c = std::get_if<Move>(&command.what)) return named(c->service);
         if (auto* c = std::get_if<Abort>(&command.what)) return named(c->service);
+        if (auto* c = std::get_if<RetryRejoin>(&command.what)) return named(c->service);
         if (std::holds_alternative<Preflight>(command.what)) return false; // it changes nothing
         const ServiceState& leads = services[leader_of(s.index)];
         return leads.running && leads.running->id == std::get<Approve>(command.what).switch_id;

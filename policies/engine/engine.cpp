@@ -313,6 +313,8 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     const auto standing = [&] { return std::pair(m.fallen, m.replication.stuck); };
     const auto stood = standing();
     MemberHealth::Facts facts = passed ? judge_facts(m, seen, now) : MemberHealth::Facts{};
+    if (is_silence(seen.reason) || seen.reason == Reason::starting) m.replication.unsampled = seen.ended;
+    if (seen.facts.stopping) m.replication.stopping = seen.ended;
     const auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});

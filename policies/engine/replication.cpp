@@ -120,6 +120,7 @@ void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m,
     if (same_epoch && (grew || track.is_at(*f.position))) r.moved = seen.ended;
     m.lag = track.behind(*f.position);
     if (m.lag) m.lag->basis = Lag::Basis::positions;
+    if (f.applied) r.unapplied = track.behind(*f.applied);
 }
 
 /// The only primary with this identifier, which another service probes; null: there is none, or several.
@@ -181,6 +182,7 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     if (f.role == Role::standby && f.epoch)
         m.follows_epoch = f.receives == false ? std::max(m.follows_epoch, f.epoch) : f.epoch;
     if (primary && positions) sample_primary(tracks, m, seen);
+    m.replication.unapplied.reset();
     if (primary) m.lag.reset();
     else measure_lag(m, seen, now);
     if (m.lag) m.lags.note(seen.ended, m.lag->time);
@@ -192,6 +194,8 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     r.read = positions && !primary ? std::optional(seen.begun) : std::nullopt;
     r.cut = f.receives == false ? std::optional(r.cut.value_or(seen.ended)) : std::nullopt;
     r.server = f.server;
+    r.cannot_apply = f.cannot_apply;
+    if (f.limits) r.limits = f.limits;
     r.in_transactions = f.counts_transactions;
     if (primary) r.awaits_standby = f.awaits_standby;
     r.stuck = commit_failure(m, f).empty() ? std::nullopt : std::optional(r.stuck.value_or(seen.ended));

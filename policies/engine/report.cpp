@@ -5,7 +5,9 @@
 #include "policies/engine/state.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/site_data.hpp"
 #include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/troubles.hpp"
@@ -62,19 +64,22 @@ std::string switch_waits_for(const ServiceState& s, const ServiceContext& c) {
 }
 
 /// The larger of what is not received and, where the product reports it, what is not applied.
-std::optional<Duration> shown_lag(const ServiceContext& c, EndpointIndex e) {
-    std::optional<Duration> least;
-    c.each_stateful(e, [&](const MemberState& m) {
-        if (const auto lag = m.health.last.facts.lag) least = std::min(least.value_or(*lag), *lag);
-    });
-    return std::max(least, lag_of(c, e));
+std::optional<Duration> shown_lag(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    std::optional<Duration> lag = lag_of(s, c, e);
+    site_data(s, c, e).each_counted(
+        [&](const MemberState& m, const SiteDatabase&) { lag = std::max(lag, m.health.last.facts.lag); });
+    return lag;
 }
 
 /// Why it answers what it answers: while something is held, what holds it and what would end that.
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
-    if (!s.primaries.empty()) return two_primaries_text(s, c, s.primaries);
-    if (s.no_primary) return no_primary_text(s, c);
-    if (std::string waits = switch_waits_for(s, c); !waits.empty()) return waits;
+    std::string held = !s.primaries.empty() ? two_primaries_text(s, c, s.primaries)
+                       : s.no_primary       ? no_primary_text(s, c)
+                                            : "";
+    const std::string waits = switch_waits_for(s, c);
+    if (held.empty() && !waits.empty()) return waits;
+    add_sentence(held, waits);
+    if (!held.empty()) return held;
     return state_word(s, c) == "awaiting failback" ? return_text(s, c) : s.reason; // why it left may be over
 }
 
@@ -128,7 +133,7 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
                      .suppressed = state.damping.suppressed && state.readiness == Readiness::ready,
                      .degraded = state.degraded,
                      .share = share_of(s.plan, e),
-                     .lag = shown_lag(c, e),
+                     .lag = shown_lag(s, c, e),
                      .capacity = c.service.load ? capacity_of(c, e) : std::nullopt,
                      .limit = k.limit,
                      .addresses = k.addresses,
@@ -224,11 +229,19 @@ class Alarms {
             add(AlarmId::approval,
                 waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
                 c_.now.at(s_.running->step_since), s_.running->to);
-        if (s_.rejoin && !s_.rejoin->failure.empty())
+        if (const auto rejoin = stalled_rejoin(s_, c_))
             add(AlarmId::rejoin,
-                "the old primary in " + s_.rejoin->datacenter +
-                    " is not a standby yet, because the rejoin hook failed: " + s_.rejoin->failure,
-                c_.now.at(s_.rejoin->since), s_.rejoin->datacenter);
+                "the old primary in " + rejoin->datacenter + " is not a standby yet, because " +
+                    (rejoin->failure.empty() ? "no name server is going to run its rejoin hook"
+                                             : "the rejoin hook failed: " + rejoin->failure),
+                c_.now.at(rejoin->since), rejoin->datacenter)
+                .next = "fairwayctl rejoin " + c_.service.title();
+        if (const auto fault = missing_primary(s_, c_))
+            add(AlarmId::missing_primary, fault->text, fault->since, dc(fault->endpoint));
+        if (const auto fault = serves_standby(s_, c_)) {
+            Alarm& a = add(AlarmId::only_standbys, fault->text, fault->since, dc(fault->endpoint));
+            if (a.severity != Severity::info) a.severity = fault->severity;
+        }
         if (const auto place = seat(s_, c_); place && !s_.cannot_commit.empty())
             add(AlarmId::cannot_commit,
                 s_.cannot_commit +
@@ -283,6 +296,10 @@ class Alarms {
             add(AlarmId::preflight, failure, *state.preflight_ended, dc(e));
             out_.back().next = "fairwayctl preflight " + c_.service.title();
         }
+        if (const std::string why =
+                seat(s_, c_) == e || state.superseded ? "" : cannot_be_promoted(s_, c_, e);
+            !why.empty())
+            add(AlarmId::not_promotable, why, std::max(state.since, s_.born), dc(e));
         if (state.superseded && state.unfenced)
             add(AlarmId::unfenced,
                 "the old primary " + database_address(c_, e) +
@@ -346,7 +363,7 @@ class Alarms {
         Alarm& a = out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
         const bool needs_operator = id == AlarmId::partial_failure || id == AlarmId::cannot_commit ||
                                     id == AlarmId::approval || id == AlarmId::stale_claim ||
-                                    id == AlarmId::another_history;
+                                    id == AlarmId::another_history || id == AlarmId::missing_primary;
         const bool about = !needs_operator && !datacenter.empty() && under_maintenance(datacenter);
         if (about || (id == AlarmId::redundancy_lost && only_maintenance_took())) {
             a.severity = Severity::info;

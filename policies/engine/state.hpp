@@ -253,6 +253,7 @@ struct Engine::State {
     CommandResult run(const Move& m, const std::string& who, Effects& out, Now now);
     CommandResult run(const Abort& a, const std::string& who, Effects& out, Now now);
     CommandResult run(const Preflight& p, const std::string& who, Effects& out, Now now);
+    CommandResult run(const RetryRejoin& r, const std::string& who, Effects& out, Now now);
     std::optional<std::string> cannot_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Now now,
                                              bool accept_unknown = false);
     Switch drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who, Now now);

@@ -5,6 +5,7 @@
 #include "policies/service/line.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/shared_database.hpp"
+#include "policies/service/site_data.hpp"
 #include "policies/service/standbys.hpp"
 #include "policies/service/superseded.hpp"
 #include "policies/service/switch_end.hpp"
@@ -122,6 +123,9 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
         return dc + " cannot take over: " +
                (follow && s.endpoints[to].fit ? "no standby database responds there"
                                               : unfit_reason(s, c, to));
+    if (std::string why = seat && is_planned(s, c, *seat, cause) ? cannot_be_promoted(s, c, to) : "";
+        !why.empty())
+        return why;
     bool runbook =
         c.service.hooks.contains(Hook::Step::promote) ||
         (cause == SwitchCause::requested_failback && c.service.hooks.contains(Hook::Step::failback));
@@ -165,7 +169,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     if (accepted.two_primaries) draft.no_loss = draft.by_positions = false;
     draft.insisted |= accepted.two_primaries;
     draft.approved = accepted.unknown;
-    draft.shown_lag = lag_of(c, to);
+    draft.shown_lag = lag_of(s, c, to);
     const std::string caveat = without_positions(draft, c);
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.hook_running = false;
@@ -370,6 +374,29 @@ CommandResult Engine::State::run(const Preflight& p, const std::string&, Effects
         services[*index].endpoints[to].preflight_asked = to != from;
     mark(*index);
     return {.accepted = true, .message = "the preflight hook of " + c.service.title() + " runs"};
+}
+
+CommandResult Engine::State::run(const RetryRejoin& r, const std::string&, Effects& out, Now now) {
+    const auto index = moved_by(r.service);
+    if (!index) return refused(not_one(*model, r.service));
+    ServiceState& s = services[*index];
+    const ServiceContext c = context(*index, now);
+    if (!c.service.hooks.contains(Hook::Step::rejoin)) return refused(r.service + " has no rejoin hook");
+    auto rejoin = stalled_rejoin(s, c);
+    if (!rejoin)
+        return refused(s.rejoin ? "the rejoin of " + s.rejoin->datacenter +
+                                      " has not failed. It runs when that datacenter responds"
+                                : "no rejoin of " + r.service + " has failed");
+    const Switch left{
+        .id = rejoin->switch_id, .from = rejoin->datacenter, .to = rejoin->to, .alone = rejoin->alone};
+    const Blockers all = blockers(GateStep::rejoin, left, {s, c, claims_of(s, c)});
+    if (const Blocker* b = foremost(all)) return refused("the rejoin hook cannot run now: " + b->text);
+    rejoin->failure.clear();
+    s.rejoin = std::move(rejoin);
+    s.rejoin_pause = {};
+    update(s, out, now);
+    return {.accepted = true,
+            .message = "the rejoin hook runs again for " + left.from + ". To watch it: fairwayctl status"};
 }
 
 CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects& out, Now now) {

@@ -21,6 +21,12 @@ struct Replication {
     bool in_transactions = false;       ///< the unit of its position
     bool awaits_standby = false;        ///< when it was a primary last
     std::optional<Instant> stuck;       ///< since when it is a primary that completes no write
+    std::optional<Lag> unapplied;       ///< of a standby: its lag by what it has applied
+    std::optional<ReplayLimits> limits; ///< as it reported them last
+    std::string cannot_apply;           ///< likewise
+    /// The end of the latest probe that timed out or was not admitted. A primary may have written unseen until then.
+    Instant unsampled{};
+    Instant stopping{}; ///< the same of the probes that found it stopping
 };
 
 /// A member as the engine keeps it; its index is its MemberSlot.

@@ -32,17 +32,19 @@ constexpr Duration time_to_rejoin = 5min;
 constexpr Duration probe_round = 3s;
 
 /// While one of these is critical, the clients of the service are failing.
-constexpr std::array of_outage{AlarmId::all_down,   AlarmId::all_excluded,    AlarmId::strict_branch_down,
-                               AlarmId::no_primary, AlarmId::partial_failure, AlarmId::cannot_commit};
+constexpr std::array of_outage{AlarmId::all_down,       AlarmId::all_excluded,    AlarmId::strict_branch_down,
+                               AlarmId::no_primary,     AlarmId::partial_failure, AlarmId::cannot_commit,
+                               AlarmId::missing_primary};
 /// What is wrong with a database itself, and would still be wrong if its datacenter were well.
-constexpr std::array of_database{AlarmId::two_primaries,       AlarmId::stale_claim, AlarmId::another_history,
-                                 AlarmId::database_unreadable, AlarmId::diverging,   AlarmId::rejoin,
-                                 AlarmId::cannot_commit};
+constexpr std::array of_database{
+    AlarmId::two_primaries, AlarmId::stale_claim, AlarmId::another_history, AlarmId::database_unreadable,
+    AlarmId::diverging,     AlarmId::rejoin,      AlarmId::cannot_commit,   AlarmId::missing_primary};
 /// What every switchover raises until the old primary has rejoined.
 constexpr std::array of_switchover{AlarmId::no_primary, AlarmId::redundancy_lost, AlarmId::objectives,
                                    AlarmId::replication_relaxed};
 /// Warnings that stand by themselves, whatever else is wrong with the service.
-constexpr std::array of_runbook{AlarmId::preflight, AlarmId::replication_relaxed, AlarmId::unfenced};
+constexpr std::array of_runbook{AlarmId::preflight, AlarmId::replication_relaxed, AlarmId::unfenced,
+                                AlarmId::not_promotable};
 /// What a name server raises when it loses its network.
 constexpr std::array of_isolation{AlarmId::node_lost,  AlarmId::cut_off,        AlarmId::old_state,
                                   AlarmId::self_doubt, AlarmId::shared_records, AlarmId::notifications};

@@ -3,6 +3,7 @@
 #include "policies/engine/state.hpp"
 #include "policies/preview/what_if.hpp"
 #include "policies/service/gate.hpp"
+#include "policies/service/roles.hpp"
 
 #include <algorithm>
 #include <array>
@@ -59,7 +60,10 @@ std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now)
     if (!s || !s->running->given_up.empty()) return {};
     const ServiceContext c = state_->context(s->index, now);
     std::vector<std::string> lines;
-    if (const auto to = c.endpoint_in(s->running->to)) add_line(lines, data_text(*s, c, *to));
+    if (const auto to = c.endpoint_in(s->running->to)) {
+        add_line(lines, data_text(*s, c, *to));
+        add_line(lines, nothing_is_promoted(c, *to));
+    }
     add_line(lines, load_then(report(now), model(), c.service.title(), s->running->to));
     return lines;
 }
@@ -81,6 +85,7 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     for (const std::string& line : danger.data()) add_line(lines, line);
     if (to && danger.data().empty()) add_line(lines, data_text(*s, c, *to));
     for (const std::string& line : danger.unknown()) add_line(lines, line);
+    add_line(lines, danger.read_only);
     if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));
     if (w.stepped && std::ranges::count(lines, as_sentence(w.failure)) == 0) add_line(lines, w.failure);
     std::ranges::move(steps_ahead(w, c.service), std::back_inserter(lines));

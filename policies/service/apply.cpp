@@ -154,6 +154,8 @@ void apply(Turn& t, LatchDecision&& d) {
     }
     if (d.first) {
         take_place(t, *d.first);
+        if (!movable_here(t.s.endpoints[*d.first]))
+            t.due(t.c.now.mono + 1ms); // it may need a failover at once
         t.s.opening.unsure |= d.overtakable;
         t.latched |= !t.s.opening.unsure;
     }

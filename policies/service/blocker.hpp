@@ -35,6 +35,8 @@ struct Blocker {
         data_at_risk,
         less_advanced,
         not_caught_up,
+        backlog,
+        not_promotable,
         // Something is not known.
         never_passed,
         unknown_site,

@@ -30,7 +30,7 @@ std::vector<std::string> Danger::two_primaries() const {
 
 std::vector<std::string> Danger::data() const {
     using enum Blocker::Id;
-    auto texts = texts_of(blockers, {data_at_risk, less_advanced});
+    auto texts = texts_of(blockers, {data_at_risk, less_advanced, not_promotable});
     if (!loss.empty() && texts_of(blockers, {data_at_risk}).empty()) texts.insert(texts.begin(), loss);
     return texts;
 }
@@ -45,6 +45,7 @@ std::string Danger::text() const {
     std::string all;
     for (const auto& part : {two_primaries(), data(), unknown()})
         for (const std::string& one : part) add_sentence(all, one);
+    add_sentence(all, read_only);
     return all;
 }
 

@@ -10,6 +10,7 @@ namespace fairway::policies {
 struct Danger {
     Blockers blockers;
     std::string loss{};       ///< what would be lost although no blocker says so; empty: nothing worth a word
+    std::string read_only{};  ///< why clients could not write after the switch; empty: they could
     bool fence_again = false; ///< a required fence has failed, and an approval runs it again
 
     std::vector<std::string> two_primaries() const; ///< why promoting would make two

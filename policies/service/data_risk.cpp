@@ -1,5 +1,6 @@
 // What a switch would cost in data (L16): how far each standby is behind the primary, and whether that is
 // known.
+#include "policies/service/site_data.hpp"
 #include "policies/service/switch_view.hpp"
 #include "policies/service/when.hpp"
 
@@ -18,76 +19,100 @@ std::optional<Instant> primary_lost(const ServiceContext& c, EndpointIndex e) {
     return claimed ? std::nullopt : last;
 }
 
-std::optional<Duration> lag_of(const ServiceContext& c, EndpointIndex e) {
-    std::optional<Duration> least;
-    c.each_stateful(e, [&](const MemberState& m) {
+std::optional<Duration> lag_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    std::optional<Duration> worst;
+    bool unknown = false;
+    site_data(s, c, e).each_counted([&](const MemberState& m, const SiteDatabase& database) {
         auto lag = m.lag ? std::optional(m.lag->time) : m.health.last.facts.lag;
-        if (m.lag && m.lag->at_least && lag <= m.spec.check->requirements.max_lag.value_or(0s)) lag.reset();
-        if (lag) least = std::min(least.value_or(Duration::max()), *lag);
+        if (m.lag && m.lag->at_least && lag <= database.max_lag.value_or(0s)) lag.reset();
+        unknown |= !lag && database.max_lag && m.health.claim.known != Role::primary && !m.synchronous;
+        worst = std::max(worst, lag);
     });
-    return least;
+    return unknown && worst < 1s ? std::nullopt : worst;
 }
 
-bool lag_exceeds(const ServiceContext& c, EndpointIndex to) {
-    bool any = false, within = false;
-    c.each_stateful(to, [&](const MemberState& m) {
-        any |= m.lag.has_value();
-        within |=
-            m.lag && m.spec.check->requirements.max_lag && m.lag->time <= *m.spec.check->requirements.max_lag;
+bool lag_exceeds(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    bool measured = false, limited = false, exceeds = false;
+    site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase& database) {
+        measured |= m.lag.has_value();
+        limited |= database.max_lag.has_value();
+        exceeds |= m.lag && database.max_lag && m.lag->time > *database.max_lag;
     });
-    return any && !within;
+    return limited ? exceeds : measured;
 }
 
 namespace {
 
 bool reports_lag(const ServiceContext& c) {
-    bool any = false;
     for (EndpointIndex e = 0; e < c.bound.size(); ++e)
-        c.each_stateful(e, [&](const MemberState& m) { any |= reports_of(m.spec.check->kind).lag; });
-    return any;
+        for (const SiteDatabase& database : databases_in(c, e))
+            if (std::ranges::any_of(database.members,
+                                    [](auto* m) { return reports_of(m->spec.check->kind).lag; }))
+                return true;
+    return false;
 }
 
 /// What the switch would lose: in the present while the primary lives, else as of when that was seen last
 /// (L18a).
-std::string loss_text(const MemberState& m, bool lives, Now now) {
+std::string loss_text(const std::string& name, const MemberState& m, bool lives, Now now) {
     const char* unit = m.replication.in_transactions ? " transactions)" : " bytes)";
     const std::string bytes = // a product that reckons its lag itself tells none
         m.lag->bytes > 0 ? " (" + std::to_string(m.lag->bytes) + unit : "";
-    return "the database in " + m.spec.datacenter + (lives ? " is " : " was ") +
-           (m.lag->at_least ? "at least " : "") + brief(m.lag->time) + bytes + " behind" +
-           (lives ? "" : " at " + when(now.wall_at(m.lag->sampled), now.wall)) +
+    return name + (lives ? " is " : " was ") + (m.lag->at_least ? "at least " : "") + brief(m.lag->time) +
+           bytes + " behind" + (lives ? "" : " at " + when(now.wall_at(m.lag->sampled), now.wall)) +
            ". A failover would lose these writes";
 }
 
-/// Why one standby's data may be too old to promote; empty: they are not.
-std::string at_risk(const MemberState& m, std::optional<Instant> fault, bool silent, const ServiceState& s,
-                    Now at) {
-    const Check& check = *m.spec.check;
-    const Instant now = at.mono;
+/// With its address, if the datacenter has several.
+std::string standby_name(const MemberState& m, const ServiceContext& c) {
+    std::size_t members = 0;
+    if (const auto e = m.datacenter ? c.service.endpoint_in(*m.datacenter) : std::nullopt)
+        c.each_stateful(*e, [&](const MemberState&) { ++members; });
+    return "the database " + (members > 1 ? m.spec.target_text() + " " : "") + "in " + m.spec.datacenter;
+}
+
+/// Whether the failed primary may have acknowledged more than `max_lag` of writes that no probe has seen, and
+/// that a standby without a connection has not received.
+bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointIndex from,
+                            const ServiceContext& c) {
+    const auto& cut = m.replication.cut;
+    const auto fault = primary_lost(c, from);
+    return cut && fault && c.any_member(from, [&](const MemberState& primary) {
+        if (!primary.health.claim.was_primary) return false;
+        const Replication& seen = primary.replication;
+        // A stopping primary responds, so the replication has not ended with it.
+        if (seen.stopping >= *fault && seen.stopping - *cut > max_lag) return true;
+        const Instant until = seen.unsampled == primary.health.last.ended ? c.now.mono : seen.unsampled;
+        return seen.unsampled >= *fault && *cut < m.lag->sampled && until - m.lag->reached() > max_lag;
+    });
+}
+
+} // namespace
+
+std::string at_risk(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
+                    const ServiceContext& c) {
+    const CheckTiming& timing = m.spec.check->timing;
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
-    if (!check.requirements.max_lag) return "the data loss is unknown, because no max_lag is configured";
+    if (!database.max_lag) return "the data loss is unknown, because no max_lag is configured";
     std::string unknown = "the replication lag of " + m.spec.target_text() + " is unknown";
     if (!m.lag || m.lag->basis == Lag::Basis::hearsay) return unknown;
     if (!follows_present_primary(s, m))
         return m.spec.target_text() + " has not been seen replicating from the current primary";
+    const auto from = seat(s, c);
+    const auto fault = from ? primary_lost(c, *from) : std::nullopt;
     // Fresh: the primary was sampled at most 2 intervals before its first failed probe (L16).
-    const Duration unseen = fault.value_or(now - check.timing.timeout) - m.lag->sampled;
-    if (unseen > 2 * check.timing.interval)
-        return "the replication lag of the database in " + m.spec.datacenter + " has been unknown since " +
-               when(at.wall_at(m.lag->sampled), at.wall);
-    // A silent primary may be cut off and write on. That is assumed if its replication broke while it
-    // answered.
-    const auto& cut = m.replication.cut;
-    if (fault && silent && cut && *cut < m.lag->sampled &&
-        now - m.lag->reached() > *check.requirements.max_lag && m.lag->time <= *check.requirements.max_lag)
-        return "the database in " + m.spec.datacenter + " has received nothing since " +
-               when(at.wall_at(*cut), at.wall) + ", and the primary may have written since (max_lag is " +
-               brief(*check.requirements.max_lag) + ")";
-    if (m.lag->time <= *check.requirements.max_lag) return m.lag->at_least ? unknown : "";
-    return loss_text(m, !fault, at) + " (max_lag is " + brief(*check.requirements.max_lag) + ")";
+    const Duration unseen = fault.value_or(c.now.mono - timing.timeout) - m.lag->sampled;
+    if (unseen > 2 * timing.interval)
+        return "the replication lag of " + standby_name(m, c) + " has been unknown since " +
+               when(c.now.wall_at(m.lag->sampled), c.now.wall);
+    const std::string limit = " (max_lag is " + brief(*database.max_lag) + ")";
+    if (m.lag->time > *database.max_lag) return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
+    if (from && may_have_missed_writes(m, *database.max_lag, *from, c))
+        return standby_name(m, c) + " has received nothing since " +
+               when(c.now.wall_at(*m.replication.cut), c.now.wall) +
+               ", and the primary may have written since" + limit;
+    return m.lag->at_least ? unknown : "";
 }
-
-} // namespace
 
 bool follows_present_primary(const ServiceState& s, const MemberState& m) {
     const bool older =
@@ -101,35 +126,37 @@ std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext
                " is a primary that was replaced and has not rejoined. All writes since then would be lost";
     if (s.endpoints[to].group_risk) return s.endpoints[to].group_risk;
     if (!reports_lag(c)) return std::nullopt;
-    std::optional<std::string> blocked = "no standby database responds in " + c.datacenter(to);
-    bool safe = false; // one member with data that are current enough can be promoted
-    const auto from = seat(s, c);
-    const auto fault = from ? primary_lost(c, *from) : std::nullopt;
-    const bool silent = fault && c.any_member(*from, [](const MemberState& m) {
-        return m.health.claim.was_primary && is_silence(m.health.last.reason);
+    const SiteData data = site_data(s, c, to);
+    if (data.databases.empty()) return "no standby database responds in " + c.datacenter(to);
+    // Beside a database that has a limit, one without it is not meant to hold a failover back.
+    const bool limited = std::ranges::any_of(data.databases, [](const SiteDatabase& d) {
+        return d.max_lag || std::ranges::all_of(d.counted, &MemberState::synchronous);
     });
-    c.each_stateful(to, [&](const MemberState& m) {
-        std::string risk = at_risk(m, fault, silent, s, c.now);
-        safe |= risk.empty();
-        if (!risk.empty()) blocked = std::move(risk);
+    std::optional<std::string> risk;
+    std::optional<Duration> worst;
+    data.each_counted([&](const MemberState& m, const SiteDatabase& database) {
+        const auto lag = m.lag ? std::optional(m.lag->time) : std::nullopt;
+        if ((limited && !database.max_lag) || (risk && lag <= worst)) return;
+        if (std::string why = at_risk(m, database, s, c); !why.empty()) risk = std::move(why), worst = lag;
     });
-    return safe ? std::nullopt : blocked;
+    return risk;
 }
 
 std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (const auto risk = rpo_guard(s, c, to)) return *risk;
-    const MemberState* least = nullptr;
-    c.each_stateful(to, [&](const MemberState& m) {
-        if (m.lag && !m.synchronous && (!least || m.lag->time < least->lag->time)) least = &m;
+    const MemberState* worst = nullptr;
+    site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase&) {
+        if (m.lag && !m.synchronous && (!worst || m.lag->time > worst->lag->time)) worst = &m;
     });
     const auto from = seat(s, c);
-    const bool worth_a_word = least && least->lag->time >= 1s;
-    return worth_a_word ? loss_text(*least, from && !primary_lost(c, *from), c.now) : "";
+    const bool worth_a_word = worst && worst->lag->time >= 1s;
+    return worth_a_word ? loss_text(standby_name(*worst, c), *worst, from && !primary_lost(c, *from), c.now)
+                        : "";
 }
 
 std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const std::string database = "the database in " + c.datacenter(to);
-    const auto lag = lag_of(c, to);
+    const auto lag = lag_of(s, c, to);
     if (const auto risk = c.service.stateful ? rpo_guard(s, c, to) : std::nullopt) return *risk;
     if (lag && *lag < 1ms) return "no data loss is expected: " + database + " had caught up";
     if (lag) return database + " was " + brief(*lag) + " behind. A failover would lose these writes";

@@ -104,7 +104,7 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     }
     const bool eventual = t.c.service.consistency == Service::Consistency::eventual;
     if (!now.fit && !now.excluded && eventual && !t.c.bound[e].stateful.empty()) {
-        t.s.fault = fault_of(t.c, e, t.fault.value_or(t.c.now.mono));
+        t.s.fault = fault_of(t.s, t.c, e, t.fault.value_or(t.c.now.mono));
         t.noted = true;
         why += risk_text(*t.s.fault);
     }

@@ -1,5 +1,5 @@
 // What a datacenter's fault may have cost: the replication lag of the others when it began.
-#include "policies/service/service.hpp"
+#include "policies/service/site_data.hpp"
 
 #include <algorithm>
 
@@ -8,22 +8,25 @@ namespace fairway::policies {
 namespace {
 
 /// Of an eventually consistent store the worst, since each of the others lacks what was written there; else
-/// that of the standby that is least behind, which is the one to be promoted.
-std::optional<Duration> lag_behind(const ServiceContext& c, EndpointIndex lost, Instant fault) {
+/// that of the datacenter that is least behind, which is the one to be promoted.
+std::optional<Duration> lag_behind(const ServiceState& s, const ServiceContext& c, EndpointIndex lost,
+                                   Instant fault) {
     const bool eventual = c.service.consistency == Service::Consistency::eventual;
     std::optional<Duration> result;
-    for (EndpointIndex e = 0; e < c.bound.size(); ++e)
-        c.each_stateful(e, [&](const MemberState& m) {
-            const auto lag = e == lost ? std::nullopt : m.lags.at(fault);
-            if (lag) result = !result ? *lag : eventual ? std::max(*result, *lag) : std::min(*result, *lag);
-        });
+    for (EndpointIndex e = 0; e < c.bound.size(); ++e) {
+        if (e == lost) continue;
+        std::optional<Duration> lag;
+        site_data(s, c, e).each_counted(
+            [&](const MemberState& m, const SiteDatabase&) { lag = std::max(lag, m.lags.at(fault)); });
+        if (lag) result = !result ? *lag : eventual ? std::max(*result, *lag) : std::min(*result, *lag);
+    }
     return result;
 }
 
 } // namespace
 
-FaultRecord fault_of(const ServiceContext& c, EndpointIndex e, Instant begin) {
-    return {c.datacenter(e), c.now.wall_at(begin), lag_behind(c, e, begin)};
+FaultRecord fault_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Instant begin) {
+    return {c.datacenter(e), c.now.wall_at(begin), lag_behind(s, c, e, begin)};
 }
 
 std::string risk_text(const FaultRecord& fault) {

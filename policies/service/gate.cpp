@@ -3,8 +3,10 @@
 #include "policies/service/line.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/outage.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/shared_database.hpp"
+#include "policies/service/site_data.hpp"
 #include "policies/service/standbys.hpp"
 #include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
@@ -20,6 +22,10 @@ namespace {
 
 /// While a standby catches up, it and its primary are probed this often.
 constexpr Duration catch_up_probed_every = 500ms;
+/// A switchover waits this long for a standby to apply what it has received. The promotion overcomes the
+/// rest.
+constexpr Duration backlog_awaited_for = 20s;
+static_assert(backlog_awaited_for < catch_up_lasts);
 
 class Gate {
     using enum Blocker::Id;
@@ -109,9 +115,24 @@ class Gate {
         check_deletion();
         check_witnesses();
         if (from_ && has(Hook::Step::promote)) add_if(cannot_commit, asks, commits_fail(c_, *from_));
+        check_promotable();
         check_data();
         check_ranking();
+        check_first_answer();
         add_if(outage_unproved, asks, e_.unproved);
+    }
+
+    /// A primary is not fenced for a standby that cannot take over. After the fence, the promote hook tries
+    /// anyway.
+    void check_promotable() {
+        if (to_ && !w_.fence_begun && !w_.promotion_begun)
+            add_if(not_promotable, asks, cannot_be_promoted(s_, c_, *to_));
+    }
+
+    /// An application that has never passed beside the primary does not send clients to a standby (L20).
+    void check_first_answer() {
+        if (from_ && to_ && !nothing_is_promoted(c_, *to_).empty() && primary_site(c_) == from_)
+            add_if(outage_unproved, asks, mistyped(c_, *from_, SwitchCause::application_down));
     }
 
     /// Without a cluster, nothing shows whether the name server that runs the hooks is running them now.
@@ -154,6 +175,7 @@ class Gate {
         check_sites();
         add_if(outage_unproved, asks, cannot_prove_loss(c_, *from_));
         if (c_.votes) add_if(no_runner, asks, runs_hooks_after_loss(s_, c_, w_.from, w_.to).why);
+        check_promotable();
         const std::size_t before = all_.size();
         if (to_) check_data();
         else add(not_ready, waits, "no standby can take over");
@@ -227,6 +249,7 @@ class Gate {
         check_sole_runner();
         if (step == GateStep::promote) check_fence(), check_old_primary();
         check_witnesses();
+        check_promotable();
         check_data();
         check_ranking();
         check_sites();
@@ -338,10 +361,10 @@ class Gate {
         const bool proves =
             w_.by_positions && !by_hand && (w_.cause != SwitchCause::requested_failover || w_.fence_begun);
         // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
-        if (!to_ || proves || (w_.data_judged && !lag_exceeds(c_, *to_))) return;
+        if (!to_ || proves || (w_.data_judged && !lag_exceeds(s_, c_, *to_))) return;
         auto risk = rpo_guard(s_, c_, *to_);
         if (!risk) return;
-        const auto lag = lag_of(c_, *to_);
+        const auto lag = lag_of(s_, c_, *to_);
         add(data_at_risk, asks, std::move(*risk)).accepted &=
             !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
     }
@@ -355,6 +378,12 @@ class Gate {
         if (!r.complete)
             add(less_advanced, patient, "it is not known yet which standby has the last commits").look =
                 std::move(r.unread);
+        else if (r.ahead == to_)
+            add(less_advanced, asks,
+                "replication was synchronous, and " + r.leader->spec.target_text() +
+                    " is ahead of a standby in " + w_.to +
+                    " that may be promoted. Acknowledged writes may be lost",
+                Flag::none, w_.to);
         else if (r.ahead)
             add(less_advanced, asks,
                 "replication was synchronous, and the database in " + c_.datacenter(*r.ahead) +
@@ -385,9 +414,17 @@ class Gate {
             else if (k.dark || (k.unconfirmed && !target && !e_.assumed))
                 add(unknown_site, patient, "Fairway cannot reach " + site + ", which may have a primary, too",
                     Flag::accept_unknown, site);
-            if (target && !k.answers && !k.mute && !e_.assumed)
-                add(target_unseen, waits, "the database in " + site + " has not responded recently");
+            if (target && !k.answers && !k.mute && !e_.assumed) check_target_without_role();
         }
+    }
+
+    /// A promotion that was interrupted may leave a server without a role, and has to run again.
+    void check_target_without_role() {
+        const std::string database = "the database in " + w_.to;
+        if (!responds_without_role(c_, *to_))
+            add(target_unseen, waits, database + " has not responded recently");
+        else if (!w_.promotion_begun && !s_.endpoints[*to_].promoted)
+            add(target_unseen, patient, database + " responds, but is neither a primary nor a standby");
     }
 
     /// A primary that appears anywhere ends the race before it is one.
@@ -400,11 +437,16 @@ class Gate {
     }
 
     void check_catch_up() {
-        if (!from_ || !to_ || has_caught_up(s_, c_, *to_, c_.now.at(w_.step_since))) return;
-        Blocker& b =
-            add(not_caught_up, waits, "the database in " + w_.to + " has not caught up with " + w_.from);
-        b.due = c_.now.mono + catch_up_probed_every;
+        if (!from_ || !to_) return;
         const Instant begun = c_.now.at(w_.step_since), lately = c_.now.mono - catch_up_probed_every;
+        const bool received = has_caught_up(s_, c_, *to_, begun);
+        if (received && (c_.now.mono >= begun + backlog_awaited_for || !has_backlog(s_, c_, *to_, begun)))
+            return;
+        Blocker& b = received ? add(backlog, waits,
+                                    "the database in " + w_.to + " is still applying what it has received")
+                              : add(not_caught_up, waits,
+                                    "the database in " + w_.to + " has not caught up with " + w_.from);
+        b.due = c_.now.mono + catch_up_probed_every;
         for (const EndpointIndex e : {*from_, *to_})
             c_.each_stateful(e, [&](const MemberState& m) {
                 if (m.health.last.begun < std::max(begun, lately)) b.look.push_back(m.id);
@@ -475,6 +517,7 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     if (!w.given_up.empty()) return danger;
     const auto to = c.endpoint_in(w.to);
     if (to && c.service.follows_primary() && !w.by_positions) danger.loss = loss_of(s, c, *to);
+    if (to) danger.read_only = nothing_is_promoted(c, *to);
     danger.fence_again = !w.fence_failure.empty() && fence_ahead(w, c.service);
     return danger;
 }

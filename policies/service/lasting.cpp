@@ -56,6 +56,7 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("progress", s.progress);
     a("overtaken", s.overtaken);
     a("trail", s.trail);
+    a("warnings", s.warnings);
 }
 
 template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
@@ -307,6 +308,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
                one("failure", e.preflight_failure);
                one("warnings", e.preflight_warnings);
                one("cannot_fence", e.cannot_fence);
+               one("promotes", e.promotes);
            });
     a("relaxed", s.relaxed);
     a("relaxed_since", since_if(!s.relaxed.empty(), s.relaxed_since),

@@ -46,6 +46,8 @@ struct LastingEndpoint {
     std::optional<Instant> preflight_ended; ///< with this datacenter as the target
     std::string preflight_failure;
     std::vector<std::string> preflight_warnings;
+    std::vector<std::string>
+        promotes;              ///< the servers that the hook will promote, as the preflight has reported them
     bool cannot_fence = false; ///< the preflight has reported that an unreachable primary could not be fenced
 };
 

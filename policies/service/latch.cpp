@@ -5,6 +5,7 @@
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
 #include "policies/service/provisional.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/unheard.hpp"
 
@@ -102,6 +103,8 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
                           active.group_verdict != Readiness::unready;
     if (unjudged && c.service.outlives_objects() && c.service.endpoints[*s.active].object)
         return; // its object has new addresses, and only a failure may lead away from it
+    const bool guarded = c.service.failover == Service::Failover::approval || !c.service.hooks.empty();
+    if (unjudged && guarded && active.assessment.stateful == Readiness::undecided) return;
     if (fails && outage_of_active(c, *s.active, active.since).kind != Outage::Kind::none)
         return; // its runbook goes first, and begins in its time (L15)
     if (const auto when = fails ? others_may_return(c) : std::nullopt) return d.notes.due.push_back(*when);
@@ -149,14 +152,14 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     const auto best = best_place(s, c);
     if (!best) return d;
     if (!s.active) {
-        d.first = best;
-        d.overtakable = may_be_overtaken(s, c, *best);
+        d.first = first_place(s, c, *best);
+        d.overtakable = may_be_overtaken(s, c, *d.first);
         if (c.now.mono < s.opening.expects_until) d.notes.due.push_back(s.opening.expects_until);
         return d;
     }
     d.settled = s.opening.unsure && judged_above(s, c, *s.active) && !may_be_overtaken(s, c, *s.active);
     if (c.now.mono < s.opening.expects_until) d.notes.due.push_back(s.opening.expects_until);
-    if (is_open(s)) return d;
+    if (is_open(s) || awaits_first_address(s, c)) return d;
     if (!movable_here(s.endpoints[*s.active])) consider_failover(d, s, c, *best);
     else if (auto better = better_than_active(s, *p)) {
         // When the first sites answer again, after a start or a fault of our own line, one that ranks higher

@@ -7,7 +7,7 @@
 // and of which nothing can be seen, stays.
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
-#include "policies/service/service.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/shared_claim.hpp"
 #include "policies/service/shared_database.hpp"
 
@@ -27,15 +27,8 @@ constexpr Duration long_opening = 10s;
 
 bool has_answer(const Endpoint& e) { return !e.addresses.empty() || e.cname; }
 
-/// The endpoint passes, and its databases do not report that they are all standbys.
 bool can_take_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    bool primary = false, standby = false;
-    c.each_stateful(e, [&](const MemberState& m) {
-        primary |= m.health.claim.known == Role::primary;
-        standby |= m.health.claim.known == Role::standby;
-    });
-    const bool needs_primary = std::holds_alternative<ActivePassive>(c.service.policy);
-    return usable_here(s.endpoints[e]) && (primary || !standby || !needs_primary);
+    return usable_here(s.endpoints[e]) && !has_only_standbys(c, e);
 }
 
 /// Its database cannot be read, it has no place to keep, and another endpoint can serve. `unknown` only holds
@@ -95,9 +88,17 @@ std::vector<EndpointIndex> ranking(const Turn& t) {
     return order;
 }
 
+/// The first place is one with only standbys once no primary has been seen for 10 s.
+bool awaits_primary(const Turn& t, EndpointIndex e) {
+    return !t.s.active && t.c.now.mono - t.s.born < long_opening && has_only_standbys(t.c, e) &&
+           !primary_site(t.c);
+}
+
 bool is_decided(const Turn& t) {
     for (const EndpointIndex e : ranking(t)) {
-        if (!is_judged(t, e)) return false;
+        if (!is_judged(t, e) || (usable_here(t.s.endpoints[e]) && awaits_primary(t, e))) return false;
+        if (!t.s.active && usable_here(t.s.endpoints[e]) && !is_judged(t, first_place(t.s, t.c, e)))
+            return false;
         if (usable_here(t.s.endpoints[e]) && (!t.s.endpoints[e].degraded || t.s.active == e)) return true;
     }
     return all_judged(t);
@@ -174,6 +175,26 @@ Chosen provisional(const Turn& t) {
     return 2 * std::ranges::count(in, true) < std::ranges::count(hopeful, true) ? hopeful : in;
 }
 
+/// The first answer of an active/passive service with a database: where that has passed, and no standby while
+/// a primary is, or may yet be, seen elsewhere. Unset: the database does not decide it.
+std::optional<Chosen> beside_database(const Turn& t) {
+    if (!t.c.service.stateful || !std::holds_alternative<ActivePassive>(t.c.service.policy))
+        return std::nullopt;
+    const Chosen hopeful = passed_or_open(t);
+    const auto may_write = [&](EndpointIndex e) {
+        return !hopeful.empty() && hopeful[e] && !has_only_standbys(t.c, e);
+    };
+    const auto has_passed = [&](EndpointIndex e) {
+        return may_write(e) && t.s.endpoints[e].assessment.stateful == Readiness::ready;
+    };
+    if (Chosen in = those(t, has_passed); !in.empty()) return in;
+    if (const auto primary = primary_site(t.c); primary && !t.s.endpoints[*primary].excluded)
+        if (Chosen in = those(t, may_write); in.empty())
+            return those(t, [&](EndpointIndex e) { return e == primary; });
+    if (Chosen in = those(t, may_write); !in.empty()) return in;
+    return std::nullopt;
+}
+
 /// Who was answered last, but for those known to fail where others are left; without a memory whoever may be
 /// well.
 Chosen remembered(const Turn& t) {
@@ -184,6 +205,7 @@ Chosen remembered(const Turn& t) {
     if (Chosen in = those(t, last_and_well); !in.empty()) return in;
     if (!may_choose_for_a_while(t.c.service))
         if (Chosen in = those(t, last); !in.empty()) return in;
+    if (const auto in = beside_database(t)) return *in;
     if (Chosen in = passed_or_open(t); !in.empty()) return in;
     return those(t, [](EndpointIndex) { return true; });
 }
@@ -221,6 +243,9 @@ AnswerPlan followers_plan(const Turn& t) {
         if (was_answered(t, e)) return 1;
         return said ? 3 : 2;
     };
+    if (const auto primary = primary_site(t.c);
+        primary && !t.s.endpoints[*primary].excluded && !list[*primary].answers())
+        return {};
     std::optional<EndpointIndex> best;
     for (const EndpointIndex e : ranking(t))
         if (!t.s.endpoints[e].excluded && list[e].answers() && (!best || rank(e) < rank(*best))) best = e;
@@ -271,6 +296,19 @@ void open(Turn& t, bool decided) {
     o.passed.reset();
     o.provisional.reset();
     o.never_passed.reset();
+}
+
+/// The endpoint that an active/passive service has been served from for 10 s, although its stateful check
+/// gives no result. It becomes the service's place, so that leaving it needs what any failover needs.
+std::optional<EndpointIndex> served_without_verdict(const Turn& t) {
+    const bool ordered = std::holds_alternative<ActivePassive>(t.c.service.policy) && !t.c.service.group;
+    const bool late = t.c.now.mono - t.s.born >= long_opening;
+    if (!ordered || !late || t.c.doubt || t.s.keeps_plan || t.s.plan.choices.size() != 1) return std::nullopt;
+    const EndpointIndex e = t.s.plan.choices.front().endpoint;
+    if (e == no_endpoint || is_judged(t, e) || !is_unseen(t, e)) return std::nullopt;
+    const Assessment& verdicts = t.s.endpoints[e].assessment;
+    const bool blind = verdicts.application == Readiness::ready && verdicts.stateful == Readiness::undecided;
+    return blind ? std::optional(e) : std::nullopt;
 }
 
 void open_follower(Turn& t, bool claim_confirmed) {
@@ -334,7 +372,9 @@ void open_service(Turn& t, bool claim_confirmed) {
     if (chooses && t.c.now.mono >= *chooses && !o.provisional) o.provisional = t.c.now.mono;
     const bool decided = is_decided(t) && (o.passed || nobody || known_before || !t.s.keeps_plan);
     const bool over = o.provisional && !t.c.doubt && t.c.now.mono - *o.provisional >= provisional_for;
-    if (!decided && !over) {
+    const auto unjudged = decided ? std::nullopt : served_without_verdict(t);
+    if (unjudged) t.s.last_good = {*unjudged};
+    if (!decided && !over && !unjudged) {
         tell_never_passed(t);
         if (t.c.now.mono - t.s.born >= long_opening) tell_long_opening(t);
         for (const Instant when :
@@ -347,8 +387,10 @@ void open_service(Turn& t, bool claim_confirmed) {
     open(t, decided);
     if (kept || t.s.resumes) return; // nothing new: it was answered all the time
     t.say(Change::served, Severity::info,
-          !decided ? "not every preferred site could be checked in time. The `failback` setting decides "
-                     "whether the service returns there"
+          unjudged ? "the stateful check in " + t.datacenter(*unjudged) +
+                         " has given no result. The service stays there"
+          : !decided ? "not every preferred site could be checked in time. The `failback` setting decides "
+                       "whether the service returns there"
           : t.why.empty() ? "the first answer is decided"
                           : t.why);
 }

@@ -60,6 +60,7 @@ void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult&
     state.preflight_ended = c.now.mono;
     state.preflight_failure = result.ok ? "" : result.detail.empty() ? "no output" : result.detail;
     state.cannot_fence = !result.cannot_fence.empty();
+    state.promotes = result.promotes;
     state.preflight_warnings = result.warnings;
     if (state.cannot_fence)
         state.preflight_warnings.insert(state.preflight_warnings.begin(), result.cannot_fence);

@@ -164,7 +164,7 @@ void begin_absence(PrimaryPresence& d, const ServiceState& s, const ServiceConte
     std::string risk;
     if (s.followed)
         if (const auto begin = primary_lost(c, s.followed->endpoint)) {
-            d.fault = fault_of(c, s.followed->endpoint, *begin);
+            d.fault = fault_of(s, c, s.followed->endpoint, *begin);
             risk = risk_text(*d.fault);
         }
     d.notes.say(c, Change::no_primary, Severity::warning,

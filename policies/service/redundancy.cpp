@@ -30,7 +30,7 @@ std::optional<Duration> lag_at_risk(const ServiceState& s, const ServiceContext&
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         if (c.service.follows_primary() && s.followed && s.followed->endpoint == e) continue;
         if (s.endpoints[e].excluded) continue;
-        const auto here = lag_of(c, e);
+        const auto here = lag_of(s, c, e);
         if (here) lag = !lag ? *here : eventual ? std::max(*lag, *here) : std::min(*lag, *here);
     }
     return lag;

@@ -4,6 +4,7 @@
 #include "config/sentence.hpp"
 #include "policies/service/gate.hpp"
 #include "policies/service/line.hpp"
+#include "policies/service/shared_database.hpp"
 #include "policies/service/standbys.hpp"
 #include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
@@ -19,6 +20,8 @@ namespace {
 constexpr Duration looks_again_after = 2s;
 /// The pause after a hook that did not reach the server, and has changed nothing.
 constexpr Duration tries_again_after = 15s;
+/// By then the node that completed a switch has announced its rejoin, or another one has taken it over.
+constexpr Duration rejoin_known_within = 1min;
 
 /// Something there answered, be it a refusal, to a look begun after the switch.
 bool answers(const Turn& t, EndpointIndex e, Instant since) {
@@ -111,6 +114,16 @@ void review_relaxed(Turn& t) {
           "the replication settings that the promote hook had relaxed are restored");
 }
 
+/// In a cluster: the datacenter responds, and this service's latest switch left it without a completed
+/// rejoin.
+bool is_unattended(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const auto last = std::find_if(s.ends.rbegin(), s.ends.rend(), [&](const SwitchEnd& end) {
+        return end.done && end.from == c.datacenter(e);
+    });
+    if (!c.votes || last == s.ends.rend() || last->of_rejoin) return false;
+    return c.any_member(e, [](const MemberState& m) { return m.health.last.answered(); });
+}
+
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
     if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
@@ -174,6 +187,32 @@ void run_rejoin(Turn& t) {
         request_rejoin(t, *site);
 }
 
+std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext& c) {
+    if (!c.service.hooks.contains(Hook::Step::rejoin)) return std::nullopt;
+    const Rejoin* known = s.rejoin ? &*s.rejoin : nullptr;
+    if (c.votes && !known) {
+        const auto other = c.votes->rejoins.find(c.service.title());
+        if (other != c.votes->rejoins.end() && !has_ended(other->second.is, s)) known = &other->second.is;
+    }
+    if (known) return known->failure.empty() ? std::nullopt : std::optional(*known);
+    if (!s.followed || s.running || switch_elsewhere(s, c) || rejoining_database(s, c)) return std::nullopt;
+    // Its record was lost with a node. That shows once the old primary is back, and accepts writes or stays
+    // fenced.
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        const EndpointState& state = s.endpoints[e];
+        if (!state.superseded || state.owes_rejoin || !is_unattended(s, c, e)) continue;
+        const Instant since = std::max(*state.superseded, s.born);
+        if (c.now.mono >= since + rejoin_known_within)
+            return Rejoin{c.service.title() + ":rejoin:" + c.datacenter(e),
+                          c.datacenter(e),
+                          c.datacenter(s.followed->endpoint),
+                          c.now.wall_at(*state.superseded),
+                          "",
+                          true};
+    }
+    return std::nullopt;
+}
+
 void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out) {
     s.relaxed = warning;
     s.relaxed_since = c.now.mono;
@@ -205,8 +244,14 @@ Transition rejoin_ended(ServiceState& s, const Service& service, const HookResul
                     .reason = result.ok ? "the rejoin hook has finished. The database in " +
                                               s.rejoin->datacenter + " becomes a standby"
                                         : as_sentence("the rejoin hook failed: " + result.detail) +
-                                              " It is not retried",
+                                              " It is not retried automatically",
                     .decided = now.mono};
+    if (result.ok && !result.warnings.empty()) {
+        said.severity = Severity::warning;
+        said.reason = as_sentence(said.reason);
+        for (const std::string& warning : result.warnings)
+            add_sentence(said.reason, "the hook warns: " + warning);
+    }
     if (result.ok)
         s.ends_untold.push_back({.id = s.rejoin->switch_id,
                                  .to = s.rejoin->to,

@@ -354,6 +354,8 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     const bool fence = result.step == Hook::Step::fence;
     s.stepped = view.now.wall;
     ++s.progress;
+    for (const std::string& warning : result.warnings)
+        if (std::ranges::count(s.warnings, warning) == 0) s.warnings.push_back(warning);
     if (fence && result.ok) s.fenced = view.now.wall;
     if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + as_clause(result);
     Walk walk(s, hook_running, view);

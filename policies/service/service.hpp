@@ -299,6 +299,8 @@ const Override* ruling_override(const ServiceContext& c, EndpointIndex e); ///< 
 const Override* freezing_override(const ServiceContext& c); ///< null: none
 void await_rejoin(Turn& t, const Switch& done);             ///< of a switch that has come to its end
 Transition rejoin_ended(ServiceState& s, const Service& service, const HookResult& result, Now now);
+/// The rejoin that an operator has to run again, whichever node has it. Unset: there is none.
+std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext& c);
 /// The promote hook has reported what it relaxed. The warning stands until the old primary has rejoined.
 void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out);
 std::string relaxed_text(const ServiceState& s);
@@ -335,14 +337,15 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m);
 std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 /// How old the data are that a switch to this site would go on with. Empty: it moves no data.
 std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
-std::optional<Duration> lag_of(const ServiceContext& c, EndpointIndex e);
-/// Every member of `to` is known to be further behind than allowed.
-bool lag_exceeds(const ServiceContext& c, EndpointIndex to);
+/// The worst lag of the members that count (policies/service/site_data.hpp).
+std::optional<Duration> lag_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// One of them is known to be further behind than allowed.
+bool lag_exceeds(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 /// Begin of the first probe that no longer saw the primary where it was; nullopt while a member still says
 /// primary.
 std::optional<Instant> primary_lost(const ServiceContext& c, EndpointIndex e);
 /// A fault of `e` that began at `begin`, with the lag of the others at that time.
-FaultRecord fault_of(const ServiceContext& c, EndpointIndex e, Instant begin);
+FaultRecord fault_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Instant begin);
 std::string risk_text(const FaultRecord& fault); ///< to be appended to the reason
 /// `e` has a standby that answers and a passing application, and is not excluded.
 bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e);

@@ -1,5 +1,6 @@
 #include "policies/service/standbys.hpp"
 
+#include "policies/service/site_data.hpp"
 #include "policies/service/switch_view.hpp"
 
 #include <algorithm>
@@ -20,13 +21,19 @@ bool is_comparable(const ServiceState& s, const MemberState& m) {
     return m.replication.read && follows_present_primary(s, m);
 }
 
-std::uint64_t highest_position(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    std::uint64_t highest = 0;
-    c.each_stateful(e, [&](const MemberState& m) {
-        if (is_comparable(s, m) && m.health.verdict() == Readiness::ready)
-            highest = std::max(highest, *m.position);
-    });
-    return highest;
+/// The position with which the database would be promoted.
+std::uint64_t promoted_position(const ServiceState& s, const SiteDatabase& database) {
+    std::vector<std::uint64_t> positions;
+    for (const MemberState* m : database.elects ? database.members : database.counted)
+        positions.push_back(is_comparable(s, *m) && m->health.verdict() == Readiness::ready ? *m->position
+                                                                                            : 0);
+    return database.elects ? std::ranges::max(positions) : std::ranges::min(positions);
+}
+
+std::uint64_t total_position(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    std::uint64_t total = 0;
+    for (const SiteDatabase& database : site_data(s, c, e).databases) total += promoted_position(s, database);
+    return total;
 }
 
 } // namespace
@@ -40,7 +47,11 @@ bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e
         const RoleTrack& claim = m.health.claim;
         const bool young =
             claim.ended != Instant{} && c.now.mono - claim.ended <= believed_for(m.spec.check->timing);
-        standby |= m.health.verdict() == Readiness::ready && claim.role == Role::standby && young;
+        // An interrupted promotion may leave a server that is neither: it is read-only, and replicates from
+        // nowhere.
+        const bool stands_by =
+            claim.role == Role::standby || (state.promoted && !claim.role && claim.known == Role::standby);
+        standby |= m.health.verdict() == Readiness::ready && stands_by && young;
     });
     return standby;
 }
@@ -58,8 +69,8 @@ std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceCo
     const bool by_position =
         from && awaited_standby(c, *from) && primary_lost(c, *from) && !witness_of(c, *from).lapses;
     const auto rank = [&](EndpointIndex e) {
-        return std::tuple(by_position ? ~highest_position(s, c, e) : 0, rpo_guard(s, c, e).has_value(),
-                          lag_of(c, e).value_or(Duration::max()));
+        return std::tuple(!cannot_be_promoted(s, c, e).empty(), by_position ? ~total_position(s, c, e) : 0,
+                          rpo_guard(s, c, e).has_value(), lag_of(s, c, e).value_or(Duration::max()));
     };
     std::optional<EndpointIndex> best;
     for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order)
@@ -77,18 +88,23 @@ bool have_positions(const ServiceContext& c, EndpointIndex from, EndpointIndex t
 }
 
 bool has_caught_up(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Instant since) {
-    bool any = false;
-    for (const BoundCheck& b : c.bound[to].stateful) { // each check may probe another database
-        bool reports = false, reached = false;
-        for (const MemberSlot slot : b.members) {
-            const MemberState& m = c.members[slot];
-            reports |= m.replication.read.has_value();
-            reached |= is_comparable(s, m) && !m.lag->at_least && m.lag->reached() > since;
-        }
-        if (reports && !reached) return false;
+    bool any = false, all = true;
+    site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase&) {
+        const bool reached = is_comparable(s, m) && !m.lag->at_least && m.lag->reached() > since;
+        all &= reached || !m.replication.read;
         any |= reached;
-    }
-    return any;
+    });
+    return any && all;
+}
+
+bool has_backlog(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Instant since) {
+    bool backlog = false;
+    site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase&) {
+        const auto& unapplied = m.replication.unapplied;
+        backlog |=
+            unapplied ? unapplied->at_least || unapplied->reached() <= since : m.health.last.facts.lag > 1s;
+    });
+    return backlog;
 }
 
 Contradiction witness_of(const ServiceContext& c, EndpointIndex from) {
@@ -130,17 +146,31 @@ Ranking rank_standbys(const ServiceState& s, const ServiceContext& c, EndpointIn
     Ranking r;
     if (!awaited_standby(c, from)) return r;
     bool rivals = false;
-    std::uint64_t highest = highest_position(s, c, to);
-    each_standby(c, [&](EndpointIndex e, const MemberState& m) {
-        const bool replaced = s.endpoints[e].superseded || (e == from && m.replication.awaits_standby);
-        if (replaced || m.health.verdict() == Readiness::unready) return;
-        rivals |= e != to;
-        const Observation& last = m.health.last;
-        if (last.begun < since) r.unread.push_back(m.id);
-        if (last.begun < since || last.outcome == Outcome::fail) r.complete = false;
-        else if (!last.facts.position) r.incomparable = e;
-        else if (is_comparable(s, m) && *m.position > highest) highest = *m.position, r.ahead = e;
-    });
+    for (const SiteDatabase& own : site_data(s, c, to).databases) {
+        std::uint64_t highest = promoted_position(s, own);
+        const auto compare = [&](EndpointIndex e, const MemberState& m) {
+            const bool replaced = s.endpoints[e].superseded || (e == from && m.replication.awaits_standby);
+            if (m.health.claim.known != Role::standby || replaced || m.health.verdict() == Readiness::unready)
+                return;
+            rivals |= e != to || (!own.elects && own.members.size() > 1);
+            const Observation& last = m.health.last;
+            if (last.begun < since) r.unread.push_back(m.id);
+            if (last.begun < since || last.outcome == Outcome::fail) r.complete = false;
+            else if (!last.facts.position) r.incomparable = e;
+            else if (is_comparable(s, m) && *m.position > highest)
+                highest = *m.position, r.ahead = e, r.leader = &m;
+        };
+        // A standby that is not required may be the one that has confirmed the last commits.
+        for (EndpointIndex e = 0; e < c.bound.size(); ++e)
+            for (const BoundCheck& b : c.bound[e].stateful)
+                for (const MemberSlot slot : b.members)
+                    if (own.is_same({.system = c.members[slot].health.claim.system, .check = b.check}) ||
+                        (own.system.empty() &&
+                         c.members[slot].spec.check->kind.index() ==
+                             own.members[0]->spec.check->kind.index() &&
+                         databases_in(c, to).size() == 1))
+                        compare(e, c.members[slot]);
+    }
     return rivals ? r : Ranking{};
 }
 
@@ -152,9 +182,9 @@ std::optional<EndpointIndex> more_advanced_standby(const Switch& w, const Servic
     if (!since) return std::nullopt;
     const Ranking r = rank_standbys(s, c, *from, *to, *since);
     const auto& order = std::get<ActivePassive>(c.service.policy).order;
-    const bool eligible = r.complete && r.ahead && r.ahead != from &&
+    const bool eligible = r.complete && r.ahead && r.ahead != from && r.ahead != to &&
                           std::ranges::count(order, *r.ahead) > 0 && can_take_over(s, c, *r.ahead) &&
-                          !rpo_guard(s, c, *r.ahead);
+                          !rpo_guard(s, c, *r.ahead) && cannot_be_promoted(s, c, *r.ahead).empty();
     return eligible ? r.ahead : std::nullopt;
 }
 

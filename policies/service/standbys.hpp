@@ -13,8 +13,11 @@ std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceCo
 /// Both the primary in `from` and a standby in `to` report positions.
 bool have_positions(const ServiceContext& c, EndpointIndex from, EndpointIndex to);
 
-/// A standby in `to` has a position that the primary reported after `since`.
+/// The standbys that count in `to` have a position that the primary reported after `since`.
 bool has_caught_up(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Instant since);
+
+/// One of them has not yet applied what the primary had written at `since`.
+bool has_backlog(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Instant since);
 
 /// What contradicts the failure of the primary in `from`.
 struct Contradiction {
@@ -30,7 +33,8 @@ std::optional<Instant> witnesses_awaited(const ServiceContext& c, EndpointIndex 
 struct Ranking {
     bool complete = true;               ///< each standby has been read since, or is down
     std::vector<MemberId> unread;       ///< they have not been probed since
-    std::optional<EndpointIndex> ahead; ///< has the highest position, and more than `to`
+    std::optional<EndpointIndex> ahead; ///< has the highest position, and more than the member to be promoted
+    const MemberState* leader = nullptr; ///< that standby. It may be in `to` as well
     std::optional<EndpointIndex> incomparable;
 };
 /// By positions that were read after `since`. Empty if replication was asynchronous.

@@ -5,6 +5,7 @@
 #include "policies/service/line.hpp"
 #include "policies/service/outage.hpp"
 #include "policies/service/provisional.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/shared_database.hpp"
 #include "policies/service/standbys.hpp"
 #include "policies/service/switch_end.hpp"
@@ -277,7 +278,7 @@ class Stage {
     void start_for_latched() {
         if (!std::holds_alternative<ActivePassive>(c_.service.policy) || !s_.active) return;
         const EndpointState& active = s_.endpoints[*s_.active];
-        if (active.excluded) return;
+        if (active.excluded || awaits_first_address(s_, c_)) return;
         const bool fails = active.readiness == Readiness::unready && !active.serves_group;
         if (!fails && !group_fails(active)) return;
         const auto to = best_place(s_, c_);

@@ -32,6 +32,17 @@ bool target_down(const ServiceContext& c, EndpointIndex to) {
     return any && !alive;
 }
 
+bool responds_without_role(const ServiceContext& c, EndpointIndex e) {
+    bool responds = false;
+    c.each_stateful(e, [&](const MemberState& m) {
+        const Observation& last = m.health.last;
+        const bool passes = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
+        responds |= passes && !last.facts.role && reports_of(m.spec.check->kind).role &&
+                    c.now.mono - last.ended <= believed_for(m.spec.check->timing);
+    });
+    return responds;
+}
+
 std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from) {
     if (running.fenced) return c.now.at(*running.fenced);
     return witness_of(c, from).lapses ? std::nullopt : primary_lost(c, from);
@@ -58,10 +69,12 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
 /// An interrupted promote hook may have left a primary that cannot commit, so that its application fails
 /// until the hook has run again.
 bool may_be_half_promoted(const Switch& running, const ServiceContext& c, EndpointIndex to) {
-    if (running.step != SwitchStep::promote || !running.promotion_begun || !c.service.follows_primary())
+    if (running.next_step() != SwitchStep::promote || !running.promotion_begun ||
+        !c.service.follows_primary())
         return false;
     const SiteClaim site = claim_of(to, c.bound[to], c.members, c.now.mono);
-    return site.fresh || (!site.judged && !target_down(c, to));
+    if (responds_without_role(c, to)) return true;
+    return !running.waits() && (site.fresh || (!site.judged && !target_down(c, to)));
 }
 
 } // namespace
@@ -178,7 +191,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
         view.target_failed = target_failed(s, c, *to) && !may_be_half_promoted(running, c, *to);
-        view.lag = lag_of(c, *to);
+        view.lag = lag_of(s, c, *to);
     }
     if (left) {
         const EndpointState& source = s.endpoints[*left];

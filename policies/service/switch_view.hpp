@@ -21,6 +21,8 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
 
 /// All databases there are down.
 bool target_down(const ServiceContext& c, EndpointIndex to);
+/// A database there passes, and is neither a primary nor a standby.
+bool responds_without_role(const ServiceContext& c, EndpointIndex e);
 
 /// No operator has asked for the switch or approved it, and it does not wait for one.
 inline bool by_itself(const Switch& running) { return running.operator_name.empty() && !running.waits(); }

@@ -355,6 +355,8 @@ void hear_replication(const MysqlAnswer& a, Said& said) {
             continue;
         }
         std::string why = row.text({"Last_SQL_Error"});
+        const bool applies = row.text({"Slave_SQL_Running", "Replica_SQL_Running"}) == "Yes";
+        if (!writable && !applies && !why.empty()) said.facts.cannot_apply = printable(why);
         if (why.empty()) why = row.text({"Last_IO_Error"});
         said.weakness = "replication from " + row.text({"Master_Host", "Source_Host"}) + " stands" +
                         (why.empty() ? "" : ": " + why);

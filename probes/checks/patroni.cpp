@@ -81,6 +81,7 @@ Facts patroni_facts(const ApiAnswer& a, bool primary) {
     if (const auto timeline = a.number("/timeline"); timeline && *timeline > 0) f.epoch = timeline;
     const auto received = a.number("/xlog/received_location"), replayed = a.number("/xlog/replayed_location");
     f.position = primary ? a.number("/xlog/location") : std::max(received, replayed);
+    if (!primary) f.applied = replayed;
     if (primary) f.awaits_standby = has_synchronous_member(a);
     else f.receives = is_streaming(a);
     f.paused = a.is("/pause");
@@ -100,6 +101,7 @@ Finding not_running(const ApiAnswer& a, const std::string& state, bool primary) 
     Facts facts;
     if (primary) facts = patroni_facts(a, primary);
     facts.paused = a.is("/pause");
+    facts.stopping = state == "stopping";
     const std::string said = "PostgreSQL: " + state + (primary ? ", holds the leader lock" : "");
     return by_table(patroni_answers, "state: " + state, said, std::move(facts));
 }

@@ -78,7 +78,7 @@ constexpr std::array postgres_known{
 // latest_end_lsn is the end of the WAL as the sender's last message told it (walreceiver.c,
 // ProcessWalSndrMessage), whatever the manual calls it. PostgreSQL 10 has no sender_host, and names
 // the sender in conninfo only. Sessions and senders are read by functions, because some sites revoke the
-// views.
+// views. The settings are those of replay_limit_names; max_wal_senders is one of them since PostgreSQL 12.
 constexpr const char* question =
     "SELECT r, current_setting('transaction_read_only'),"
     " (SELECT system_identifier FROM pg_control_system()),"
@@ -98,7 +98,12 @@ constexpr const char* question =
     "   THEN count(*) FILTER (WHERE sync_state IN ('sync', 'quorum')) END FROM pg_stat_get_wal_senders()),"
     " CASE WHEN NOT r AND current_setting('synchronous_standby_names') <> '' THEN array_to_string(ARRAY("
     "   SELECT pid || '@' || extract(epoch FROM query_start) FROM pg_stat_get_activity(NULL)"
-    "   WHERE wait_event = 'SyncRep' ORDER BY query_start LIMIT 16), ' ') END"
+    "   WHERE wait_event = 'SyncRep' ORDER BY query_start LIMIT 16), ' ') END,"
+    " CASE WHEN r THEN pg_wal_lsn_diff(pg_last_wal_replay_lsn(), '0/0') END,"
+    " concat_ws(' ', current_setting('max_connections'), current_setting('max_worker_processes'),"
+    "   CASE WHEN current_setting('server_version_num')::int < 120000 THEN '0' ELSE "
+    "current_setting('max_wal_senders') END,"
+    "   current_setting('max_prepared_transactions'), current_setting('max_locks_per_transaction'))"
     " FROM pg_is_in_recovery() r LEFT JOIN pg_stat_wal_receiver w ON r";
 
 // Amazon Aurora has no WAL functions: a writer refuses them (55000) unless wal_level is logical, a reader
@@ -123,6 +128,8 @@ enum Column : std::size_t {
     commit_level,
     confirming_standbys,
     waiting_commits,
+    replayed_position,
+    replay_limits,
     columns
 };
 
@@ -140,6 +147,13 @@ std::optional<Duration> seconds(const std::optional<std::string>& text) {
     return text && read_lag(*text, 1, d) ? d : std::nullopt;
 }
 
+std::optional<ReplayLimits> limits_in(const std::optional<std::string>& text) {
+    ReplayLimits limits{};
+    std::istringstream list(text.value_or(""));
+    for (std::uint32_t& limit : limits) list >> limit;
+    return list.fail() ? std::nullopt : std::optional(limits);
+}
+
 Facts facts_of(const Columns& row) {
     Facts f;
     f.role = row[in_recovery] == "t" ? Role::standby : Role::primary;
@@ -147,6 +161,8 @@ Facts facts_of(const Columns& row) {
     f.system = row[system_id].value_or("");
     f.epoch = f.role == Role::primary ? number(row[timeline_hex], 16) : number(row[timeline_received]);
     f.position = number(row[position]);
+    f.applied = number(row[replayed_position]);
+    f.limits = limits_in(row[replay_limits]);
     f.told_position = number(row[told_position]);
     f.told_ago = seconds(row[told_ago]);
     if (row[streaming]) f.receives = row[streaming] == "t";
@@ -225,7 +241,9 @@ bool is_asked_less(const Look& at) {
 Finding problem_of(const PgAnswer& a) {
     if (a.state.empty()) return by_connection(a.reason, a.detail);
     const bool told = a.detail.starts_with(a.state);
-    return by_table(postgres_answers, told ? a.detail : a.state, a.detail);
+    Finding found = by_table(postgres_answers, told ? a.detail : a.state, a.detail);
+    found.facts.stopping = a.detail.find("the database system is shutting down") != std::string::npos;
+    return found;
 }
 
 } // namespace

@@ -120,8 +120,19 @@ std::uint64_t Database::position(Moment when) const {
     return upstream_ ? std::max(received_, upstream_->writes_.at(when - lag_)) : received_;
 }
 
+bool Database::can_be_promoted() const {
+    return apply_error.empty() && std::ranges::none_of(cluster_.servers_, [&](const Database& other) {
+               return (other.role_ == Role::primary || other.fenced_) &&
+                      other.max_connections > max_connections;
+           });
+}
+
 Facts Database::facts(Moment when) const {
     Facts facts;
+    if (without_role && role_ != Role::primary) return facts;
+    facts.limits = ReplayLimits{max_connections};
+    if (role_ == Role::standby) facts.cannot_apply = apply_error;
+    if (role_ == Role::standby) facts.applied = when < applies_from.value_or(Moment{}) ? 0 : position(when);
     facts.role = role_;
     facts.epoch = timeline_;
     facts.system = system_;

@@ -73,6 +73,12 @@ class Database {
     bool continues(const Database& primary) const; ///< its log is a prefix of that one's
     std::string address; ///< "host:port"
     bool read_only = false;
+    bool shutting_down = false;            ///< it admits no probe, and its open sessions still write
+    bool without_role = false;             ///< it passes and names no role, as MySQL does after half a promotion
+    std::uint32_t max_connections = 100;   ///< a standby with fewer than its primary cannot be promoted
+    std::string apply_error;               ///< nor can one whose applier has failed
+    std::optional<Moment> applies_from{};  ///< it has applied nothing new until then
+    bool can_be_promoted() const;
     Facts facts(Moment when) const;
 
   private:

@@ -92,6 +92,7 @@ void Runbook::finish(std::size_t which, std::string wrong) {
               .refused = wrong.starts_with("exit status 113"),
               .warnings =
                   job.program.warning.empty() ? std::vector<std::string>() : std::vector{job.program.warning},
+              .promotes = servers_to_promote(job.service, runs_[which]),
               .cannot_fence = job.program.cannot_fence});
 }
 
@@ -123,12 +124,15 @@ std::string Runbook::promote(Cluster& cluster, const Run& run) {
     const auto now = time_.now();
     Database *best = nullptr, *old = nullptr;
     for (auto& s : cluster.servers()) {
-        if (s.site() == run.from && (!old || s.written() > old->written())) old = &s;
         bool there = s.site() == run.to && s.state() == Database::State::running && world_.site(run.to).alive;
         if (there && s.role() == Role::primary) return {}; // idempotent: it is one already
         if (there && (!best || s.position(now) > best->position(now))) best = &s;
+        if (one_server && s.site() == run.to) break;
     }
+    for (auto& s : cluster.servers())
+        if (s.site() == run.from && (!old || s.written() > old->written())) old = &s;
     if (!best) return "exit status 1: no standby answers in " + run.to;
+    if (!best->can_be_promoted()) return "exit status 1: the standby has shut down";
     Promotion p{.run = run, .old_primary = old, .promoted = best};
     if (old) {
         p.lost = old->time_beyond(best->continues(*old) ? best->position(now) : 0);
@@ -169,7 +173,21 @@ void Runbook::step_down(Cluster& cluster, const std::string& site) {
 
 std::string Runbook::carry_out(const Service& service, const Run& run) {
     if (!world_.has_cluster(service)) return {};
-    auto& cluster = world_.cluster_of(service);
+    std::string wrong = act_on(world_.cluster_of(service), run);
+    Cluster* shard = knows_shard ? world_.shard_of(service) : nullptr;
+    return wrong.empty() && shard ? act_on(*shard, run) : wrong;
+}
+
+std::vector<std::string> Runbook::servers_to_promote(const Service& service, const Run& run) {
+    std::vector<std::string> addresses;
+    if (!reports_server || run.step != Hook::Step::preflight) return addresses;
+    for (Cluster* cluster : {&world_.cluster_of(service), world_.shard_of(service)})
+        if (cluster)
+            addresses.push_back(std::ranges::find(cluster->servers(), run.to, &Database::site)->address);
+    return addresses;
+}
+
+std::string Runbook::act_on(Cluster& cluster, const Run& run) {
     switch (run.step) {
     case Hook::Step::fence: return fence(cluster, run);
     case Hook::Step::unfence: return unfence(cluster, run);

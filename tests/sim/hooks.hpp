@@ -63,6 +63,9 @@ class Runbook {
     /// The fence stops a reachable primary cleanly and for good; promote refuses a loss where none is
     /// allowed.
     bool verifies = false;
+    /// As the shipped hooks, they know only the first server of each site. `preflight` may report it.
+    bool one_server = false, reports_server = false;
+    bool knows_shard = true; ///< they also act on a service's second database
     const std::vector<Promotion>& promotions() const { return promotions_; }
     const std::vector<Run>& runs() const { return runs_; }
     std::string text(Moment since = {}) const; ///< "fence east, promote west"
@@ -87,6 +90,8 @@ class Runbook {
     void finish(std::size_t which, std::string wrong);
     std::string unreached(const Job& job, const Run& run) const;
     std::string carry_out(const Service& service, const Run& run); ///< what went wrong, or nothing
+    std::string act_on(Cluster& cluster, const Run& run);
+    std::vector<std::string> servers_to_promote(const Service& service, const Run& run);
     std::string promote(Cluster& cluster, const Run& run);
     std::string fence(Cluster& cluster, const Run& run);
     std::string unfence(Cluster& cluster, const Run& run);

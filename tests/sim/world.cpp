@@ -69,11 +69,11 @@ std::vector<std::string> looks_at(const Check& check, CheckIndex index, const En
 } // namespace
 
 // What the services' checks look at. PostgreSQL servers of one service are one replicated system, unless they
-// are those of a service before it.
+// are those of a service before it. Those of a check named `shard` are a second system.
 void World::build(const Model& model) {
     for (const auto& reference : model.self_doubt.references) add(reference.to_string(), "");
     for (const auto& service : model.services) {
-        Cluster* cluster = nullptr;
+        Cluster *cluster = nullptr, *shard = nullptr;
         std::set<CheckIndex> checks;
         if (service.application) checks_of(*service.application, checks);
         if (service.stateful) checks_of(*service.stateful, checks);
@@ -82,9 +82,10 @@ void World::build(const Model& model) {
                 for (const auto& name : looks_at(*model.checks[index], index, service.endpoints[e])) {
                     auto& target = add(name, model.datacenter_of(service, e).name);
                     if (std::holds_alternative<PostgresCheck>(model.checks[index]->kind))
-                        serve(target, cluster);
+                        serve(target, model.checks[index]->name == "shard" ? shard : cluster);
                 }
         if (cluster) cluster_by_service_[service.name.to_string()] = cluster;
+        if (shard) shard_by_service_[service.name.to_string()] = shard;
     }
 }
 
@@ -140,6 +141,11 @@ Cluster& World::cluster_of(const Service& service) {
     return *cluster_by_service_.at(service.name.to_string());
 }
 
+Cluster* World::shard_of(const Service& service) {
+    const auto found = shard_by_service_.find(service.name.to_string());
+    return found == shard_by_service_.end() ? nullptr : found->second;
+}
+
 void World::cut(const std::string& a, const std::string& b) {
     site(a).cut_from.insert(b);
     site(b).cut_from.insert(a);
@@ -168,7 +174,12 @@ namespace {
 Sight of(const Database& database, Moment when) {
     using enum Database::State;
     switch (database.state()) {
-    case running: return {.facts = database.facts(when)};
+    case running:
+        if (!database.shutting_down) return {.facts = database.facts(when)};
+        return {.outcome = Outcome::fail,
+                .reason = Reason::starting,
+                .detail = "the database system is shutting down",
+                .facts = {.stopping = true}};
     case stopped: return saying::refused();
     case frozen: {
         auto sight = saying::nothing();

@@ -80,6 +80,7 @@ class World {
     std::deque<Cluster>& clusters() { return clusters_; }
     bool has_cluster(const Service& s) const { return cluster_by_service_.contains(s.name.to_string()); }
     Cluster& cluster_of(const Service& service);
+    Cluster* shard_of(const Service& service); ///< its second database; null: it has one
     void cut(const std::string& a, const std::string& b);
     void mend(const std::string& a, const std::string& b);
     void settle();
@@ -112,7 +113,7 @@ class World {
     std::map<std::string, std::string> first_names_;
     std::map<std::string, Target> targets_;
     std::deque<Cluster> clusters_;
-    std::map<std::string, Cluster*> cluster_by_service_;
+    std::map<std::string, Cluster*> cluster_by_service_, shard_by_service_;
 };
 
 /// Ready-made sights.

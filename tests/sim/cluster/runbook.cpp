@@ -271,3 +271,34 @@ TEST_CASE("L28: name servers that are upgraded one after the other run a failove
         CHECK(s.runbook().runs().size() == 1);
     }
 }
+
+TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node runs it again") {
+    const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
+    const std::string keys = follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence]}, "
+                                      "promote: {exec: [/srv/promote]}, rejoin: {exec: [/srv/rejoin]}}\n";
+    const std::string name = "shop.gtm.example.com";
+    ClusterStory s{sites(3, {{"shop", keys}}), three, with_etcd};
+    const auto has_alarm = [&](const std::string& node) {
+        return std::ranges::count(s.report(node).alarms, "rejoin", &fairway::policies::Alarm::id) > 0;
+    };
+    s.runbook().verifies = true;
+    s.runbook().programs[fairway::Hook::Step::rejoin].failure = "exit status 1: the disk is full";
+    s.runs(30s);
+    REQUIRE(s.command("ns1", fairway::policies::Move{name, "west"}).accepted);
+    s.runs(2min);
+    SUBCASE("its node runs") {}
+    SUBCASE("its node is gone") { s.power_off("ns2"); }
+    SUBCASE("its node has lost its disk while the others restarted") {
+        for (const Stands& node : three) s.kill_node(node.node);
+        s.lose_disk("ns2");
+        for (const Stands& node : three) s.start_node(node.node);
+    }
+    s.runs(2min);
+    INFO(s.journal());
+    for (const std::string& node : s.running()) CHECK(has_alarm(node));
+    s.runbook().programs[fairway::Hook::Step::rejoin].failure.clear();
+    REQUIRE(s.command("ns3", fairway::policies::RetryRejoin{name}).accepted);
+    s.runs(2min);
+    CHECK(s.runbook().runs().back().ok);
+    for (const std::string& node : s.running()) CHECK_FALSE(has_alarm(node));
+}

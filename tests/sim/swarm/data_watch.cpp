@@ -61,7 +61,7 @@ void DataWatch::judge_promotion(const Promotion& p) {
         last_reached_[p.old_primary] < p.run.begun - 2s && story_.world().site(p.run.from).alive;
     const bool slow_hooks =
         story_.program(Hook::Step::fence).takes + story_.program(Hook::Step::promote).takes > 4s;
-    // Nor can Fairway know of the writes of a primary that reports that it accepts none (L16).
+    // A primary whose probes are refused while it writes is isolated as well.
     const auto denied = denied_up_to_.find(p.old_primary);
     const Duration lost =
         denied == denied_up_to_.end() ? p.lost : std::min(p.lost, p.old_primary->time_beyond(denied->second));
@@ -124,7 +124,8 @@ void DataWatch::see_denials() {
                   [](const auto& d) { return d.first->role() != Role::primary && !d.first->fenced(); });
     for (const std::string& site : settings_.sites)
         for (const Target* t : story_.world().targets(site))
-            if (t->database && t->database->takes_writes() && t->says && t->says->outcome == Outcome::fail)
+            if (t->database && t->database->takes_writes() && t->says && t->says->outcome == Outcome::fail &&
+                t->says->reason != Reason::starting)
                 denied_up_to_[t->database] = t->database->position(story_.now());
 }
 

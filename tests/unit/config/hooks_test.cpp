@@ -117,3 +117,19 @@ TEST_CASE("copies of the shipped hooks without preflight or unfence get a note, 
         with_services(database_service("shop", "{fence: {exec: [/bin/true]}, promote: {exec: [/bin/true]}}"));
     CHECK(advice_on_hooks(own.model->services[0]) == "");
 }
+
+TEST_CASE(
+    "an order that ignores the role of its database gets a warning, unless the check says what it accepts") {
+    const auto warns = [](const std::string& check, const std::string& policy = "active_passive") {
+        const Loaded l(service("    policy: " + policy + "\n    application: web\n    stateful: " + check +
+                               "\n" + two_sites));
+        REQUIRE(l.model);
+        return l.told().find("Add `follow: primary`") != std::string::npos;
+    };
+    CHECK(warns("db"));
+    CHECK_FALSE(warns("db", "{type: active_passive, follow: primary}"));
+    CHECK_FALSE(warns("db", "weighted"));
+    for (const char* check : {"{type: postgres, role: any}", "{type: postgres, role: primary}",
+                              "{type: etcd}", "{type: nats}", "{type: zookeeper}"})
+        CHECK_FALSE(warns(check));
+}

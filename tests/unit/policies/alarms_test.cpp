@@ -98,7 +98,7 @@ TEST_CASE("docs/alarms.md is generated from the table of alarms") {
 }
 
 TEST_CASE("alarms: each id has its row, and each name leads back to it") {
-    REQUIRE(alarm_kinds().size() == static_cast<std::size_t>(AlarmId::shared_records) + 1);
+    REQUIRE(alarm_kinds().size() == static_cast<std::size_t>(AlarmId::etcd_member) + 1);
     for (const AlarmKind& kind : alarm_kinds()) {
         CAPTURE(std::string(kind.name));
         CHECK(&alarm_kind(kind.id) == &kind);

@@ -141,7 +141,10 @@ TEST_CASE("L20: with a stateful tier, or in a group, no choice is provisional") 
     d.now_sees("west", Sight::pass);
     d.look_at_all();
     d.pass_time(5s);
-    CHECK(d.answer() == "east"); // it may well be fit
+    CHECK(d.answer() == "west"); // its stateful check has passed
+    d.now_sees("east", Sight::pass);
+    d.look_at_all();
+    CHECK(d.answer() == "east"); // west had not become its place
 }
 
 TEST_CASE("L20: a following service answers once a claim is confirmed") {

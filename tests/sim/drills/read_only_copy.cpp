@@ -1,0 +1,98 @@
+// L20 for an active/passive service with a database and without `follow`: no client reaches a standby by
+// accident.
+#include "tests/sim/drill.hpp"
+
+using namespace fairway;
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+std::string by_order(const std::string& order, const std::string& more = "") {
+    return sites(2, {{"shop", ordered(order) + "stateful: db\n" + more}}, with_references);
+}
+
+policies::Severity severity_of(const Story& s, const std::string& id) {
+    const auto alarms = s.report().alarms;
+    const auto found = std::ranges::find(alarms, id, &policies::Alarm::id);
+    return found == alarms.end() ? policies::Severity::info : found->severity;
+}
+
+} // namespace
+
+TEST_CASE("L20: the first answer is beside the primary, whatever the order") {
+    Drill s{by_order("west, east")};
+    s.runs(1min);
+    CHECK(s.answers("shop") == "east");
+    CHECK_FALSE(s.named("shop", "west", {}));
+    CHECK_FALSE(s.alarm("only_standbys"));
+}
+
+TEST_CASE("L20: a site with a silent database is not the first answer while another has passed") {
+    Drill s{by_order("west, east")};
+    s.target(db_west, saying::nothing());
+    s.runs(1min);
+    CHECK_FALSE(s.named("shop", "west", {}));
+    CHECK(s.answers("shop") == "east");
+}
+
+TEST_CASE("L20: an application that has never passed beside the primary sends nobody to the standby") {
+    for (const char* failover : {"approval", "automatic"}) {
+        Drill s{by_order("east, west", std::string("failover: ") + failover + "\n")};
+        s.target("10.1.0.1:8080", saying::refused());
+        s.runs(1min);
+        CHECK_FALSE(s.named("shop", "west", {}));
+        CHECK(alarm_text(s, "approval").find("Nothing will be promoted") != std::string::npos);
+        s.target_works("10.1.0.1:8080");
+        s.runs(1min);
+        CHECK(s.answers("shop") == "east");
+        CHECK_FALSE(s.alarm("approval"));
+    }
+}
+
+TEST_CASE("L20: without any primary a standby is served after 10 s, with an alarm") {
+    Drill s{by_order("east, west")};
+    s.database("east").crash();
+    s.runs(9s);
+    CHECK(s.report("shop").state == "undecided");
+    s.runs(20s);
+    CHECK(s.answers("shop") == "west");
+    CHECK(severity_of(s, "only_standbys") == policies::Severity::warning);
+    s.database("west").promote();
+    s.runs(10s);
+    CHECK_FALSE(s.alarm("only_standbys"));
+}
+
+TEST_CASE(
+    "L14: a served standby is critical while the primary is elsewhere, unless the check accepts any role") {
+    for (const bool any_role : {false, true}) {
+        std::string yaml = by_order("east, west");
+        if (any_role) yaml.insert(yaml.find("max_lag: 10s"), "role: any, ");
+        Drill s{yaml};
+        s.runs(1min);
+        s.database("east").steps_down();
+        s.database("west").promote();
+        s.runs(20s);
+        CHECK(s.answers("shop") == "east");
+        CHECK((severity_of(s, "only_standbys") == policies::Severity::critical) == !any_role);
+    }
+}
+
+TEST_CASE("L12: a stateful check without any result bypasses neither approval nor hooks") {
+    Drill s{by_order("east, west", hooks)};
+    for (const std::string& database : {db_east, db_west}) s.target(database, saying::about_us());
+    s.runs(1min);
+    REQUIRE(s.answers("shop") == "east");
+    SUBCASE("the application fails") { s.target("10.1.0.1:8080", saying::refused()); }
+    SUBCASE("it fails during a restart") {
+        s.target("10.1.0.1:8080", saying::refused());
+        s.restart(5min);
+    }
+    SUBCASE("the other database can be read first") {
+        s.database("west").promote();
+        s.target_works(db_west);
+    }
+    s.runs(2min);
+    CHECK_FALSE(s.named("shop", "west", {}));
+    CHECK(s.runbook().runs().empty());
+}
