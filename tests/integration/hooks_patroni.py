@@ -16,6 +16,7 @@ from typing import Any
 from world import check, equal, story, tell, wait_until
 from lab.etcd import Etcd
 from lab.patroni import Patroni, PatroniMember
+from lab.postgres import psql
 from lab.runbook import Runbook, Writer
 from lab.world import Lab
 
@@ -42,22 +43,16 @@ class World:
         for site, cluster in self.clusters.items():
             lines += [f"api[{site}]=http://{cluster.members[0].address}:{cluster.api} stream_host[{site}]={cluster.members[0].address}",
                       f"host[{site}]='{' '.join(member.name for member in cluster.members)}'"]
-            lines += [f"data[{m.name}]={m.home}/data conninfo[{m.name}]='{self.conninfo(m)}'" for m in cluster.members]
+            lines += [f"data[{m.name}]={m.home}/data conninfo[{m.name}]='{m.database.conninfo()}'" for m in cluster.members]
         self.hooks.settings = "\n".join(lines)
         self.settle(self.east, self.west, self.west2, self.north)
 
-    def conninfo(self, member: PatroniMember) -> str:
-        return f"host={member.address} port={member.cluster.postgres} user=postgres dbname=postgres connect_timeout=5"
-
-    def psql(self, member: PatroniMember) -> list[str]:
-        return [f"{member.cluster.bin}/psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-d", self.conninfo(member)]
-
     def sql(self, member: PatroniMember, text: str) -> list[str] | None:
-        result = subprocess.run([*self.psql(member), "-c", text], capture_output=True, text=True, timeout=60)
+        result = subprocess.run([*psql(member.database.conninfo()), "-c", text], capture_output=True, text=True, timeout=60)
         return None if result.returncode else result.stdout.splitlines()
 
     def writer(self, member: PatroniMember) -> Writer:
-        return Writer(self.psql(member), "orders")
+        return Writer(psql(member.database.conninfo()), "orders")
 
     def accepts_write(self, member: PatroniMember) -> bool:
         self.probes -= 1

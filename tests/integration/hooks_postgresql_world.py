@@ -10,7 +10,6 @@ import shlex
 import shutil
 import signal
 import socket
-import struct
 import subprocess
 import sys
 import threading
@@ -19,22 +18,18 @@ from typing import Any, Optional
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, Skip, check, equal, wait_until  # noqa: E402
+from lab.postgres import BIN, PostgresServer, initialize, streaming_to  # noqa: E402
+from lab.postgres_session import PostgresqlSession  # noqa: E402
+from lab.session import Refused, Session  # noqa: E402
 from lab.runbook import as_notepad_saves  # noqa: E402
 
 Rows = set[int]
 SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/runbooks/postgresql"
-BIN = max(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4]), default="")
 USER = pwd.getpwnam("postgres") if BIN and os.geteuid() == 0 else pwd.getpwuid(os.geteuid())
 AS_USER = ["setpriv", f"--reuid={USER.pw_uid}", f"--regid={USER.pw_gid}", "--clear-groups"] if os.geteuid() == 0 else []
 # wal_keep_size keeps its default of 0.
-SETTINGS = """
-fsync = off
-shared_buffers = 2MB
-autovacuum = off
-wal_log_hints = on
-wal_retrieve_retry_interval = 100ms
-dynamic_shared_memory_type = mmap
-"""
+SETTINGS = {"shared_buffers": "2MB", "autovacuum": "off", "wal_log_hints": "on", "wal_retrieve_retry_interval": "100ms"}
+HBA = "local all all trust\nhost all,replication all 127.0.0.0/8 trust\n"
 # The role of conninfo is the non-superuser that sites.conf offers.
 SCHEMA = """
 CREATE ROLE replicator LOGIN REPLICATION
@@ -57,33 +52,6 @@ exec {as_user} sh -c "$2"
 def run(*words: Any, text: str = "") -> None:
     result = subprocess.run([*AS_USER, *map(str, words)], cwd="/", input=text, capture_output=True, text=True, timeout=90)
     check(result.returncode == 0, f"{words[0]}: {result.stdout}{result.stderr}")
-
-
-class Connection:
-    """The simple query protocol without a process for each statement. Errors and warnings raise OSError."""
-
-    def __init__(self, address: str, port: int) -> None:
-        self.socket = socket.create_connection((address, port), 30)
-        self.input = self.socket.makefile("rb")
-        self.exchange(b"", b"\0\3\0\0user\0" + USER.pw_name.encode() + b"\0database\0postgres\0\0")
-
-    def query(self, statement: str) -> list[str]:
-        return self.exchange(b"Q", statement.encode() + b"\0")
-
-    def exchange(self, kind: bytes, payload: bytes) -> list[str]:
-        self.socket.sendall(kind + struct.pack("!I", 4 + len(payload)) + payload)
-        values = []
-        while kind != b"Z":
-            header = self.input.read(5)
-            if len(header) < 5:
-                raise OSError("connection closed")
-            kind, length = struct.unpack("!cI", header)
-            payload = self.input.read(length - 4)
-            if kind in b"EN":
-                raise OSError(payload.replace(b"\0", b" ").decode())
-            if kind == b"D":
-                values.append(payload[6:].decode())
-        return values
 
 
 class Link:
@@ -125,16 +93,17 @@ class Server:
         self.port: int = world.port
         self.data = world.home / f"{name}'s & data"
         self.file = world.home / f"{name}'s settings.conf"
+        self.files = PostgresServer(self.data, self.address, self.port, settings_file=self.file)
         self.conninfo = f"host={self.address} port={self.port} user=replicator dbname=postgres options='-c work_mem=1MB'"
 
     def create(self, upstream: Optional["Server"] = None, **settings: str) -> "Server":
         run("cp", "-a", self.world.home / "template", self.data)
-        self.file.write_text(SETTINGS)
+        self.files.configure(HBA, SETTINGS)
         settings.update(listen_addresses=self.address, port=str(self.port), unix_socket_directories=f"@{self.address}")
         if upstream:
             self.link = Link(upstream)
             settings["primary_conninfo"] = f"host={upstream.address} port={self.link.port} user=replicator application_name={self.name}"
-            run("touch", self.data / "standby.signal")
+            self.files.make_standby()
         (self.data / "postgresql.auto.conf").write_text("".join(f"{key} = '{value}'\n" for key, value in settings.items()))
         self.boot()
         if upstream:
@@ -169,12 +138,16 @@ class Server:
         (self.world.lab.directory / f"off-{self.name}").touch()
         self.crash()
 
+    def connect(self) -> Session:
+        return PostgresqlSession(self.address, self.port, USER.pw_name, timeout=30)
+
     def sql(self, *statements: str) -> list[str]:
-        connection = Connection(self.address, self.port)
-        return [connection.query(statement) for statement in statements][-1]
+        session = self.connect()
+        with contextlib.closing(session):
+            return [str(row[0]) for row in [session.query(statement) for statement in statements][-1]]
 
     def value(self, statement: str) -> Optional[str]:
-        with contextlib.suppress(OSError, IndexError):
+        with contextlib.suppress(OSError, Refused, IndexError):
             return self.sql(statement)[0]
         return None
 
@@ -186,10 +159,10 @@ class Server:
         wait_until(f"{name} of {self.name} is '{value}'", lambda: self.value(f"SHOW {name}") == value, 5)
 
     def is_primary(self) -> bool:
-        return self.value("SELECT pg_is_in_recovery()") == "f"
+        return self.value("SELECT pg_is_in_recovery()") == "False"
 
     def streams_from(self, upstream: "Server") -> bool:
-        return upstream.value(f"SELECT state FROM pg_stat_replication WHERE application_name = '{self.name}'") == "streaming"
+        return upstream.value(streaming_to(self.name)) == "1"
 
     def rows(self) -> Rows:
         return {int(row) for row in self.sql("SELECT id FROM rows")}
@@ -208,12 +181,12 @@ class Writer:
     def __init__(self, server: Server) -> None:
         self.acknowledged: Rows = set()
         self.stopping = False
-        self.thread = threading.Thread(target=self.write, args=(Connection(server.address, server.port),), daemon=True)
+        self.thread = threading.Thread(target=self.write, args=(server.connect(),), daemon=True)
         self.thread.start()
         self.more()
 
-    def write(self, connection: Connection) -> None:
-        with contextlib.suppress(OSError):
+    def write(self, connection: Session) -> None:
+        with contextlib.suppress(OSError, Refused):
             while not self.stopping:
                 row = next(self.numbers)
                 connection.query(f"INSERT INTO rows VALUES ({row})")
@@ -240,9 +213,7 @@ class World:
         self.port: int = lab.free_port(*(lab.address(host) for host in (1, 2, 3)))
         self.east, self.west, self.north = self.servers = [Server(self, name, n + 1) for n, name in enumerate(("east", "west", "north"))]
         template = self.home / "template"
-        run(f"{BIN}/initdb", "-D", template, "-A", "trust", "-N", "--no-locale", "--wal-segsize=1")
-        run(f"{BIN}/postgres", "--single", "-F", "-D", template, "postgres", text=SCHEMA)
-        (template / "pg_hba.conf").write_text("local all all trust\nhost all,replication all 127.0.0.0/8 trust\n")
+        initialize(template, SCHEMA, "-A", "trust", "--wal-segsize=1")
         self.remote = lab.directory / "ssh"
         self.remote.write_text(REMOTE.format(directory=lab.directory, as_user=" ".join(AS_USER)))
         self.remote.chmod(0o755)
