@@ -5,6 +5,11 @@ fail() { echo "$*" >&2; exit 1; }
 # For promote and failback: the target is still a standby. For rejoin: a site is down, and nothing was changed.
 refuse() { echo "$*" >&2; exit 113; }
 
+# For preflight: names the server that `promote` will act on.
+report_target() { # HOST [PORT]
+    if [[ $1 == *:* && ${2:-} ]]; then echo "FAIRWAY_PROMOTES=[$1]:$2"; else echo "FAIRWAY_PROMOTES=$1${2:+:$2}"; fi
+}
+
 # ---- The settings
 
 # The file is read outside of a function, in which its `declare` would be local.
@@ -38,6 +43,9 @@ at_most() { # SECONDS RESERVE
 }
 
 hook() { FAIRWAY_SECONDS_LEFT=$(left) "$hooks_directory/$1.sh" "${@:2}"; } # NAME [ARGUMENT...]
+
+# For failback, whose own FAIRWAY_WARNING would mean that replication is relaxed.
+unmark_warnings() { sed 's/^FAIRWAY_WARNING=/Warning: /'; }
 
 # ---- The remote call
 

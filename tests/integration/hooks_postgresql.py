@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The runbook's hooks for PostgreSQL, run directly against real servers while a client writes."""
 
+import ctypes
 import os
 import pathlib
 import re
@@ -15,6 +16,7 @@ from lab.world import accepts
 
 SYNC = "synchronous_standby_names"
 REFUSED = 113
+CLONE_NEWNS = 0x20000
 
 
 def own_settings(server: Server) -> set[str]:
@@ -150,6 +152,115 @@ def switchover(world: World) -> None:
     check("fairway" not in str(own_settings(east) | own_settings(west)), "no temporary setting is left")
     world.hook("rejoin", west, east, 1, "not a running primary", SUPERSEDED=1)
     check(west.is_primary(), "swapped arguments harm nothing")
+
+
+@story("preflight names the target, and fails for a standby that cannot replay or a machine that is not the primary's")
+def data_path(world: World) -> None:
+    east, west = world.pair()
+    output = world.hook("preflight", east, west)
+    check(f"FAIRWAY_PROMOTES={west.address}:{west.port}\n" in output and "WARNING" not in output, output)
+    world.hook("preflight", west, east, 1, "not the primary")
+    world.hook("preflight", east, west, 1, "different servers", conf="conninfo[west]=${conninfo[east]}")
+    world.hook("preflight", east, west, 1, "different servers", conf="conninfo[east]=${conninfo[west]}")
+
+    def restart(server: Server, locks: int) -> None:
+        server.sql(f"ALTER SYSTEM SET max_locks_per_transaction = {locks}")
+        server.crash()
+        server.boot()
+
+    restart(east, 80)
+    wait_until("replay pauses", lambda: west.value("SELECT pg_is_wal_replay_paused()") == "True", 20)
+    check("FAIRWAY_PROMOTES=" in world.hook("preflight", east, west, 1, "max_locks_per_transaction is 64 here and 80"), "the target is named")
+    world.hook("promote", east, west, REFUSED, "max_locks_per_transaction")
+    restart(west, 90)
+    check("FAIRWAY_WARNING=west: max_locks_per_transaction is 90" in world.hook("preflight", east, west), "east could not rejoin")
+
+
+@story("preflight warns of unarchived WAL and of slots that stay behind, and rejoin of inactive slots")
+def slots_and_archive(world: World) -> None:
+    world.clear(*world.servers)
+    east = world.east.create(wal_level="logical", archive_mode="on", archive_command="false")
+    east.sql(*(f"SELECT pg_create_physical_replication_slot('{slot}', true)" for slot in ("for_west", "for_north", "for_backup")))
+    west = world.west.create(east, primary_slot_name="for_west", wal_level="logical")
+    world.north.create(east, primary_slot_name="for_north")
+    east.sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')", "SELECT pg_switch_wal()")
+    output = world.hook("preflight", east, west)
+    check(re.search(r"^FAIRWAY_WARNING=\d+ WAL files in east wait for the archive", output, re.M), output)
+    equal(set(re.findall(r"for_\w+|feed", output)), {"for_backup", "feed"}, "the slots that preflight names")
+    east.set("archive_command", "true")
+    world.hook("fence", east, west, NO_LOSS=1)
+    world.hook("promote", east, west, NO_LOSS=1)
+    output = world.hook("rejoin", east, west)
+    equal(set(re.findall(r"for_\w+|feed", output.partition("FAIRWAY_WARNING=")[2])), {"for_backup", "feed"}, "the slots that rejoin names")
+    check("FAIRWAY_WARNING" not in world.hook("failback", east, west), "a marker of failback would mean relaxed replication")
+
+
+@story("promote ends a query that blocks replay, and leaves idle sessions alone")
+def blocked_replay(world: World) -> None:
+    east, west = world.pair(max_standby_streaming_delay="-1", max_standby_archive_delay="-1")
+    report, idle = west.connect(), west.connect()
+    report.query("BEGIN")
+    report.query("SELECT count(*) FROM rows")
+    east.sql("ALTER TABLE rows ADD note text")
+    writer = Writer(east)
+    world.hook("fence", east, west, NO_LOSS=1)
+    check("replay was blocked" in world.hook("promote", east, west, NO_LOSS=1, SECONDS_LEFT=40), "it reports the sessions")
+    equal(writer.lost_in(west), set(), "lost writes")
+    idle.query("SELECT 1")
+
+
+@story("a server that a hook starts logs where it did before, and a Debian cluster is started with pg_ctlcluster")
+def logs(world: World) -> None:
+    east, west = world.pair()
+    log = world.home / "east's data.log"
+    (east.data / "startup.log").rename(log)
+    world.hook("fence", east, west)
+    log.write_text("")
+    world.hook("unfence", east, west)
+    check("ready to accept connections" in log.read_text() and not (east.data / "startup.log").exists(), "the log is the earlier one")
+
+    # pg_ctlcluster refuses the quote in the other paths.
+    world.hook("fence", east, west)
+    root, data = world.home / "clusters-data", world.home / "plain-data"
+    cluster = root / pathlib.Path(BIN).parent.name / "shop"
+    run("mkdir", "-p", cluster)
+    east.data.rename(data)
+    (cluster / "postgresql.conf").write_text(f"data_directory = '{data}'\nhba_file = '{data}/pg_hba.conf'\nexternal_pid_file = '{root}/pid'\n"
+                                             f"shared_buffers = 2MB\ndynamic_shared_memory_type = mmap\nunix_socket_directories = '{root}'\n")
+    (cluster / "log").symlink_to(root / "cluster.log")
+    run("sed", "-i", "/^unix_socket_directories/d", data / "postgresql.auto.conf")
+    east.data, before = data, east.data
+    try:
+        world.hook("unfence", east, west, conf=f"export PG_CLUSTER_CONF_ROOT={root}; data[east]={data} settings[east]={cluster}/postgresql.conf")
+        check("ready to accept connections" in (root / "cluster.log").read_text(), "the log is the cluster's")
+    finally:
+        east.crash()
+        east.data = before
+
+
+@story("a switchover away from a full disk loses nothing, and the old primary rejoins once it has room")
+def full_disk(world: World) -> None:
+    if ctypes.CDLL(None).unshare(CLONE_NEWNS):
+        raise Skip("needs a mount namespace")
+    world.clear()
+    east, disk = world.east, world.home / "disk"
+    disk.mkdir()
+    subprocess.run(["sh", "-c", 'mount --make-rprivate / && mount -t tmpfs -o size=40m,mode=777 none "$0"', disk], check=True)
+    world.east = world.servers[0] = small = Server(world, "east", 1, home=disk)
+    try:
+        west = world.pair()[1]
+        writer = Writer(small)
+        subprocess.run(["dd", "if=/dev/zero", f"of={disk}/filler", "bs=4k"], capture_output=True)
+        check("cannot write postgresql.auto.conf" in world.hook("fence", small, west, NO_LOSS=1), "the disk is full")
+        world.hook("promote", small, west, NO_LOSS=1)
+        equal(writer.lost_in(west), set(), "lost writes")
+        (disk / "filler").unlink()
+        world.hook("rejoin", small, west)
+        small.replicates(west)
+    finally:
+        small.crash()
+        world.east = world.servers[0] = east
+        subprocess.run(["umount", "--lazy", disk], check=True)
 
 
 @story("a stalled standby blocks the fast shutdown and is not promoted, and failback rolls back")

@@ -87,11 +87,11 @@ class Link:
 class Server:
     """Its address is in postgresql.auto.conf, which pg_rewind overwrites, and its paths need quoting."""
 
-    def __init__(self, world: "World", name: str, host: int) -> None:
+    def __init__(self, world: "World", name: str, host: int, home: Optional[pathlib.Path] = None) -> None:
         self.world, self.name = world, name
         self.address: str = world.lab.address(host)
         self.port: int = world.port
-        self.data = world.home / f"{name}'s & data"
+        self.data = (home or world.home) / f"{name}'s & data"
         self.file = world.home / f"{name}'s settings.conf"
         self.files = PostgresServer(self.data, self.address, self.port, settings_file=self.file)
         self.conninfo = f"host={self.address} port={self.port} user=replicator dbname=postgres options='-c work_mem=1MB'"

@@ -1,12 +1,32 @@
 #!/bin/bash
-# Hook `preflight`: checks the logins, paths, grants and settings that the other hooks need on both sites. Changes nothing.
+# Hook `preflight`: checks the logins, paths, grants and settings that the other hooks need on both sites, and the data path.
+# Changes nothing.
 set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [[ $from ]] || fail "FAIRWAY_FROM must name the datacenter of the primary."
 [[ $keep_wal_mb =~ ^[0-9]+$ ]] || fail "keep_wal_mb in $configuration must be a number."
 
+# Prints a parameter of a site's conninfo, unless it is a list or a socket.
+parameter() { # SITE NAME
+    local pattern=".*[[:space:]]$2 *= *'?([-_.:[:alnum:]]+)['[:space:]]"
+    [[ ! " ${conninfo[$1]:-} " =~ $pattern ]] || echo "${BASH_REMATCH[1]}"
+}
+
+address=$(parameter "$to" host)
+[[ ! $address ]] || report_target "$address" "$(parameter "$to" port)"
+further=()
+for site in "${others[@]}"; do further+=("$site" "$(parameter "$site" host)"); done
+
 problems=''
-limit=$((deadline / 2)) at "$from" preflight preflight "$to" "${conninfo[$to]}" || problems=$problem
-at "$to" preflight preflight "$from" "${conninfo[$from]}" || problems+=${problems:+ }$problem
+limit=$((deadline / 2)) at "$from" preflight check_primary "$to" "${conninfo[$to]}" "${further[*]}" || problems=$problem
+server=${fact[server]:-} peer=${fact[peer]:-} slots=${fact[slots]:-}
+at "$to" preflight check_target "$from" "${conninfo[$from]}" "${fact[limits]:-}" || problems+=${problems:+ }$problem
 report_cut_off
 [[ ! $problems ]] || fail "$problems"
+[[ ${fact[peer]} == "$server" ]] || fail "conninfo[$from] and host[$from] lead to different servers. Check $configuration."
+[[ ${fact[server]} == "$peer" ]] || fail "conninfo[$to] and host[$to] lead to different servers. Check $configuration."
+
+left_behind=''
+for slot in $slots; do [[ $slot == "${fact[slot]}" ]] || left_behind+=${left_behind:+, }$slot; done
+[[ ! $left_behind ]] ||
+    echo "FAIRWAY_WARNING=A switch does not move these replication slots of $from: $left_behind. Their consumers need new slots in $to."

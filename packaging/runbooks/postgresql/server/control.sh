@@ -15,7 +15,7 @@ main() {
     export PGCONNECT_TIMEOUT=5
     report reached 1
     cd /
-    data=${data%/} saved_wal=${saved_wal:-$data.diverged} login=''
+    data=${data%/} saved_wal=${saved_wal:-$data.diverged} login='' log=${data%/}/startup.log
     [[ -e $data/PG_VERSION && -O $data ]] || fail "$data is not a data directory of the user $(id -un). Check data and host in the configuration."
     [[ -x $bin/pg_ctl ]] || fail "$bin/pg_ctl does not exist. Check bin in the configuration."
     [[ -e /proc/self/cwd ]] || fail "the hooks need the /proc file system of Linux."
@@ -41,6 +41,14 @@ begin_change() {
         fi
     fi
     inspect
+    find_log
+}
+
+# Sets $log to the file in which the server logs, or did before its fence, so that it does so again after a start.
+find_log() {
+    get fairway.log || true
+    [[ ! $postmaster ]] || value=$(readlink "/proc/$postmaster/fd/2") || true
+    [[ ! -f $value || ! -w $value ]] || log=$value
 }
 
 # Repeats a command until it succeeds, for at most so many seconds, and never beyond the time of this call.
@@ -108,15 +116,19 @@ stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint]
 pg_ctl_start() { # OPTIONS for postgres, which pg_ctl passes to a shell
     local quote="'\\''" options=$1
     [[ ! $settings ]] || options+=" -c config_file='${settings//\'/"$quote"}'"
-    "$bin/pg_ctl" start -D "$data" -w -t "$seconds" -s -l "$data/startup.log" -o "$options" 9<&- >/dev/null
+    "$bin/pg_ctl" start -D "$data" -w -t "$seconds" -s -l "$log" -o "$options" 9<&- >/dev/null
 }
 
 start_server() {
+    local debian="^${PG_CLUSTER_CONF_ROOT:-/etc/postgresql}/([0-9.]+)/([^/]+)/postgresql\\.conf$"
     report doing "starting the database"
     if [[ $start_command ]]; then
         bash -c "$start_command" 9<&- >>"$data/startup.log" 2>&1 || fail "start_command failed. See $data/startup.log."
+    elif [[ $settings =~ $debian ]] && command -v pg_ctlcluster >/dev/null; then
+        pg_ctlcluster "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}" start -- -w -t "$seconds" 9<&- >>"$data/startup.log" 2>&1 ||
+            fail "the database does not start: $(tail -n 3 "$data/startup.log"). See $data/startup.log."
     else
-        pg_ctl_start '' || fail "the database does not start: $(tail -n 3 "$data/startup.log"). See $data/startup.log."
+        pg_ctl_start '' || fail "the database does not start: $(tail -n 3 "$log"). See $log."
     fi
     login=''
     find_processes
@@ -128,8 +140,10 @@ number() { printf -v "$1" %d $(((0x${2%/*} << 32) + 0x${2#*/})); } # VARIABLE LS
 lsn() { printf '%X/%X' $(($1 >> 32)) $(($1 & 0xffffffff)); }
 
 # Reads the control file. $history is the ancestry of $timeline: "TIMELINE:END " for each ancestor. WAL positions are numbers.
+# $limits has the primary's values of the settings that a standby must not have lower, as rows of SQL.
 read_control() {
     local output key text file
+    limits=''
     output=$(LC_ALL=C "$bin/pg_controldata" -D "$data") || fail "pg_controldata cannot read $data. Check data and bin in the configuration."
     while IFS=: read -r key text; do
         text=${text#"${text%%[! ]*}"}
@@ -141,6 +155,7 @@ read_control() {
         'Minimum recovery ending location') number recovered "$text" ;;
         "Min recovery ending loc's timeline") timeline=$text ;;
         'Bytes per WAL segment') segment_size=$text ;;
+        max_*' setting') key=${key/xact/transaction} limits+="${limits:+, }('${key% setting}', $text)" ;;
         esac
     done <<<"$output"
     ((timeline > checkpoint_timeline)) || timeline=$checkpoint_timeline
@@ -154,6 +169,9 @@ read_control() {
         fi
     done <"$file"
 }
+
+# Did the server last run as a primary? Its shutdown checkpoint fails on a full disk, which leaves the state "shutting down".
+ran_as_primary() { [[ $state == 'shut down' || $state == 'shutting down' || $state == 'in production' || $state == 'in crash recovery' ]]; }
 
 # Sets $fork to the position at which a history leaves a timeline. Fails if that is no ancestor.
 find_fork() { # HISTORY TIMELINE
@@ -222,6 +240,13 @@ sql() {
 }
 
 sql_true() { sql "$1" && [[ ${result##*$'\n'} == t ]]; }
+
+# Succeeds if settings of this server are lower (<) or higher (>) than the primary's, and names them in $result.
+limits_differ() { # OPERATOR LIMITS
+    sql "SELECT 'differ: ' || string_agg(format('%s is %s here and %s on the primary', name, setting, theirs), ', ')
+         FROM pg_settings JOIN (VALUES $2) AS limits (name, theirs) USING (name) WHERE setting::int $1 theirs" &&
+        [[ $result == *'differ: '* ]] && result=${result##*differ: }
+}
 
 # Commits a transaction that writes WAL and changes no table. Without WAL a commit would not wait for synchronous standbys.
 commits() { # SECONDS [STATEMENT to run first]

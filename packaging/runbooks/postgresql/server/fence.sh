@@ -36,7 +36,7 @@ final_position() {
     begin_change
     [[ $role == standby ]] || fail "the database is not fenced. Run the hook fence first."
     [[ $postmaster ]] || stopped || fail "processes of the database still run. Run the hook fence again."
-    if ! get fairway.fenced && [[ $state != 'shut down' && $state != 'in production' ]]; then
+    if ! get fairway.fenced && ! ran_as_primary; then
         report final standby
         return
     fi
@@ -54,7 +54,7 @@ unfence() { # NEWEST_TIMELINE of the other sites
     begin_change
     (($1 <= timeline)) || fail "another site is on timeline $1, so it has been promoted since. Rejoin $site instead of unfencing it."
     get fairway.fenced || true
-    [[ $role == primary || $value == primary || $state == 'shut down' || $state == 'in production' ]] ||
+    [[ $role == primary || $value == primary ]] || ran_as_primary ||
         fail "the database is a standby, not a fenced primary. Check FAIRWAY_FROM."
     # A restart, unlike a promotion, keeps the timeline.
     if [[ $role != primary || ! $postmaster ]] || stopping; then stop_server; fi

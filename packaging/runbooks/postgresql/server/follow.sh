@@ -90,16 +90,16 @@ rejoin() { # PRIMARY... SUPERSEDED
         fi
         attach "$default_slot"
         report doing "waiting for it to stream"
-        within $((seconds - SECONDS - 5)) streams_or_died || fail "the database is a standby, but does not stream from $leader. Read its log ($data/startup.log)."
+        within $((seconds - SECONDS - 5)) streams_or_died || fail "the database is a standby, but does not stream from $leader. Read its log."
     fi
     say "the database of $site streams from $leader"
     report name "$name"
-    if sql_true "SELECT count(*) > 0 FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT active"; then report idle_slots 1; fi
+    if sql_true "SELECT count(*) > 0 FROM pg_replication_slots WHERE NOT active"; then report idle_slots 1; fi
 }
 
 streams_or_died() {
     streams && return
-    ! stopped || fail "the database has stopped instead of streaming. Read its log ($data/startup.log)."
+    ! stopped || fail "the database has stopped instead of streaming. Read its log."
     return 1
 }
 
@@ -121,10 +121,14 @@ redirect() { # PRIMARY...
     say "the database of $site streams from $leader"
 }
 
+# Drops the named slots if they are inactive, and warns of the inactive ones that remain.
 drop_slots() { # NAME...
     local IFS=,
     begin_change
     sql "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
          WHERE slot_type = 'physical' AND NOT active AND slot_name = ANY (string_to_array('$*', ','))" ||
         fail "cannot drop the replication slots that are no longer used: $result"
+    sql "SELECT 'slots ' || string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT active AND restart_lsn IS NOT NULL" || return 0
+    [[ $result != *'slots '* ]] ||
+        say "FAIRWAY_WARNING=Inactive replication slots in $site retain WAL without limit: ${result##*slots }. Drop those that nothing will use."
 }

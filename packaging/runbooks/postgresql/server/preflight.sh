@@ -1,6 +1,9 @@
 # shellcheck shell=bash disable=SC2154
 # Runs on the database machine: checks what the other hooks will need there. Takes no lock and changes nothing.
 
+# Distinguishes the servers of one database system.
+STARTED='SELECT extract(epoch FROM pg_postmaster_start_time())'
+
 check_files() {
     local program parent=$saved_wal
     ((version >= 13)) || fail "PostgreSQL $version is too old for the hook rejoin, which needs version 13."
@@ -39,12 +42,40 @@ check_peer() { # SITE CONNINFO
     result=$(query "$2 replication=true" IDENTIFY_SYSTEM 2>&1) ||
         fail "cannot open a replication connection to $1: $result. Check the role's REPLICATION attribute and pg_hba.conf."
     [[ ${result##*$'\n'} == "$system|"* ]] || fail "conninfo of $1 leads to another database system. Check the configuration."
+    report peer "$(query "$2" "$STARTED")"
 }
 
-preflight() { # OTHER_SITE ITS_CONNINFO
+check_site() { # OTHER_SITE ITS_CONNINFO
     check_files
     inspect
     check_server
     check_peer "$@"
+    sql "$STARTED"
+    report server "${result##*$'\n'}"
+}
+
+archive_is_current() { waiting=("$data"/pg_wal/archive_status/*.ready); ((${#waiting[@]} == 0)); }
+
+# Reports the slots that no further site uses. A site is recognized by its name or its address.
+check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES
+    check_site "$1" "$2"
+    [[ $role == primary ]] || fail "the server in $data is a standby, not the primary. Set host and conninfo to the primary's machine."
+    report limits "$limits"
+    sql "SELECT 'slots ' || coalesce(string_agg(slot_name, ' '), '') FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid
+         WHERE NOT temporary AND (slot_type = 'logical' OR NOT ARRAY[slot_name::text, application_name, host(client_addr)] && string_to_array('$3', ' ', ''))" ||
+        fail "cannot read the replication slots: $result"
+    report slots "${result##*slots }"
+    within 3 archive_is_current ||
+        say "FAIRWAY_WARNING=${#waiting[@]} WAL files in $site wait for the archive. A switch can leave a gap in it; then take a new base backup."
+    say "$site is ready ($role)"
+}
+
+check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS
+    check_site "$1" "$2"
+    report slot "$(configured primary_slot_name)"
+    if [[ $3 ]]; then
+        ! limits_differ '<' "$3" || fail "$result, so it cannot replay WAL. Raise that, and restart it."
+        ! limits_differ '>' "$3" || say "FAIRWAY_WARNING=$site: $result. After a switch, $1 cannot rejoin until that is raised there."
+    fi
     say "$site is ready ($role)"
 }

@@ -49,6 +49,16 @@ prove_nothing_lost() { # FROM FINAL OBSTACLE
     fail "it is a primary, but lacks WAL of $1, whose last record is at $(lsn "$its_last"). Compare both databases before you rejoin one."
 }
 
+# A promotion replays all WAL first, and max_standby_streaming_delay may let a query block that indefinitely.
+end_blocking_sessions() {
+    while sleep 1 >/dev/null 2>&1 && ((SECONDS < seconds)); do
+        sql "SELECT 'ended ' || count(pg_terminate_backend(pid)) FROM pg_stat_activity
+             WHERE backend_type = 'client backend' AND xact_start < now() - interval '1s' AND EXISTS (SELECT FROM pg_stat_activity
+             WHERE backend_type = 'startup' AND (wait_event_type IN ('Lock', 'BufferPin') OR wait_event ~ '^(RecoveryConflict|BufferCleanup)'))" || continue
+        [[ ${result##*ended } == 0 ]] || say "ended ${result##*ended } sessions in $site, because replay was blocked"
+    done
+}
+
 promote() { # FROM FINAL OBSTACLE KEEP_WAL_MB OTHER_SITES; the second and third are empty if loss is allowed
     local refusal=failed
     begin_change
@@ -56,6 +66,8 @@ promote() { # FROM FINAL OBSTACLE KEEP_WAL_MB OTHER_SITES; the second and third 
     [[ $postmaster ]] || fail "the database does not run. Start it." "$refusal"
     if [[ $role == standby ]]; then
         within 5 sql 'SELECT 1' || fail "not promoted, because the hook cannot log in: $result" refused
+        # Replay has paused for these settings, and a promotion would shut the server down.
+        ! limits_differ '<' "$limits" || fail "not promoted, because $result. Raise that, and restart it." refused
         [[ ! $2$3 ]] || prove_caught_up "$1" "$2" "$3"
         # The old primary and the other standbys will need the WAL from the last common checkpoint on.
         if ((version >= 13)) && sql_true "SELECT setting::bigint < $4 FROM pg_settings WHERE name = 'wal_keep_size'"; then
@@ -72,7 +84,9 @@ promote() { # FROM FINAL OBSTACLE KEEP_WAL_MB OTHER_SITES; the second and third 
         say "the database of $site is the primary already"
     else
         report doing "replaying WAL for the promotion, which may still complete"
+        end_blocking_sessions 9<&- &
         "$bin/pg_ctl" promote -D "$data" -w -t "$seconds" -s 9<&- || true # it fails if an earlier request has just completed
+        kill $! 2>/dev/null || true
     fi
     within 10 sql_true 'SELECT NOT pg_is_in_recovery()' || fail "the promotion has not completed ($result). Read the server's log."
     [[ $role == primary ]] || say "promoted the database of $site"

@@ -49,7 +49,7 @@ recover() {
         "$bin/pg_ctl" stop -D "$data" -m fast -w -t "$seconds" -s 9<&- || break
         read_control
     done
-    fail "the database does not recover. It stays fenced. See $data/startup.log."
+    fail "the database does not recover. It stays fenced. See $log."
 }
 
 # A server that ran as a primary again may have recycled WAL from before the fork. The new primary has the same segments.

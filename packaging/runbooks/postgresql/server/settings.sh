@@ -69,6 +69,7 @@ configured() { "$bin/postgres" -C "$1" -D "$data" ${settings:+-c "config_file=$s
 # The settings of a fence: a server in standby mode gets WAL from nowhere, does not promote itself, and removes no WAL.
 add_fence_settings() {
     get fairway.fenced || put fairway.fenced "$role"
+    put fairway.log "$log"
     override primary_conninfo ''
     override restore_command ''
     override recovery_target_action pause
@@ -80,6 +81,7 @@ remove_fence_settings() {
     get fairway.fenced || return 0
     release primary_conninfo restore_command recovery_target_action promote_trigger_file wal_keep_size
     drop fairway.fenced
+    drop fairway.log
 }
 
 # Undoes what `promote` has changed for the time until the old primary rejoins.
