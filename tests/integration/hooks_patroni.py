@@ -167,6 +167,27 @@ def _(w: World) -> None:
         w.hooks.run("failback", "east", "west", more=NO_SHELL)
     w.has(w.west, writer)
     w.settle(w.west, w.west2, w.east, w.north)
+    equal(w.config(w.north)["standby_cluster"]["host"], w.west.address, "the source of north")
+
+
+@story("a switch there and back restores the whole standby_cluster section, and each slot where the primary keeps it", stop=True)
+def _(w: World) -> None:
+    w.patch(w.west, slots={"for_east": {"type": "physical"}, "for_north": {"type": "physical"}})
+    w.patch(w.east, standby_cluster={"primary_slot_name": "for_east", "restore_command": "exit 1", "create_replica_methods": ["basebackup"]})
+    w.patch(w.north, standby_cluster={"primary_slot_name": "for_north"})
+    in_use = "SELECT count(*) FROM pg_replication_slots WHERE active AND slot_name LIKE 'for%'"
+    wait_until("the slots are used", lambda: w.sql(w.west, in_use) == ["2"], 60, every=0.5)
+    before = [w.config(member)["standby_cluster"] for member in (w.east, w.north)]
+    w.hooks.run("preflight", "west", "east", says="FAIRWAY_WARNING=A switch does not move the permanent slot for_north")
+    w.hooks.run("failback", "west", "east", says="Warning: The standby cluster of west has permanent slots")
+    w.settle(w.east, w.west, w.north)
+    w.hooks.run("failback", "east", "west")
+    equal([w.config(member)["standby_cluster"] for member in (w.east, w.north)], before, "the sections")
+    wait_until("the slots are used again", lambda: w.sql(w.west, in_use) == ["2"], 60, every=0.5)
+    for member in (w.east, w.north):
+        w.patch(member, standby_cluster={"primary_slot_name": None, "restore_command": None})
+    w.patch(w.west, slots=None)
+    w.settle(w.west, w.west2, w.east, w.north)
 
 
 @story("divergent WAL of every member is saved before the rewind; synchronous_mode is relaxed and restored", stop=True)

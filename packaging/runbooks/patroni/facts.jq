@@ -6,6 +6,10 @@ def enabled: tostring | IN("true", "True", "on", "yes", "1", "quorum");
 def is_set: IN(null, false, "", 0) | not;
 def members_of_patch: tojson[1:-1];
 
+# Patroni's defaults of the settings that a standby must not have lower than its primary.
+def default_limits:
+    {max_connections: 100, max_worker_processes: 8, max_wal_senders: 10, max_prepared_transactions: 0, max_locks_per_transaction: 64};
+
 def cluster:
     [.members[]?]
     | {members: map(.name) | join(" "), leader: map(select(.role | IN("leader", "standby_leader")).name)[0]}
@@ -13,15 +17,23 @@ def cluster:
 
 def config:
     (optional(.standby_cluster | objects) // {}) as $standby
+    | (($standby.host | is_set | not) and $standby.restore_command == "false") as $fenced
+    | (.fairway_standby_cluster // {}) as $saved
+    | ($standby.primary_slot_name // .fairway_slot // $saved.primary_slot_name // .fairway_unused_slot) as $slot
     | optional(.postgresql.parameters.synchronous_standby_names) as $names
     | {
         fairway_token, fairway_primary, fairway_address, fairway_slot,
         paused: .pause | enabled,
         use_pg_rewind: optional(.postgresql.use_pg_rewind) | enabled,
         standby: [$standby | .host, .port, .restore_command] | any(is_set),
-        fenced: (($standby.host | is_set | not) and $standby.restore_command == "false"),
+        fenced: $fenced,
         source: "\($standby.host // ""):\($standby.port // "")",
         slot: $standby.primary_slot_name,
+        # `save` is the change with which a promotion keeps the section, and `saved` is what point_at restores of it, besides the slot.
+        save: (if $fenced then {} else {fairway_standby_cluster: ($standby + {primary_slot_name: $slot} | map_values(values))} end) | members_of_patch,
+        saved: ((if $fenced then {restore_command: null} else {} end) + $saved | del(.host, .port, .primary_slot_name)) | members_of_patch,
+        wanted_slot: $slot,
+        limits: [optional(.postgresql.parameters) as $set | default_limits | to_entries[] | "\(.key)=\($set[.key] // .value)"] | join(" "),
         slots: [.slots, .permanent_slots, .permanent_replication_slots | objects | map_values(objects) | keys[]] | join(" "),
         synchronous_standby_names: $names,
         needs_confirmation: (if .synchronous_mode | enabled then .synchronous_mode_strict | enabled else $names | is_set end),

@@ -21,5 +21,19 @@ for site in "$from" "$to"; do
 done
 [ "$(of_leader "$from" database_system_identifier)" = "$(of_leader "$to" database_system_identifier)" ] || fail "$from and $to are different database systems"
 { is_standby "$to" && ! is_fenced "$to" && is_recovering "$to"; } || fail "$to is not a running standby cluster: run rejoin.sh $to $from"
+! is_standby "$from" || is_fenced "$from" || fail "$from is a standby cluster, not the primary: check api[$from]"
+
+# Patroni starts a standby with the primary's values if those are higher, so only a restart may be missing.
+read -r -a limits < <(setting "$to" limits)
+i=0
+for limit in $(setting "$from" limits); do
+    [[ ! ${limit#*=}${limits[i]#*=} =~ ^[0-9]+$ || ${limits[i]#*=} -ge ${limit#*=} ]] ||
+        echo "FAIRWAY_WARNING=$to has ${limits[i]}, and $from has $limit. Raise it in $to, whose replay may pause otherwise."
+    i=$((i + 1))
+done
+for slot in $(setting "$from" slots); do
+    [[ $slot == "$(setting "$to" slot)" || " $(setting "$to" slots) " == *" $slot "* ]] ||
+        echo "FAIRWAY_WARNING=A switch does not move the permanent slot $slot of $from, because the configuration of $to lacks it."
+done
 report_cut_off
 echo "$from and $to are ready for a switch"

@@ -80,4 +80,6 @@ if is_relaxed "$to"; then
         fail "$from streams, but synchronous replication stays off in $to: its settings name no standby that is connected"
     fi
 fi
+slots=$(setting "$from" slots)
+[ -z "$slots" ] || echo "FAIRWAY_WARNING=The standby cluster of $from has permanent slots, which retain WAL while nothing uses them: $slots."
 echo "the cluster of $from streams from $to"
