@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -112,11 +113,37 @@ def _(w: World) -> None:
     w.hooks.ssh_fails("north", DEAD)
     output = w.hooks.run("preflight", "east", "west")
     w.hooks.ssh_fails("north", None)
-    check(ORACLE or ("FAIRWAY_WARNING=east: a fence locks the account app@%" in output and "plain@" not in output),
+    check(ORACLE or (re.search("^FAIRWAY_WARNING=.*can write on a replica.*app@%", output, re.M) and "plain@" not in output),
           f"the accounts that a fence locks: {output}")
+    check(f"FAIRWAY_PROMOTES={w.servers['west'].address}:{w.servers['west'].port}\n" in output, f"the target: {output}")
     w.hooks.check_cut_off_forms("east", "west")
     equal(w.stored("east") + w.stored("west"), "", "stored state")
     w.hooks.run("preflight", "east", "west", 1, "cannot log in", more="replication_password=wrong")
+
+
+@story("preflight fails for filters that are not declared, a failed applier, and a machine that is not the primary's", stop=True)
+def _(w: World) -> None:
+    def set_filter(tables: str) -> None:
+        change = (f"CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE = ({tables and repr(tables)})" if ORACLE
+                  else f"SET GLOBAL replicate_wild_ignore_table = '{tables}'")
+        w.sql("west", f"STOP {REPLICA}; {change}; START {REPLICA}")
+
+    set_filter("scratch.%")
+    declared = "filters[west]='replicate_wild_ignore_table=scratch.%'"
+    w.hooks.run("preflight", "east", "west", 1, declared)
+    w.hooks.run("failback", "east", "west", 113, "different replication filters", more="filters[west]=replicate_do_db=shop")
+    w.hooks.run("preflight", "east", "west", more=declared)
+    set_filter("")
+    w.hooks.run("preflight", "north", "west", 1, "not the primary")
+    w.hooks.run("preflight", "east", "west", 1, "different servers", more="address[west]=${address[north]}")
+
+    unlogged = "SET sql_log_bin = 0; " + ("SET GLOBAL super_read_only = OFF; " if ORACLE else "")
+    w.sql("west", f"{unlogged}INSERT INTO shop.orders VALUES (-999999)")
+    w.sql("east", "INSERT INTO shop.orders VALUES (-999999)")
+    wait_until("the applier fails", lambda: "1062" in str(w.sql("west", f"SHOW {REPLICA} STATUS")), 20, every=0.3)
+    w.hooks.run("preflight", "east", "west", 1, "does not apply")
+    w.sql("west", f"{unlogged}DELETE FROM shop.orders WHERE id = -999999; START {REPLICA}")
+    w.settle("east", "west", "north")
 
 
 @story("a local cause fails the fence and cuts nothing off")
@@ -174,14 +201,14 @@ def _(w: World) -> None:
 
 @story("a planned switch that is killed twice loses nothing, and both other sites follow", stop=True)
 def _(w: World) -> None:
-    with w.writer("east") as writer:
+    with w.writer("east", "plain") as writer:
         w.hooks.interrupt("failback", "east", "west", lambda: "role=fenced" in w.stored("east"))
         w.hooks.interrupt("failback", "east", "west", lambda: "role=promoting" in w.stored("west"))
         w.hooks.run("unfence", "east", "west", 1, "stays fenced")
         w.hooks.run("failback", "east", "west")
         w.hooks.run("failback", "east", "west")
     w.has("west", writer)
-    check(w.accepts_write("west") and not w.accepts_write("east"), "only west accepts writes")
+    check(w.accepts_write("west") and not w.accepts_write("east", "plain"), "only west accepts writes")
     w.settle("west", "east", "north")
 
 
@@ -248,8 +275,28 @@ def _(w: World) -> None:
     equal(w.sql("east", f"SELECT @@{SEMI} + 0"), ["1"], "semi-synchronous replication")
     w.start("west")
     check(not w.accepts_write("west") and not w.hooks.was_cut_off(), "west is fenced, and was not cut off")
-    w.hooks.run("rejoin", "west", "east")
+    output = w.hooks.run("rejoin", "west", "east")
     w.settle("east", "west", "north")
+    check(ORACLE or re.search("^FAIRWAY_WARNING=.*unlocked.*caller@%", output, re.M), f"the unlocked accounts: {output}")
+    subprocess.run([*w.login("west", "app"), "-e", "SELECT COUNT(*) FROM shop.orders"], check=True, capture_output=True, timeout=30)
+
+
+@story("promote ends a session whose lock blocks the applier, in a switchover and in a failover", stop=True)
+def _(w: World) -> None:
+    for old, new, variables in (("east", "west", {"no_loss": 1}), ("west", "east", {})):
+        with subprocess.Popen([*w.login(new, "plain"), "-NB", "--unbuffered"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as report:
+            assert report.stdin and report.stdout
+            print("BEGIN; SELECT COUNT(*) FROM shop.orders;", file=report.stdin, flush=True)
+            report.stdout.readline()
+            w.sql(old, f"ALTER TABLE shop.orders COMMENT = '{old}'")
+            wait_until("the applier is blocked", lambda: "metadata lock" in str(w.sql(new, "SHOW PROCESSLIST")), 20, every=0.3)
+            w.hooks.run("fence", old, new, **variables)
+            if not variables:
+                w.hooks.ssh_fails(old, DEAD)
+            w.hooks.run("promote", old, new, **variables)
+            w.hooks.ssh_fails(old, None)
+        w.hooks.run("rejoin", old, new)
+        w.settle(new, old, "north")
 
 
 @story("a server with errant transactions stays fenced and keeps them")
@@ -262,6 +309,37 @@ def _(w: World) -> None:
     w.hooks.run("rejoin", "east", "west", 1, "does not continue")
     w.hooks.run("rejoin", "east", "west", 1, "errant", superseded=1)
     check(errant in w.rows("east") and not w.accepts_write("east"), "east is fenced and has the row")
+
+
+@story("a server that is restored from mariadb-backup accepts no write and starts at the backup's position, or rejoin refuses")
+def _(w: World) -> None:
+    if ORACLE:
+        return
+    east, west = w.servers["east"], w.servers["west"]
+    w.sql("west", "CREATE TABLE shop.accounts (balance int); INSERT INTO shop.accounts VALUES (0)")
+    for _ in range(5):
+        w.sql("west", "SET SESSION binlog_format = STATEMENT; UPDATE shop.accounts SET balance = balance + 100")
+    backup = w.lab.directory / "backup"
+    for options in (["--backup", f"--datadir={west.home}", f"--host={west.address}", f"--port={west.port}", "--user=lab", "--password=lab"], ["--prepare"]):
+        subprocess.run(["mariadb-backup", "--no-defaults", f"--target-dir={backup}", *options], check=True, capture_output=True, timeout=180)
+    w.sql("west", "UPDATE shop.accounts SET balance = balance + 1")
+
+    w.crash("east")
+    old = east.home.rename(east.home.with_name("replaced"))
+    subprocess.run(["mariadb-backup", "--no-defaults", "--copy-back", f"--target-dir={backup}", f"--datadir={east.home}"], check=True, capture_output=True)
+    for name in ("fairway.cnf", "fairway.sql"):
+        shutil.copy(old / name, east.home)
+    hidden = [file.rename(backup / f"hidden-{file.name}") for file in east.home.glob("*backup*info")]
+    subprocess.run(["chown", "-R", f"--reference={old}", east.home], check=True)
+    w.start("east")
+    equal([user for user in ("app", "caller", "plain") if w.accepts_write("east", user)], [], "accounts that write to the restored server")
+    w.hooks.run("rejoin", "east", "west", 1, "position is unknown")
+    for file in hidden:
+        file.rename(east.home / file.name.removeprefix("hidden-")).chmod(0o644)
+    w.hooks.run("rejoin", "east", "west", says="the position of its backup")
+    w.settle("west", "east")
+    equal(w.sql("east", "SELECT balance FROM shop.accounts"), ["501"], "the balance")
+    w.hooks.run("rejoin", "east", "west", says="already")
 
 
 tell(World)

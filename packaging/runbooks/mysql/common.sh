@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034
 # Sourced by every hook: reads the configuration, and runs the functions of machine.sh on the database machines.
-declare -A host data client server start address port fact
+declare -A host data client server start address port filters fact
 administrators=(root mysql) replication_user='' replication_password='' replication_options=''
 configuration=${FAIRWAY_MYSQL:-/etc/fairway/mysql.conf}
 # shellcheck source=shared.sh
@@ -22,12 +22,14 @@ at() { # SITE SECONDS FUNCTION ARGUMENT...
 
 must() { at "$@" || fail "$said"; }
 
-# Reads the facts of a server into ${fact[SITE.NAME]}: see `facts` in machine.sh.
-look() { # SITE [SECONDS]
+# Reads lines NAME=VALUE of $said into ${fact[SITE.NAME]}.
+note_facts() { # SITE
     local name value
-    at "$1" "${2:-20}" facts || return
     while IFS='=' read -r name value; do fact[$1.$name]=$value; done < <(echo "$said")
 }
+
+# See `facts` in machine.sh.
+look() { at "$1" "${2:-20}" facts && note_facts "$1"; } # SITE [SECONDS]
 
 is() { [ "${fact[$1.$2]:-}" = "$3" ]; } # SITE NAME VALUE
 writable() { is "$1" running yes && is "$1" read_only 0; }

@@ -183,6 +183,14 @@ lock_privileged() {
     echo "FLUSH LOCAL PRIVILEGES;"
 }
 
+LOCKED="FROM mysql.global_priv WHERE JSON_EXISTS(Priv, '\$.fairway_locked')"
+ACCOUNTS="GROUP_CONCAT(DISTINCT User, '@', Host SEPARATOR ', ')"
+
+unlock_privileged() {
+    sql "SET SESSION sql_log_bin = 0; UPDATE mysql.global_priv SET Priv = JSON_REMOVE(Priv, '\$.account_locked', '\$.fairway_locked')
+        WHERE JSON_EXISTS(Priv, '\$.fairway_locked'); FLUSH LOCAL PRIVILEGES"
+}
+
 CLIENTS="FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND COMMAND NOT LIKE 'Binlog Dump%' AND COMMAND <> 'Daemon'
     AND USER NOT IN ('system user', 'event_scheduler')"
 
@@ -234,7 +242,7 @@ facts() {
     for name in role semi_wanted; do echo "$name=${state[$name]}"; done
     ((status == 0)) || { printf '%s\n' running=no source= read_only=; return 0; }
     if [ -n "$mariadb" ]; then
-        values="@@server_id, CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos), @@gtid_current_pos"
+        values="@@server_id, CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos), @@gtid_current_pos, @@gtid_slave_pos"
     else
         values="@@server_uuid, REPLACE(@@gtid_executed, '\\n', ''), REPLACE(@@gtid_executed, '\\n', '')"
     fi
@@ -244,7 +252,8 @@ facts() {
     printf '%s\n' running=yes "read_only=${values[0]}" "id=${values[1]}" "history=${values[2]:-}" "position=${values[3]:-}" \
         "source=${replica[Source_Host]:+${replica[Source_Host]}:${replica[Source_Port]}}" \
         "threads=${replica[Replica_IO_Running]:-} ${replica[Replica_SQL_Running]:-}" \
-        "error=${replica[Last_IO_Error]:-}${replica[Last_SQL_Error]:-}" "semi=$(semi_variable "$SOURCE_SIDE" | cut -f 2)"
+        "error=${replica[Last_IO_Error]:-}${replica[Last_SQL_Error]:-}" "semi=$(semi_variable "$SOURCE_SIDE" | cut -f 2)" \
+        "applier_error=${replica[Last_SQL_Error]:-}" "replicated=${values[4]:-}"
 }
 
 fence() { # PLANNED
@@ -303,12 +312,19 @@ missing() { # HISTORY POSITION ID
     done | sort -u | paste -sd ,
 }
 
+# A report can hold a lock that the applier needs for as long as it likes. Its session may be idle, so all sessions are ended.
+unblock_applier() {
+    [ "$(sql "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND STATE LIKE 'Waiting for % lock'")" = 0 ] ||
+        end_sessions || true
+}
+
 await_history() { # HISTORY POSITION ID SECONDS
     local lacks deadline=$((SECONDS + $4))
     while :; do
         lacks=$(missing "$1" "$2" "$3") || hung "the server does not answer"
         [ -n "$lacks" ] || return 0
         ((SECONDS < deadline)) || { echo "$lacks"; exit 3; }
+        ((SECONDS < 2)) || unblock_applier
         sleep 0.3
     done
 }
@@ -333,6 +349,7 @@ apply_received() { # SECONDS
             started=1
         fi
         ((SECONDS < deadline)) || fail "the relay log was not applied up to $received within $1 s"
+        unblock_applier
     done
 }
 
@@ -355,6 +372,34 @@ set_semi() { # source_side|replica_side PATTERN ON|OFF
     state[$1]=$name=$3
     store
     sql "SET GLOBAL $name = $3"
+}
+
+# Prints the position with the highest sequence number of each domain.
+latest() { tr , '\n' | sort -t - -k 1,1n -k 3,3nr | awk -F - 'NF == 3 && !seen[$1]++' | paste -sd ,; }
+
+# MariaDB's gtid_slave_pos is a table, so a backup has the position at which its source last replicated. Replication from there would
+# apply transactions twice. The true position is in the files of mariadb-backup, or in the binary log of a cold copy.
+adopt_position() { # the primary's gtid_slave_pos and HISTORY
+    local current logged backup true_position
+    [ -n "$mariadb" ] || return 0
+    begin_change
+    backup=$({ cut -s -f 3 "$data"/{xtrabackup,mariadb_backup}_binlog_info || true
+        sed -n "s/^binlog_pos.*GTID of the last change '\(.*\)'.*/\1/p" "$data"/{xtrabackup,mariadb_backup}_info || true; } 2>/dev/null | latest)
+    current=$(sql 'SELECT @@gtid_current_pos' | latest) logged=$(sql 'SELECT @@gtid_binlog_pos')
+    # The files outlive a RESET MASTER. Once the server has a binary log, they count only if the primary's history has their position.
+    [ -z "$logged" ] || backup=$(echo "$2" | tr , '\n' | awk -F - -v backup="$backup" '$3 > last[$1 "-" $2] { last[$1 "-" $2] = $3 }
+        END { n = split(backup, gtids, ","); for (i = 1; i <= n; i++) { split(gtids[i], g); if (last[g[1] "-" g[2]] >= g[3]) print gtids[i] } }' | latest)
+    true_position=$(echo "$current,$logged,$backup" | latest)
+    read_replica
+    if [ -n "${replica[Source_Host]:-}" ]; then
+        [ "$(echo "$current,$backup" | latest)" = "$current" ] ||
+            fail "it replicates at $current, before the position $backup of its backup, and may have applied transactions twice: restore it again"
+    elif [[ -z $backup$logged && (-z $current || $current == "$(echo "$1" | latest)") ]]; then
+        fail "it seems to be restored from a backup whose position is unknown: set gtid_slave_pos to that position, and run rejoin again"
+    elif [ "$true_position" != "$current" ]; then
+        sql "SET GLOBAL gtid_slave_pos = '$true_position'"
+        echo "$site starts at $true_position, the position of its backup"
+    fi
 }
 
 follow() { # ADDRESS PORT ACKNOWLEDGE
@@ -427,13 +472,24 @@ become_replica() {
     store
 }
 
+# For a replica that runs. Its site may need these accounts to read, or it could never become the primary again.
+unlock_accounts() {
+    local accounts
+    [ -n "$mariadb" ] || return 0
+    accounts=$(sql "SELECT IFNULL($ACCOUNTS, '') $LOCKED")
+    [ -n "$accounts" ] || return 0
+    begin_change
+    [ "${state[role]}" != fenced ] || fail "the server is fenced again"
+    unlock_privileged
+    echo "FAIRWAY_WARNING=These accounts are unlocked in $site, and can write on that replica in spite of read_only: $accounts."
+}
+
 become_primary() {
     local before
     begin_change
     before=${state[role]} state[role]=primary
     if [ -n "$mariadb" ]; then
-        sql "SET SESSION sql_log_bin = 0; UPDATE mysql.global_priv SET Priv = JSON_REMOVE(Priv, '\$.account_locked', '\$.fairway_locked')
-            WHERE JSON_EXISTS(Priv, '\$.fairway_locked'); FLUSH LOCAL PRIVILEGES"
+        unlock_privileged
     else
         sql 'RESET PERSIST IF EXISTS read_only; RESET PERSIST IF EXISTS super_read_only'
     fi
@@ -450,8 +506,24 @@ become_primary() {
     patience=20 sql 'DROP DATABASE IF EXISTS `fairway commit probe`' || fail "the server is writable, but a commit did not complete: check its replicas and its disk"
 }
 
+# Prints the filters of the binary log and of replication, as OPTION=VALUE. Only a replica shows the latter in its status.
+filters() {
+    local name value pattern='^--(loose[-_])?((binlog|replicate)[-_](do|ignore|wild|rewrite)[-_a-z]*)=(.+)'
+    {
+        set -f
+        for value in $(eval "$server --print-defaults"); do
+            [[ $value =~ $pattern && (${BASH_REMATCH[3]} == binlog || -z ${replica[Source_Host]:-}) ]] || continue
+            echo "${BASH_REMATCH[2]//-/_} ${BASH_REMATCH[5]}"
+        done
+        for name in "${!replica[@]}"; do
+            [[ $name != Replicate_* ]] || echo "${name,,} ${replica[$name]//[() ]/}"
+        done
+    } | awk '{ n = split($2, values, ","); for (i = 1; i <= n; i++) print $1 "=" values[i] }' | sort -u | paste -sd ' '
+}
+
+# Prints the facts `filters`, `peer` (the identifier of the server at the other address) and `privileged`.
 preflight() { # OTHER-ADDRESS OTHER-PORT
-    local name grants problem program
+    local name grants problem program statements
     answers || fail "the server does not answer client[$site]"
     check_included
     [[ -w $data && -r $data/fairway.cnf ]] || fail "$data must be writable and contain fairway.cnf, which may be empty"
@@ -473,11 +545,13 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
     program=$(command -v mariadb || command -v mysql) || true
     [[ ! ${client%% *} =~ (^|/)(mariadb|mysql)$ ]] || program=${client%% *}
     [ -n "$program" ] || fail "the program mariadb or mysql is missing"
-    grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" -NBe 'SHOW GRANTS' 2>&1) ||
+    statements="SHOW GRANTS; SELECT @@server_$([ -n "$mariadb" ] && echo id || echo uuid)"
+    grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" -NBe "$statements" 2>&1) ||
         # MariaDB's client uses TLS only on request before version 11.4.
         grants=$(MYSQL_PWD=$password timeout 10 "$program" --no-defaults --loose-ssl --protocol=tcp --connect-timeout=5 -h "$1" -P "$2" -u "$user" \
-            -NBe 'SHOW GRANTS' 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
+            -NBe "$statements" 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
     [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
 
-    [ -z "$mariadb" ] || sql "$(find_privileged) SELECT DISTINCT CONCAT('FAIRWAY_WARNING=$site: a fence locks the account ', User, '@', Host) FROM mysql.fairway_admins"
+    printf '%s\n' "peer=${grants##*$'\n'}" "filters=$(filters)"
+    [ -z "$mariadb" ] || sql "$(find_privileged) SELECT CONCAT('privileged=', IFNULL($ACCOUNTS, '')) FROM mysql.fairway_admins"
 }

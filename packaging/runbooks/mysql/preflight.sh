@@ -1,16 +1,34 @@
 #!/bin/bash
-# Hook `preflight`: checks the logins, paths, grants and settings that a switch needs. It changes nothing.
+# Hook `preflight`: checks the logins, paths, grants and settings that a switch needs, and the data path. It changes nothing.
 set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || fail "no site to come from"
 [ -n "$replication_user" ] || fail "$configuration has no replication_user"
 
+report_target "${address[$to]}" "${port[$to]:-3306}"
 must "$from" 25 preflight "${address[$to]}" "${port[$to]:-3306}"
-[ -z "$said" ] || echo "$said"
+note_facts "$from"
 must "$to" 25 preflight "${address[$from]}" "${port[$from]:-3306}"
+note_facts "$to"
 { look "$to" && look "$from"; } || fail "$said"
 ! is "$to" id "${fact[$from.id]}" || fail "$from and $to have the same server identifier: change one"
 [[ ${fact[$from.semi]} != ON || -n ${fact[$to.semi]} ]] || fail "$to cannot be a semi-synchronous primary: load the plugin there"
+is "$to" peer "${fact[$from.id]}" || fail "address[$from] and host[$from] lead to different servers: check $configuration"
+is "$from" peer "${fact[$to.id]}" || fail "address[$to] and host[$to] lead to different servers: check $configuration"
+writable "$from" || ! is_replica "$from" || fail "the server of $from is a replica, not the primary: set host[$from] and address[$from] to the primary"
+[[ ${fact[$to.threads]} == *Yes || -z ${fact[$to.applier_error]} ]] || fail "$to does not apply transactions: ${fact[$to.applier_error]}"
+
+# A replica counts the GTIDs of the transactions that it filters out, so equal positions prove nothing about them.
+for site in "$to" "$from"; do
+    found=${fact[$site.filters]}
+    [ "$found" != "$(echo "${filters[$site]:-}" | tr -s ' ' '\n' | LC_ALL=C sort -u | paste -sd ' ' | sed 's/^ //')" ] || continue
+    if [ "${fact[$from.filters]}" != "${fact[$to.filters]}" ]; then
+        fail "$from and $to have different replication filters, so a switch could lose data: make them equal, or add to $configuration: filters[$site]='$found'"
+    fi
+    [[ -z $found || $site == "$from" ]] || echo "FAIRWAY_WARNING=A switch loses what these replication filters exclude: $found."
+done
+[ -z "${fact[$from.privileged]:-}" ] ||
+    echo "FAIRWAY_WARNING=These accounts can write on a replica in spite of read_only, and a fence locks them until the rejoin: ${fact[$from.privileged]}."
 report_cut_off
 echo "$from and $to are ready for a switch"

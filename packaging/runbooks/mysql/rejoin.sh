@@ -8,6 +8,8 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
 
+unlock() { must "$from" 20 unlock_accounts; [ -z "$said" ] || echo "$said"; }
+
 # Fairway retries a refusal. After a failure the old primary would stay writable.
 look "$to" || {
     [[ $? == "$HUNG" || $outcome != failed ]] || fail "$said"
@@ -37,12 +39,15 @@ if ((status != 0)) || writable "$from"; then
 fi
 if is "$from" threads 'Yes Yes' && is "$from" read_only 1 && ! is "$from" role fenced &&
     is "$from" source "${address[$to]}:${port[$to]:-3306}" && ! is "$to" semi_wanted ON && await_stream "$from" "$to" 20; then
+    unlock
     echo "the server of $from replicates from $to already"
     exit 0
 fi
 
 must "$from" 45 fence ''
 must "$from" "$(at_most 3600 15)" start_server
+must "$from" 20 adopt_position "${fact[$to.replicated]}" "${fact[$to.history]}"
+[ -z "$said" ] || echo "$said"
 look "$from" || fail "$said"
 if is_replica "$from"; then
     # The relay log may be the only copy of some transactions.
@@ -61,6 +66,7 @@ for site in "$to" "$from"; do [ -z "$semi" ] || must "$site" 20 want_semi; done
 must "$from" 30 become_replica
 follow "$from" "$to" "$semi" || fail "$said"
 await_stream "$from" "$to" "$(at_most 120 15)" || fail "$from does not replicate from $to: $said"
+unlock
 if [ -n "$semi" ]; then
     at "$to" 30 restore_semi 10 || fail "semi-synchronous replication stays off in $to: ${said:-too few replicas acknowledge commits}"
     must "$to" 20 semi_restored
