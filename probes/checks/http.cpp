@@ -40,6 +40,9 @@ HttpRequest request_of(const HttpCheck& check, const Look& at, std::string url) 
     if (!at.spec.host.empty() && !header_of(check, "host")) r.headers.push_back("Host: " + at.spec.host);
     if (!check.reuse && !check.http2 && !header_of(check, "connection"))
         r.headers.emplace_back("Connection: close");
+    const bool expects_body = r.method == "POST" || r.method == "PUT" || r.method == "PATCH"; // RFC 9110 8.6
+    if (expects_body && !header_of(check, "content-length") && !header_of(check, "transfer-encoding"))
+        r.headers.emplace_back("Content-Length: 0");
     for (const auto& [name, value] : check.headers) r.headers.push_back(name + ": " + value);
     r.address = at.address;
     r.route = at.route();
@@ -119,8 +122,12 @@ Finding judge_body(const HttpCheck& check, const HttpAnswer& answer, std::string
         return no_match(check, answer, said + ", without the expected text");
     if (!check.body_regex.empty()) {
         const Match match = search(check.body_regex, answer.body);
-        if (match == Match::too_costly)
-            return because(Reason::local_limit, said + ", and the pattern is too costly for its body");
+        if (match == Match::too_costly) {
+            Finding failed =
+                because(Reason::body_mismatch, said + ", and the pattern is too costly for its body");
+            failed.perhaps_ours = true;
+            return failed;
+        }
         if (match == Match::no) return no_match(check, answer, said + ", without a match of the pattern");
     }
     return check.json.empty() && check.facts.empty() ? pass(std::move(said))

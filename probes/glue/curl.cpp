@@ -32,6 +32,12 @@ constexpr long ca_file_believed = 300;
 // X509_V_ERR_* of OpenSSL as CURLINFO_SSL_VERIFYRESULT hands them on.
 constexpr long verify_ok = 0, verify_unspecified = 1, verify_expired = 10;
 
+/// Whether a full handshake would refuse a chain that expires at `ends`. Only such a handshake shows whether
+/// the server has a new certificate.
+bool needs_handshake(const HttpRequest& r, std::optional<WallTime> ends, const Loop& loop) {
+    return !r.any_date && r.tls.verify != TlsSettings::Verify::none && ends && *ends < loop.now().wall;
+}
+
 } // namespace
 
 using Share = std::shared_ptr<CURLSH>;
@@ -43,6 +49,11 @@ struct Curl::Impl {
         Share share;
         Instant since; ///< its first, full handshake at the earliest
         std::optional<WallTime> chain_ends; ///< of the last full handshake
+        void forget(Instant now) {
+            share = Share(curl_share_init(), [](CURLSH* s) { curl_share_cleanup(s); });
+            since = now;
+            curl_share_setopt(share.get(), CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
+        }
     };
     std::unordered_map<std::string, Sessions> sessions; // by whom they are with
     CurlMulti connections; // last: closing them uses the other members
@@ -71,6 +82,7 @@ struct Transfer {
     bool ended = false;
     bool was_reset = false;
     bool certificate_refused = false;
+    bool outdated = false; // the certificate of the kept connection has expired
     const curl_socket_t first_socket;
     curl_slist* headers = nullptr;
     curl_slist* connect_to = nullptr;
@@ -85,7 +97,10 @@ struct Transfer {
           done(curl.loop),
           first_socket(socket.fd()) {
         if (!easy) throw std::bad_alloc();
-        if (const auto* known = curl.sessions_with(r)) sessions = known->share;
+        if (auto* known = curl.sessions_with(r)) {
+            if (needs_handshake(r, known->chain_ends, curl.loop)) known->forget(curl.loop.now().mono);
+            sessions = known->share;
+        }
         set_up();
     }
     Transfer(const Transfer&) = delete;
@@ -147,6 +162,11 @@ int before_request(void* self, char*, char*, int, int) noexcept {
         if (auto* known = t.impl.sessions_with(t.request))
             t.answer.certificate_ends = known->chain_ends =
                 certificate_ends_of(session->internals, known->chain_ends);
+        t.outdated = t.first_socket < 0 && needs_handshake(t.request, t.answer.certificate_ends, t.impl.loop);
+        if (t.outdated) {
+            t.set(CURLOPT_FORBID_REUSE, 1L);
+            return CURL_PREREQFUNC_ABORT;
+        }
         t.answer.named_in_cn = named_in_cn_alone(session->internals);
         // A body without a length ends with the connection, and few servers say goodbye then. curl 7.88 heard
         // no error in that, curl 8 does (vtls/openssl.c, ossl_recv). What has a length is still held to it.
@@ -383,10 +403,7 @@ Curl::Impl::Sessions* Curl::Impl::sessions_with(const HttpRequest& r) {
     if (sessions.size() >= sessions_kept && !sessions.contains(with))
         sessions.clear(); // those in use live on with their requests
     Sessions& s = sessions[with];
-    if (s.share && now - s.since < resumed_for) return &s;
-    s.share = Share(curl_share_init(), [](CURLSH* share) { curl_share_cleanup(share); });
-    s.since = now;
-    curl_share_setopt(s.share.get(), CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
+    if (!s.share || now - s.since >= resumed_for) s.forget(now);
     return &s;
 }
 
@@ -446,7 +463,7 @@ Curl::~Curl() = default;
 
 namespace {
 
-/// What came of it; nothing if no connection was kept.
+/// What came of it; nothing if no usable connection was kept.
 Task<std::optional<HttpAnswer>> attempt(Curl::Impl& curl, const HttpRequest& request, Descriptor connected,
                                         Reason& silence) {
     const bool kept = !connected;
@@ -454,7 +471,7 @@ Task<std::optional<HttpAnswer>> attempt(Curl::Impl& curl, const HttpRequest& req
     if (curl_multi_add_handle(transfer.multi, transfer.easy) != CURLM_OK) throw std::bad_alloc();
     const CURLcode code = co_await transfer.done;
     std::optional<HttpAnswer> answer;
-    if (kept && code == CURLE_COULDNT_CONNECT) co_return answer;
+    if (kept && (code == CURLE_COULDNT_CONNECT || transfer.outdated)) co_return answer;
 
     answer.emplace(std::move(transfer.answer));
     answer->status = static_cast<int>(transfer.info<long>(CURLINFO_RESPONSE_CODE));

@@ -9,6 +9,7 @@
 #include <ctime>
 #include <map>
 #include <memory>
+#include <set>
 
 namespace fairway::probes {
 
@@ -23,6 +24,8 @@ using MatchContext = std::unique_ptr<pcre2_match_context,
 // Some ms of backtracking and 2 MB: PCRE2 allows 10 million steps and 20 GB, which is seconds of this thread.
 constexpr std::uint32_t match_limit = 100'000;
 constexpr std::uint32_t heap_limit_kib = 2048;
+// CPU time for each 64 KiB of text. One pass needs a fifth of its time for a pattern with a lookahead.
+constexpr std::chrono::milliseconds backtracking_time{20}, one_pass_time{100};
 constexpr std::size_t kept_patterns = 1000; // more have never been configured; then they are compiled anew
 
 PCRE2_SPTR units(std::string_view text) { return reinterpret_cast<PCRE2_SPTR>(text.data()); }
@@ -31,9 +34,9 @@ PCRE2_SPTR units(std::string_view text) { return reinterpret_cast<PCRE2_SPTR>(te
 /// does not bound the search (pcre2api(3)); a callout at each item of the pattern does.
 class Budget {
   public:
-    explicit Budget(std::size_t text_size) {
+    Budget(std::chrono::milliseconds time, std::size_t text_size) {
         constexpr std::size_t usual_text = 65536;
-        ends_ = used() + std::chrono::milliseconds(20) * (1 + text_size / (usual_text + 1));
+        ends_ = used() + time * (1 + text_size / (usual_text + 1));
     }
     static int callout(pcre2_callout_block*, void* self) noexcept {
         auto& budget = *static_cast<Budget*>(self);
@@ -68,25 +71,52 @@ bool needs_backtracking(std::string_view pattern) {
     return std::ranges::any_of(marks, [&](std::string_view m) { return pattern.find(m) != pattern.npos; });
 }
 
+/// Writes `x+` as `xx*`. For `+` the DFA algorithm keeps a state for each number of repetitions
+/// (pcre2_dfa_match.c, OP_TYPEPLUS), and so runs out of states. PCRE2's own callouts delimit the items.
+std::string without_plus(const std::string& pattern, const pcre2_code* with_callouts) {
+    for (const std::string_view odd : {"\\Q", "\\c", "#"}) // the end of an item may be no quantifier
+        if (pattern.find(odd) != pattern.npos) return pattern;
+    using Items = std::set<std::pair<std::size_t, std::size_t>>; // offset and length
+    Items items;
+    const auto note = [](pcre2_callout_enumerate_block* item, void* all) {
+        static_cast<Items*>(all)->emplace(item->pattern_position, item->next_item_length);
+        return 0;
+    };
+    pcre2_callout_enumerate(with_callouts, note, &items);
+    std::string out;
+    std::size_t done = 0;
+    for (const auto& [offset, length] : items) {
+        if (offset < done || offset + length > pattern.size()) continue;
+        std::string_view item = std::string_view(pattern).substr(offset, length);
+        if (item.ends_with("+?")) item.remove_suffix(1);
+        if (item.size() < 2 || !item.ends_with('+') || item.starts_with(')') || item == "\\+") continue;
+        item.remove_suffix(1);
+        out.append(pattern, done, offset - done).append(item).append(item) += '*';
+        done = offset + length;
+    }
+    return out.append(pattern, done);
+}
+
 Compiled& compiled(const std::string& pattern) {
     thread_local std::map<std::string, Compiled, std::less<>> known;
     if (const auto found = known.find(pattern); found != known.end()) return found->second;
     if (known.size() >= kept_patterns) known.clear();
     Compiled& c = known[pattern];
     c.backtracking = compile(pattern, PCRE2_AUTO_CALLOUT);
+    const std::string linear = c.backtracking ? without_plus(pattern, c.backtracking.get()) : pattern;
     if (!c.backtracking) c.backtracking = compile("(?C)" + pattern, 0); // too long for a callout at each item
     if (!needs_backtracking(pattern)) // with this prefix all starting positions are followed at once
-        c.one_pass = compile("(?s:.*)(?:" + pattern + ")",
-                             PCRE2_AUTO_CALLOUT | PCRE2_ANCHORED | PCRE2_NO_AUTO_POSSESS);
+        c.one_pass =
+            compile("(?s:.*)(?:" + linear + ")", PCRE2_AUTO_CALLOUT | PCRE2_ANCHORED | PCRE2_NO_AUTO_POSSESS);
     return c;
 }
 
 /// `match` calls PCRE2 with match data and limits.
-template<class F> Match within_limits(std::string_view text, F match) {
+template<class F> Match within_limits(std::string_view text, std::chrono::milliseconds time, F match) {
     const Data data(pcre2_match_data_create(1, nullptr));
     const MatchContext limits(pcre2_match_context_create(nullptr));
     if (!data || !limits) return Match::too_costly;
-    Budget budget(text.size());
+    Budget budget(time, text.size());
     pcre2_set_callout(limits.get(), &Budget::callout, &budget);
     pcre2_set_match_limit(limits.get(), match_limit);
     pcre2_set_heap_limit(limits.get(), heap_limit_kib);
@@ -96,14 +126,15 @@ template<class F> Match within_limits(std::string_view text, F match) {
 }
 
 Match by_backtracking(const Compiled& c, std::string_view text) {
-    return within_limits(text, [&](pcre2_match_data* data, pcre2_match_context* limits) {
+    return within_limits(text, backtracking_time, [&](pcre2_match_data* data, pcre2_match_context* limits) {
         return pcre2_match(c.backtracking.get(), units(text), text.size(), 0, 0, data, limits);
     });
 }
 
 Match in_one_pass(const Compiled& c, std::string_view text) {
     if (!c.one_pass) return Match::too_costly;
-    return within_limits(text, [&](pcre2_match_data* data, pcre2_match_context* limits) {
+    return within_limits(text, one_pass_time, [&](pcre2_match_data* data, pcre2_match_context* limits) {
+        pcre2_set_match_limit(limits, ~std::uint32_t{0}); // here it counts lookaheads, one for each character
         std::array<int, 1000> states{};
         return pcre2_dfa_match(c.one_pass.get(), units(text), text.size(), 0, PCRE2_DFA_SHORTEST, data,
                                limits, states.data(), states.size());

@@ -213,7 +213,10 @@ Task<Heard> Stream::start_tls(TlsClient& client, const TlsSettings& settings, st
     if (settings.verify == TlsSettings::Verify::full) expect_name(ssl, name);
     if (any_date) X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_NO_CHECK_TIME);
     const auto kept = client.impl_->sessions.find(tls_->with);
-    const bool fresh = kept != client.impl_->sessions.end() && tls_->full - kept->second.full < resumed_for;
+    const bool verifies_dates = !any_date && settings.verify != TlsSettings::Verify::none;
+    const bool fresh = // a resumed session verifies no certificate
+        kept != client.impl_->sessions.end() && tls_->full - kept->second.full < resumed_for &&
+        !(verifies_dates && kept->second.chain_ends && *kept->second.chain_ends < loop_->now().wall);
     const Instant before = fresh ? kept->second.full : tls_->full;
     if (fresh) {
         SSL_set_session(ssl, kept->second.session.get());

@@ -152,6 +152,47 @@ def _(world: World) -> None:
         equal([round((end - time.time()) / 86400) for end in ends], [2, 2], "days left")
 
 
+def expiring(home: pathlib.Path, context: ssl.SSLContext, seconds: int) -> None:
+    """Gives the server a certificate that expires in so many seconds."""
+    (home / "index.txt").write_text("")
+    (home / "ca.conf").write_text(f"[ca]\ndefault_ca = own\n[own]\ndatabase = {home}/index.txt\nnew_certs_dir = {home}\nrand_serial = yes\n"
+                                  "default_md = sha256\npolicy = any\ncopy_extensions = copy\n[any]\ncommonName = supplied\n")
+    pki.certificate(home, "short.test")
+    pki.openssl("ca", "-batch", "-config", home / "ca.conf", "-cert", home / "ca.pem", "-keyfile", home / "ca.key", "-in", home / "short.test.csr",
+                "-enddate", time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + seconds)), "-out", home / "short.test.pem")
+    context.load_cert_chain(home / "short.test.pem", home / "short.test.key")
+
+
+@story("an expired certificate fails on a kept connection and in a resumed session, unless the server has renewed it")
+def _(world: World) -> None:
+    home = world.lab.directory
+    pki.authority(home)
+    servers = {name: ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER) for name in ("expired", "renewed")}
+    for context in servers.values():
+        expiring(home, context, 10)
+    ports = {name: world.serve(answer, context) for name, context in servers.items()}
+    kinds = {"kept": "https, reuse: true", "resumed": "https", "plain": "tls"}
+    with world.fairway({f"{name}-{how}": f"name: {name}-{how}, type: {kind}, port: {port}, sni: short.test, tls: {{ca: {home}/ca.pem}}, {QUICK}"
+                        for name, port in ports.items() for how, kind in kinds.items()}) as fairway:
+        equal(outcomes(fairway, 2), {"pass expiring_certificate"}, "before the expiry")
+        expiring(home, servers["renewed"], 90 * 86400)
+        expected = {f"{name}-{how}": result for how in kinds for name, result in (("expired", "fail expired_certificate"), ("renewed", "pass ok"))}
+        wait_until("only the expired ones fail", lambda: {
+            m["check"]: f"{m['last']['outcome']} {m['last']['reason']}" for m in fairway.status()["members"]} == expected, 20, every=0.2)
+        equal([line for line in fairway.log().splitlines() if "member-down" in line and "renewed" in line], [], "failures of the renewed server")
+
+
+@story("a POST has a Content-Length")
+def _(world: World) -> None:
+    async def strict(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        head = await reader.readuntil(b"\r\n\r\n")
+        writer.write(OK if head.count(b"\r\nContent-Length: 0\r\n") == 1 else OK.replace(b"200 OK", b"411 Length Required"))
+    plain, secure = world.serve(strict), world.serve(strict, pki.server_context(world.lab.directory, "short.test"))
+    with world.fairway({"plain": f"type: http, method: POST, port: {plain}, {QUICK}",
+                        "secure": f"type: https, method: POST, port: {secure}, tls: require, {QUICK}"}) as fairway:
+        equal(outcomes(fairway, 1), {"pass ok"}, "the outcomes")
+
+
 @story("a script without #! runs, and a DNS error without a question has its rcode")
 def _(world: World) -> None:
     script, port = world.lab.directory / "bare", world.lab.free_port(world.east)

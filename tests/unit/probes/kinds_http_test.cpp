@@ -1,5 +1,6 @@
 // http and https: what is asked, and what is made of an answer. How they fail to get one: fault_matrix_test.
 #include "probes/checks/redirect.hpp"
+#include "probes/glue/pattern.hpp"
 #include "tests/unit/probes/kinds.hpp"
 
 #include <atomic>
@@ -68,12 +69,29 @@ TEST_CASE("http: a pattern is matched, with a bounded effort") {
     CHECK_SEEN(against(check, body("load: 3.14")), pass, ok);
     CHECK_SEEN(against(check, body("load: 5.14")), fail, body_mismatch);
     check.body_regex = R"((a+)+\1$)";
-    CHECK_SEEN(against(check, body(std::string(60'000, 'a') + "b")), unknown, local_limit);
+    CHECK(against(check, body(std::string(60'000, 'a') + "b")).inconclusive());
     check.body_regex = R"([\s\S]*Welcome[\s\S]*)"; // quadratic with backtracking
     std::string page;
     while (page.size() < 20'000) page += "<p>This site is being maintained. Please come again.</p>\n";
     CHECK_SEEN(against(check, body(page)), fail, body_mismatch);
     CHECK_SEEN(against(check, body(page + "Welcome")), pass, ok);
+}
+
+TEST_CASE("http: common patterns finish on a page of 64 KiB") {
+    const std::string filler(65'000, 'x');
+    const auto finds = [](const char* pattern, const std::string& text) {
+        const probes::Match match = probes::search(pattern, text);
+        CHECK_MESSAGE(match != probes::Match::too_costly, pattern);
+        return match == probes::Match::yes;
+    };
+    for (const char* pattern : {R"(.+"status":"UP")", R"([^<]+?"status":"\w+P")", ".+ is healthy"}) {
+        CHECK_FALSE(finds(pattern, R"({"status":"DOWN")" + filler));
+        CHECK(finds(pattern, filler + "<\n" + R"({"status":"UP"} is healthy)"));
+    }
+    CHECK_FALSE(finds(".+ is healthy", filler + "\n is healthy"));
+    CHECK_FALSE(finds(R"(.+a\+b)", filler + "ab"));
+    CHECK(finds("(?s)^((?!Exception).)*$", filler));
+    CHECK_FALSE(finds("(?s)^((?!Exception).)*$", filler + "Exception"));
 }
 
 TEST_CASE("http: redirects are followed at this target only, and only where that was asked for") {
