@@ -34,8 +34,18 @@ Median visit_differences(const VisitedNetwork& network, std::size_t datacenters,
 
 std::size_t votes_in(const Median& median) { return static_cast<std::size_t>(std::lround(median.weight())); }
 
+/// Whether the row prefers any site by the margin to one that `costs` does not rank behind it. The order of
+/// all sites matters, because the better ones may fail.
+bool reverses_a_pair(const MapRow& row, const std::vector<double>& costs, const Latency& policy) {
+    for (std::size_t a = 0; a < row.size(); ++a)
+        for (std::size_t b = 0; b < row.size(); ++b)
+            if (row[a] && row[b] && costs[a] <= costs[b] && beats_margin(*row[a], *row[b], policy))
+                return true;
+    return false;
+}
+
 /// Builds a row from `estimate(site, reference)`, which is a median difference, or nullopt without enough
-/// votes. Returns an empty row unless the best site beats the choice by `costs` by the margin.
+/// votes. Returns an empty row unless it reverses a pair of sites.
 template<class Estimate>
 MapRow overruling_row(const std::vector<double>& costs, const Latency& policy, const Estimate& estimate) {
     std::optional<std::size_t> reference;
@@ -43,21 +53,19 @@ MapRow overruling_row(const std::vector<double>& costs, const Latency& policy, c
         if ((!reference || costs[site] < costs[*reference]) && estimate(site, std::nullopt)) reference = site;
     if (!reference) return {};
     MapRow row(costs.size());
-    double best = 0, worst = 0;
+    double best = 0;
     for (std::size_t site = 0; site < costs.size(); ++site) {
         row[site] = site == *reference ? 0 : estimate(site, reference);
         best = std::min(best, row[site].value_or(0));
-        worst = std::max(worst, row[site].value_or(0));
     }
     // Rows are compared with the distance estimates of unmeasured sites, so the best site takes over the
     // reference's estimate. Without a distance, the clients could be sent to any site, even the slowest.
     const bool located = std::isfinite(costs[*reference]);
     const double anchor =
         located ? costs[*reference] : std::max(0.0, *estimate(*reference, std::nullopt) + best);
-    if (!beats_margin(anchor + (located ? 0 : worst) - best, anchor, policy)) return {};
     for (auto& ms : row)
         if (ms) *ms += anchor - best;
-    return row;
+    return reverses_a_pair(row, costs, policy) ? row : MapRow{};
 }
 
 MapRow row_of_place(const VisitedPlace& place, VotingNetworks networks, const Latency& policy) {

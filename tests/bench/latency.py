@@ -6,7 +6,7 @@
 
 CSV has the columns city, country, latitude and longitude, and one column of round trips in milliseconds for each city with a datacenter.
 The figure is the mean, over client networks, of the round trip to the answered datacenter minus that to the best one. Each city has
-eight /24 networks (20 in the last row), which a generated GeoIP database locates correctly. Every answer is that of a running daemon
+eight /24 networks (20 in the last two rows), which a generated GeoIP database locates correctly. Every answer is that of a running daemon
 with default settings to a query with a client subnet. A sample is the round trip plus the network's access line (lognormal, median
 15 ms, sigma 0.7), exponential jitter (mean 8 ms), and one second in 1 % of the samples. A visit is one sample of each datacenter.
 
@@ -151,6 +151,18 @@ class Trial:
             figures.append(self.extra_ms(answers))
         return max(figures)
 
+    def visits_and_loss(self) -> tuple[float, float]:
+        """The figure, and that of the clients of a lost site, over the best remaining one. Each site is lost in turn."""
+        before, of_lost = self.answers(), []
+        for lost in self.sites:
+            own = [network for network, site in zip(self.networks, before) if site == lost]
+            self.fairway.ctl("drain", "--datacenter", f"dc{lost}", "--reason", "benchmark")
+            wait_until("the drain applies", lambda: self.site(own[0].prefix) != lost, 20, every=0.25)
+            of_lost += [n.round_trips[self.site(n.prefix)] - min(ms for site, ms in enumerate(n.round_trips) if site != lost) for n in own]
+            self.fairway.ctl("undrain", "--datacenter", f"dc{lost}")
+            wait_until("the site is back", lambda: self.site(own[0].prefix) == lost, 20, every=0.25)
+        return self.extra_ms(before), statistics.mean(of_lost)
+
     def map_visits(self) -> bool:
         """Configures the map that one visit of every fourth network gives."""
         log, now = self.fairway.home / "visits.log", int(time.time())
@@ -173,13 +185,15 @@ def start_column(lab: Lab, pool: concurrent.futures.Executor, rows: list[dict[st
     for trial in (plain, every, serving, visited):
         trial.fairway.start()
     drained = pool.submit(plain.distance_and_drain)
-    others = [pool.submit(every.every_site), pool.submit(serving.serving_site), pool.submit(lambda: visited.extra_ms(visited.answers()))]
+    others = [pool.submit(every.every_site), pool.submit(serving.serving_site)]
+    by_map = pool.submit(visited.visits_and_loss)
 
     def column() -> list[tuple[float, bool]]:
         before, after, same = drained.result()
-        of_every, of_serving, of_visits = (future.result() for future in others)
+        of_every, of_serving = (future.result() for future in others)
+        of_visits, of_lost = by_map.result()
         return [(before, round(before, 2) <= deployment.by_distance), (after, same), (of_every, of_every < 1), (of_serving, of_serving <= before),
-                (of_visits if mapped else math.nan, mapped and of_visits <= 1)]
+                (of_visits if mapped else math.nan, mapped and of_visits <= 1), (of_lost, mapped and of_lost < 2)]
     return column
 
 
@@ -193,7 +207,8 @@ def routing(lab: Lab, data: pathlib.Path, seed: int) -> bool:
               ("the same after a drain and undrain", "as before the drain"),
               ("10 samples of every site for each network", "below 1"),
               (f"samples of the serving site only, worst of {ROUNDS} rounds", "no worse than distance"),
-              ("one browser visit for every fourth network", "at most 1"))
+              ("one browser visit for every fourth network", "at most 1"),
+              ("the same for the clients of a lost site", "below 2"))
     print(f"| mean extra ms over the best site | {' | '.join(d.title for d in DEPLOYMENTS)} | required |\n|{'---|' * (len(DEPLOYMENTS) + 2)}")
     for (title, required), cells in zip(titles, zip(*columns)):
         print(f"| {title} | {' | '.join(judged(f'{figure:.2f}', met) for figure, met in cells)} | {required} |")

@@ -109,3 +109,18 @@ TEST_CASE("nested prefixes become disjoint ones with the value of the longest ma
         }
     }
 }
+
+TEST_CASE("a place is written if its second choice is not the second nearest site") {
+    Model model = model_with_visitors();
+    model.datacenters.push_back({.name = "c", .coordinates = Coordinates{54, 8}});
+    Visits visits(model, 200);
+    for (unsigned n = 0; n < 3; ++n) {
+        visits.add(visitor(11, n), std::array<float, 3>{20, 50, 90});
+        visits.add(visitor(12, n), std::array<float, 3>{20, 90, 50});
+    }
+    const VisitMap map = map_from_visits(visits, {});
+    CHECK(map.ranges.at(AddressPoint::of(visitor(11, 99))) == 0);
+    const MapRow& row = map.rows[map.ranges.at(AddressPoint::of(visitor(12, 99)))];
+    REQUIRE(row.size() == 3);
+    CHECK(row[2] < row[1]);
+}
