@@ -131,8 +131,12 @@ class Gate {
 
     /// An application that has never passed beside the primary does not send clients to a standby (L20).
     void check_first_answer() {
-        if (from_ && to_ && !nothing_is_promoted(c_, *to_).empty() && primary_site(c_) == from_)
+        if (!from_ || !to_ || nothing_is_promoted(c_, *to_).empty() || primary_site(c_) != from_) return;
+        const auto fails = [](const MemberState& m) { return m.health.failing(); };
+        if (s_.endpoints[*from_].was_fit || c_.any_member(*from_, fails))
             add_if(outage_unproved, asks, mistyped(c_, *from_, SwitchCause::application_down));
+        else
+            add(outage_unproved, asks, "the application beside the primary in " + w_.from + " is recovering");
     }
 
     /// Without a cluster, nothing shows whether the name server that runs the hooks is running them now.

@@ -303,7 +303,8 @@ void open(Turn& t, bool decided) {
 std::optional<EndpointIndex> served_without_verdict(const Turn& t) {
     const bool ordered = std::holds_alternative<ActivePassive>(t.c.service.policy) && !t.c.service.group;
     const bool late = t.c.now.mono - t.s.born >= long_opening;
-    if (!ordered || !late || t.c.doubt || t.s.keeps_plan || t.s.plan.choices.size() != 1) return std::nullopt;
+    if (!ordered || !late || t.c.doubt || t.s.active || t.s.keeps_plan || t.s.plan.choices.size() != 1)
+        return std::nullopt;
     const EndpointIndex e = t.s.plan.choices.front().endpoint;
     if (e == no_endpoint || is_judged(t, e) || !is_unseen(t, e)) return std::nullopt;
     const Assessment& verdicts = t.s.endpoints[e].assessment;
@@ -337,8 +338,7 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
     std::string text = "Its checks have never passed since the configuration was read. DNS answers as "
                        "before. Verify the checks and their targets.";
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-        if (!s.endpoints[e].excluded)
-            add_sentence(text, with_capital(c.datacenter(e)) + ": " + unfit_reason(s, c, e));
+        if (!s.endpoints[e].excluded) add_sentence(text, c.datacenter(e) + ": " + unfit_reason(s, c, e));
     return text;
 }
 

@@ -260,6 +260,7 @@ TEST_CASE("L28: a fence that has waited for its right does not hit a primary tha
     ClusterStory s{sites(3, {{"shop", automatic}}), trio, with_etcd};
     s.runs(30s);
     SUBCASE("the etcd was full") {
+        s.runs(3s); // no trial write shows it before the failover starts
         s.etcd().full = true;
         s.isolate("east");
         s.runs(30s);

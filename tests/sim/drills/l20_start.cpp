@@ -12,6 +12,9 @@ std::string seldom(std::string yaml) {
     return yaml.replace(yaml.find(path), path.size(), path + ", interval: 10s");
 }
 
+/// The service also works beside a standby.
+std::string with_any_role(std::string yaml) { return yaml.insert(yaml.find("max_lag"), "role: any, "); }
+
 const std::string ttl = "ttl: {min: 5s, max: 60s}\n";
 
 /// Not the target but we are to blame.
@@ -137,7 +140,7 @@ TEST_CASE("L20: a service that spreads does not give everything to the one site 
 
 TEST_CASE("L20: with a stateful tier no choice is provisional") {
     const std::string both = ordered("east, west") + "stateful: db\n";
-    Drill s{sites(2, {{"ledger", both}})};
+    Drill s{with_any_role(sites(2, {{"ledger", both}}))};
     s.world().target("10.1.0.1:8080").slow = 1800ms;
     SUBCASE("at a first start whatever is not judged counts as fit") {
         s.runs(1min);
@@ -165,8 +168,9 @@ TEST_CASE("L20: with a stateful tier no choice is provisional") {
 
 TEST_CASE("L20: the site that was answered last is answered with the addresses that the file has today") {
     const auto ledger = [](const std::string& west) {
-        return sites_with(2, {"ledger", ordered("east, west") + "stateful: db\n"},
-                          "east: {addresses: [10.1.0.1]}\nwest: {addresses: [" + west + "]}\n");
+        return with_any_role(
+            sites_with(2, {"ledger", ordered("east, west") + "stateful: db\n"},
+                       "east: {addresses: [10.1.0.1]}\nwest: {addresses: [" + west + "]}\n"));
     };
     Drill s{ledger("10.2.0.1")};
     s.application("east", saying::refused());
