@@ -35,7 +35,16 @@ struct ClientClass {
     bool country_center = false;   ///< `coordinates` are only those of their country
     bool elsewhere = false;        ///< a database locates them, but in no place that a policy names
     ClientClassIndex unlisted = 0; ///< if it has `lists`: the class of the same place without them
+    /// The country of its source, even if no policy names that. Empty once the sources have been merged.
+    std::string source_country{};
     bool operator==(const ClientClass&) const = default;
+
+    /// Whether a branch of `geo` can tell them from unknown clients.
+    bool is_named() const noexcept {
+        return !region.empty() || !country.empty() || !continent.empty() || asn != 0 || !lists.empty();
+    }
+    /// Whether more is known of them than round trips.
+    bool has_place() const noexcept { return coordinates || elsewhere || is_named(); }
 };
 inline constexpr std::size_t most_client_classes = std::size_t{1}
                                                    << 24; ///< the DNS tables have 24 bits for it
@@ -45,6 +54,14 @@ struct DataFile {
     std::string path;
     bool geoip = false;
     WallTime made{}; ///< its modification time, or a database's build time if that is earlier
+};
+
+/// A data file that was unusable when the configuration was loaded.
+struct DataFault {
+    std::string path;
+    std::string text; ///< the cause, and what is used instead
+    bool geoip = false;
+    bool has_copy = false; ///< its last good copy is used
 };
 
 /// Where clients are. Networks that say the same share a class; class 0 is "nothing known". What no policy
@@ -62,6 +79,7 @@ struct Clients {
     /// have together, and not on how these are divided (config/enclosing.hpp).
     std::vector<std::uint64_t> extents{};
     std::vector<DataFile> files{}; ///< from which this was read
+    std::vector<DataFault> faults{};
 };
 
 /// How much is remembered of the round trips that are measured elsewhere and told to us.

@@ -5,13 +5,45 @@
 
 namespace fairway {
 
+namespace {
+
+/// The words with which Fairway's own clauses begin. Any other word may be a name that the user chose, so
+/// those that are common as names (primary, backup, web) are absent.
+constexpr std::string_view opening_words =
+    " a account add address after aliases all an another answers any application as at automatic await"
+    " awaiting below between both brokers but by cannot catch certificate changed changes checks clients"
+    " commits compare compressed connection continents coordinates correct credentials database datacenter"
+    " degraded deleted did differs does down drill each ended endpoint epoch every everybody everything exit"
+    " expected expired failback failed failover fails faster fence fenced fewer file first fix for forced"
+    " give has held hexadecimal if in includes internal invalid is it its just keeps killed latitude limit"
+    " line lists loaded malformed measurement measurements merge missing more most move name names nearly"
+    " needs negative neither network no nobody nodes none not nothing of one only orderly other others out"
+    " parameter partial partitions partly passes pending permission planned preflight prepare probes"
+    " problems process promote promoted querying quorum reads reason record refused rejoin remote remove"
+    " renew replicas replication reports requests requirements response restore retry role routing runs"
+    " secondaries see seen select service services serving set signatures simulated since something specify"
+    " split starts state still stop strict such switch switches switching switchover the their then there"
+    " they this timed to too traffic two under unexpected unfence unhealthy unknown unreachable until use"
+    " was weight weights will with without writes ";
+
+/// Tells the datacenters `a` and `no` from the English words.
+bool follows_a_name(std::string_view rest) {
+    constexpr std::string_view words =
+        " and can cannot could does gets has holds is needs or reports serves stays takes was will would ";
+    return !rest.empty() && words.find(std::string(rest.substr(0, rest.find(' ', 1))) + ' ') != words.npos;
+}
+
+} // namespace
+
 std::string with_capital(std::string text) {
-    const auto lower = [](char c) { return c >= 'a' && c <= 'z'; };
     const std::size_t space = std::min(text.find(' '), text.size());
-    const bool target = space + 1 < text.size() && text[space + 1] >= '0' && text[space + 1] <= '9';
     const std::size_t end =
         space > 1 && (text[space - 1] == ',' || text[space - 1] == ':') ? space - 1 : space;
-    if (end > 0 && !target && std::ranges::all_of(text.substr(0, end), lower))
+    const std::string_view rest = std::string_view(text).substr(space);
+    const bool target = rest.size() > 1 && rest[1] >= '0' && rest[1] <= '9';
+    const bool subject = end <= 2 && !text.starts_with("it ") && (end < space || follows_a_name(rest));
+    if (end > 0 && !target && !subject &&
+        opening_words.find(' ' + text.substr(0, end) + ' ') != opening_words.npos)
         text.front() = static_cast<char>(text.front() - 'a' + 'A');
     return text;
 }

@@ -6,8 +6,7 @@
 
 namespace fairway {
 
-/// With a capital letter in front. A name with digits or signs stays as it is typed, and so does a check's
-/// name in front of its target: "web 192.0.2.1:80".
+/// With a capital letter in front, unless the first word may be a name that the user chose.
 std::string with_capital(std::string text);
 
 /// A clause with a capital letter and a full stop. What ends with a full stop, or with a colon before a list,

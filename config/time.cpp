@@ -1,9 +1,9 @@
 #include "config/time.hpp"
 
+#include "config/text.hpp"
+
 #include <array>
-#include <charconv>
 #include <cstdio>
-#include <limits>
 
 namespace fairway {
 namespace {
@@ -43,12 +43,33 @@ std::string tenths(Duration d, const Unit& u) {
 } // namespace
 
 std::optional<Duration> parse_duration(std::string_view text) {
-    std::int64_t n = 0;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    if (error != std::errc{} || n < 0 || text.front() == '-') return std::nullopt;
-    const Unit* u = find_unit(text.substr(static_cast<std::size_t>(end - text.data())));
-    if (!u || n > std::numeric_limits<std::int64_t>::max() / u->length.count()) return std::nullopt;
-    return n * u->length;
+    constexpr std::string_view digits = "0123456789";
+    const auto take = [&](std::size_t length) {
+        const std::string_view part = text.substr(0, length);
+        text.remove_prefix(part.size());
+        return part;
+    };
+    Duration sum{};
+    const Unit* previous = nullptr;
+    do {
+        const auto whole = exact_integer<std::int64_t>(take(text.find_first_not_of(digits)));
+        const bool point = take_prefix(text, '.');
+        const std::string_view fraction = take(text.find_first_not_of(digits));
+        const Unit* unit = find_unit(take(text.find_first_of(digits)));
+        if (!whole || !unit || (point && fraction.empty()) || (previous && unit <= previous))
+            return std::nullopt;
+        Duration part{}, place = unit->length;
+        for (const char digit : fraction) {
+            if (digit != '0' && (place == Duration::zero() || place.count() % 10 != 0)) return std::nullopt;
+            place = place.count() % 10 == 0 ? place / 10 : Duration::zero();
+            part += (digit - '0') * place;
+        }
+        if (Duration::max() - sum < part || *whole > (Duration::max() - sum - part) / unit->length)
+            return std::nullopt;
+        sum += *whole * unit->length + part;
+        previous = unit;
+    } while (!text.empty());
+    return sum;
 }
 
 std::string to_string(Duration d) {

@@ -38,7 +38,8 @@ struct Now {
     }
 };
 
-/// "250ms", "2s", "5m", "24h", "1d"; a bare number is an error, because units are written.
+/// "250ms", "0.5s", "1m30s" with the larger unit first, "1d"; a bare number is an error, because units are
+/// written.
 std::optional<Duration> parse_duration(std::string_view text);
 
 /// The shortest exact form: 90s is "90s", 60s is "1m", 2500ms is "2500ms", zero is "0s".

@@ -39,6 +39,7 @@ void Adoption::start(const Loaded& first) {
     }
     parts_.controller.start();
     parts_.kubernetes.configure(first.joining, false);
+    parts_.alarms.data_files("");
     parts_.alarms.zone_keys(first.keys.losses);
     prove_good();
     review_signatures();

@@ -416,7 +416,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         std::ranges::stable_sort(order, {},
                                  [&](std::size_t i) { return ranks[i]; }); // first looks go in this order
         std::vector<probes::Assignment> all;
-        for (const std::size_t i : order) all.push_back({known[i].id, known[i].spec});
+        for (const std::size_t i : order)
+            all.push_back({known[i].id, known[i].spec, engine.last_addresses(known[i].spec)});
         prober.assign(std::move(all));
     }
 };

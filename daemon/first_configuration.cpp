@@ -109,7 +109,7 @@ void tell_faults(Loaded& loaded, const Diagnostics& problems) {
 /// What `next` would lose of the configuration in `copy`, if that is most of it.
 std::string loss_since(const fs::path& copy, const Model& next) {
     if (copy.empty()) return {};
-    const load::FileAccess files(copy);
+    const load::FileAccess files(copy, last_good_copies());
     Diagnostics problems = of_a_start();
     const auto before = load::load(next.file, problems);
     return before ? loss_by(*before, next) : "";
@@ -230,12 +230,15 @@ Loaded first_configuration(const fs::path& file) {
 
 Loaded other_configuration(const Model& failed, const std::string& why) {
     const fs::path file = failed.file;
-    std::vector<fs::path> copies = ServedCopies(failed.state.directory).of(file);
-    std::erase_if(copies, [&](const fs::path& copy) {
+    std::vector<fs::path> copies;
+    for (const fs::path& copy : ServedCopies(failed.state.directory).of(file)) {
         Diagnostics problems = of_a_start();
         const Loaded older = load_all(file, problems, copy);
-        return !older.model || needs_restart(failed, *older.model).empty(); // it would fail as well
-    });
+        if (!older.model) continue;
+        // These settings have worked, so the fault is the machine's, and a later start may succeed.
+        if (needs_restart(failed, *older.model).empty()) break;
+        copies.push_back(copy);
+    }
     return load_copy(file, copies, "a start with " + file.string() + " fails: " + why);
 }
 

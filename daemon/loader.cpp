@@ -52,6 +52,12 @@ std::string first_error(const Diagnostics& problems) {
     return std::ranges::find(problems.all(), Diagnostic::Severity::error, &Diagnostic::severity)->to_string();
 }
 
+std::set<std::string> unusable_files(const Model& model) {
+    std::set<std::string> paths;
+    for (const DataFault& fault : model.clients->faults) paths.insert(fault.path);
+    return paths;
+}
+
 std::uint32_t unix_time() {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint32_t>(now / std::chrono::seconds(1));
@@ -135,7 +141,8 @@ void save_serials(Loaded& loaded) {
 
 Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const std::filesystem::path& copy,
                 const Before& before) {
-    const load::FileAccess files(copy);
+    const bool starts = problems.faults() == Diagnostics::Faults::leave_out;
+    const load::FileAccess files(copy, starts ? last_good_copies() : before.data_copies);
     auto written = std::make_shared<Written>();
     auto web = std::make_shared<WebSettings>();
     Loaded loaded{
@@ -161,7 +168,6 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
                 loaded.data_files.insert(*read);
     }
     // Without its link a node cannot know what the other nodes see, or whether they run the hooks.
-    const bool starts = problems.faults() == Diagnostics::Faults::leave_out;
     if (starts && !link_disabled_by(model->cluster).empty()) model->node.runbook = false;
     std::ranges::move(name_servers(*model), std::back_inserter(web->hosts));
     loaded.keys = review_zone_keys(*model, before, copy, problems);
@@ -203,10 +209,13 @@ Loader::Loader(Loaded running, policies::Learned learned, Callbacks callbacks)
       callbacks_(std::move(callbacks)) {
     hear([](Serials&) { return false; }); // keeps the numbers of the start
     queue_.post([this] { store_signed_zones(); });
+    queue_.post([this] { keep_data_files(); });
 }
 
 Before Loader::before() const {
     const auto& signing = configured_.names->fixed->signing;
+    std::set<std::string> data_files;
+    for (const std::string& path : configured_.source->data_files()) data_files.insert(load::absolute(path));
     const std::lock_guard hold(mutex_);
     return {signing ? signing->signer : nullptr,
             configured_.serials,
@@ -214,7 +223,9 @@ Before Loader::before() const {
             configured_.source,
             configured_.names->clients,
             heard_,
-            configured_.keys.known};
+            configured_.keys.known,
+            {},
+            last_good_copies(std::move(data_files))};
 }
 
 std::future<CommandResult> Loader::reload(Asker asker, bool forced) {
@@ -326,11 +337,12 @@ void Loader::read_data_files() {
     auto stamps = configured_.data_files;
     for (auto& [path, stamp] : stamps) stamp = load::FileStamp::of(path);
     const bool settled = stamps == std::exchange(seen_data_files_, stamps);
-    if (!settled) return;
-    const bool replaced = std::exchange(configured_.data_files, stamps) != stamps;
-    for (const auto& [path, stamp] : stamps) // a failed deployment leaves such a file, also before a start
-        if (stamp.size == 0) return callbacks_.refused(Update::data_files, path + " is empty or missing");
-    if (!replaced) return;
+    if (!settled || std::exchange(configured_.data_files, stamps) == stamps) return;
+    const std::set<std::string> unusable = unusable_files(*configured_.model);
+    for (const auto& [path, stamp] : stamps) // a failed deployment leaves such a file
+        if (stamp.size == 0 && !unusable.contains(path))
+            return callbacks_.refused(Update::data_files, path + " is empty or missing");
+    const load::FileAccess files({}, last_good_copies(unusable)); // those do not hold back the others
     Model model = *configured_.model;
     Diagnostics problems;
     configured_.source->read_data_files(model, problems);
@@ -338,7 +350,18 @@ void Loader::read_data_files() {
     Loaded next = configured_;
     next.names = dns::with_clients(*next.names, model);
     next.model = std::make_shared<const Model>(std::move(model));
-    hand_over(std::move(next), Update::data_files);
+    if (hand_over(std::move(next), Update::data_files)) keep_data_files();
+}
+
+/// Call it only right after the files were read: a refused replacement has its stamp in `data_files`, too.
+void Loader::keep_data_files() const {
+    if (configured_.fallback) return;
+    try {
+        ServedCopies(first_->state.directory)
+            .keep_data(configured_.data_files, unusable_files(*configured_.model));
+    } catch (const std::exception& e) {
+        if (callbacks_.kept) callbacks_.kept(e.what());
+    }
 }
 
 /// What `next` would lose of the running configuration, if that is most of it. The refusal is stored, so that
@@ -472,6 +495,7 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     if (callbacks_.adopt(with_learned(loaded, learned_), forced)) {
         configured_ = std::move(loaded);
         store_signed_zones();
+        keep_data_files();
         ServedCopies(first_->state.directory).release();
         if (const std::string withheld = callbacks_.withheld ? callbacks_.withheld() : ""; !withheld.empty())
             taken_over.message = as_sentence(taken_over.message) + " " + withheld;

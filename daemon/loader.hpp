@@ -67,6 +67,7 @@ struct Before {
     std::optional<HeardSources> heard{}; ///< unset: the state directory has them
     std::optional<policies::SignedZones> signed_zones{}; ///< unset: the state directory has them
     policies::KeyLosses accepted_losses{};
+    load::DataCopies data_copies{}; ///< unset: an unusable data file is an error, except at a start
 };
 
 /// Loads and compiles. Null model: `problems` says why. With a `copy` (daemon/files/served.hpp) the files are read
@@ -129,6 +130,7 @@ class Loader {
     void post(Update what, std::function<void()> job);
     void join_now();
     void read_data_files();
+    void keep_data_files() const;
     void renew_now();
     void store_signed_zones() const;
     std::string guard(const Model& next);

@@ -157,17 +157,17 @@ int take_over(const Options& o, Loaded loaded, Helper helper, const Program& pro
     return stopped;
 }
 
-Loaded load_and_tell(const Options& o) {
+Loaded load_and_tell(const Options& o, load::DataCopies data_copies) {
     const load::Reading pipes_too({.any_kind = true}); // a configuration made by another program
     Diagnostics problems;
-    Loaded loaded = load_all(o.config, problems);
+    Loaded loaded = load_all(o.config, problems, {}, {.data_copies = std::move(data_copies)});
     say(problems, loaded.model.get());
     return loaded;
 }
 
 /// Whether it could be served, remote control included.
 int check(const Options& o) {
-    const ModelPtr model = load_and_tell(o).model;
+    const ModelPtr model = load_and_tell(o, {}).model;
     Diagnostics problems;
     if (model) check_remote_files(model->control, problems);
     if (model) // a certificate that works with the running version must not block its upgrade
@@ -188,7 +188,7 @@ int start(const Options& o, const Program& program) {
     if (!takeover) return serve_what_can_be(o, std::move(helper), program);
     try {
         takeover->meet();
-        Loaded loaded = load_and_tell(o);
+        Loaded loaded = load_and_tell(o, last_good_copies());
         if (!loaded.model) throw std::runtime_error("the configuration is refused. The log has its errors");
         if (const std::string why = stored_refusal(*loaded.model); !why.empty())
             throw std::runtime_error("the configuration is refused: " + why);

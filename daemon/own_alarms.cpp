@@ -7,8 +7,10 @@
 #include "daemon/files/remote_files.hpp"
 #include "daemon/json/value.hpp"
 #include "daemon/store/journal_reader.hpp"
+#include "dns/sockets.hpp"
 
 #include <cassert>
+#include <set>
 
 namespace fairway::daemon {
 
@@ -50,6 +52,19 @@ std::vector<policies::Transition> alarm_history(const std::filesystem::path& fil
     for (auto& [number, t] : found)
         if (number >= complete_from) history.push_back(std::move(t));
     return history;
+}
+
+/// Whether the clients of a strict branch are selected by something that a GeoIP database provides.
+bool confines_by_place(const Policy& policy, bool by_place = false) {
+    const auto* geo = std::get_if<Geo>(&policy);
+    return geo && std::ranges::any_of(geo->branches, [&](const Branch& b) {
+               const bool located = by_place || b.whom != Whom{.networks = b.whom.networks};
+               return (b.strict && located) || confines_by_place(b.policy, located);
+           });
+}
+
+bool confines_by_place(const Model& model) {
+    return std::ranges::any_of(model.services, [](const Service& s) { return confines_by_place(s.policy); });
 }
 
 Alarm with_severity(Alarm alarm, Severity severity) {
@@ -165,18 +180,55 @@ void OwnAlarms::kubernetes_joins(const std::string& why) {
 }
 
 void OwnAlarms::data_files(const std::string& why) {
-    set(make_alarm(AlarmId::data_file,
-                   why.empty() ? "" : "the previous data of clients stay in use: " + why));
+    const Model& model = controller_.engine().model();
+    std::string text;
+    if (!why.empty()) add_sentence(text, "the previous data of clients stay in use: " + why);
+    bool critical = false;
+    for (const DataFault& fault : model.clients->faults) {
+        if (fault.has_copy && !why.empty()) continue;
+        add_sentence(text, fault.text);
+        critical |= fault.geoip && !fault.has_copy && confines_by_place(model);
+    }
+    if (critical)
+        add_sentence(text, "strict branches cannot recognize their clients, who may be sent to any site");
+    set(with_severity(make_alarm(AlarmId::data_file, text),
+                      critical ? Severity::critical : Severity::warning));
 }
 
 void OwnAlarms::review(std::optional<WallTime> certificate_ends) {
     review_descriptors();
+    review_addresses();
     review_state_file();
     review_certificate(certificate_ends);
     review_clock();
     for (const auto& [id, until] : std::map(ends_))
         if (loop_.now().mono >= until) end(id);
     controller_.review_alarms();
+}
+
+void OwnAlarms::review_addresses() {
+    constexpr Duration boot_time = 3s; // duplicate address detection, or DHCP
+    const Model& model = controller_.engine().model();
+    std::string text;
+    const auto lacks = [&](const std::string& key, const std::vector<SocketAddress>& addresses) {
+        std::set<std::string> missing;
+        for (const SocketAddress& a : addresses)
+            if (dns::is_missing(a.ip)) missing.insert(a.ip.to_string());
+        if (!missing.empty())
+            add_sentence(text, "this machine does not have " + listed({missing.begin(), missing.end()}) +
+                                   " of " + key);
+        return !missing.empty();
+    };
+    const Severity severity = lacks("dns.listen", model.dns.listen) ? Severity::critical : Severity::warning;
+    lacks("http.listen", model.http.listen);
+    lacks("control.listen", model.control.listen);
+    lacks("cluster.listen", model.cluster.listen);
+    const Instant now = loop_.now().mono;
+    if (text.empty()) address_missing_since_.reset();
+    else if (!address_missing_since_) address_missing_since_ = now;
+    if (address_missing_since_ && now - *address_missing_since_ < boot_time) return;
+    if (!text.empty()) add_sentence(text, "Fairway serves an address as soon as it is assigned");
+    set(with_severity(make_alarm(AlarmId::listen_address, text), severity));
 }
 
 void OwnAlarms::review_descriptors() {

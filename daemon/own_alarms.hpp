@@ -58,7 +58,8 @@ class OwnAlarms {
     /// Objects of clusters that have joined services are no endpoints yet, and why; or they are, and `why` is
     /// empty.
     void kubernetes_joins(const std::string& why);
-    /// A replaced latency map or GeoIP database cannot be read, and why; or `why` is empty.
+    /// A replaced latency map or GeoIP database cannot be read, and why; or `why` is empty. Adds the faults
+    /// of the model in force.
     void data_files(const std::string& why);
 
     /// Why a receiver of alerts accepts no messages; or `why` is empty.
@@ -77,6 +78,7 @@ class OwnAlarms {
     void raise_for(Duration time, policies::AlarmId id, const std::string& text);
     void end(policies::AlarmId id);
     void review_descriptors();
+    void review_addresses();
     void review_clock();
     void review_state_file();
     void review_certificate(std::optional<WallTime> ends);
@@ -90,6 +92,7 @@ class OwnAlarms {
     std::pair<std::uint64_t, std::uint64_t>
         in_use_; ///< device and number of the state file; zero: not seen yet
     policies::ClockEvidence clocks_;
+    std::optional<Instant> address_missing_since_;
     std::optional<Instant> invalid_since_; ///< unset: all signatures are valid
     std::optional<WallTime>
         zero_; ///< the time of day when the loop's clock was zero; it changes if one is set

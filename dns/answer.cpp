@@ -75,6 +75,7 @@ struct Plain {
     std::uint16_t signature_count = 0;
     Location location = Location::not_needed;
     std::uint32_t counter = 0;
+    std::size_t rotation = 0; // the records from this offset on come first
 };
 
 // It goes with its signatures, and what is not there takes proofs: the longer way.
@@ -136,6 +137,7 @@ Plain plain_miss(const Query& query, const NameTable& names) noexcept {
     Plain plain{answers.wire(set), set.size, set.count, Rcode::noerror, nullptr, chosen.scope};
     plain.location = chosen.location;
     plain.counter = set.counter;
+    plain.rotation = ServiceAnswers::rotation(set, query.type == rrtype::aaaa, random);
     if (with_proof) {
         plain.signature_count = static_cast<std::uint16_t>(answers.signatures());
         plain.signatures = answers.signatures_of(set);
@@ -172,8 +174,14 @@ void move_pointers(std::uint8_t* soa, const ZoneInfo& zone, std::size_t by) noex
     const std::size_t start = w.query.question_end;
     std::size_t end = start + plain.size;
     std::uint8_t* const to = w.out.data() + start;
-    if (plain.size <= 64 && end + copy_slack <= w.out.size()) copy_wide(to, plain.wire, plain.size);
-    else std::memcpy(to, plain.wire, plain.size);
+    const std::size_t first = plain.size - plain.rotation;
+    if (plain.size <= 64 && end + copy_slack <= w.out.size()) {
+        copy_wide(to, plain.wire + plain.rotation, first);
+        if (plain.rotation) copy_wide(to + first, plain.wire, plain.rotation);
+    } else {
+        std::memcpy(to, plain.wire + plain.rotation, first);
+        std::memcpy(to + first, plain.wire, plain.rotation);
+    }
     if (!plain.negative) {
         if (plain.signature_count) {
             std::memcpy(w.out.data() + end, plain.signatures.data(), plain.signatures.size());

@@ -2,13 +2,14 @@
 
 namespace fairway::dns {
 
-ClientTablePtr ClientTables::share(ClassTable table) {
+ClientTablePtr ClientTables::share(ClassTable table, RoundTrips round_trips) {
     const std::uint64_t hash = table.hash();
     const auto [first, last] = known_.equal_range(hash);
     for (auto i = first; i != last; ++i)
-        if (auto one = i->second.lock(); one && one->table() == table) return one;
+        if (auto one = i->second.lock(); one && one->round_trips() == round_trips && one->table() == table)
+            return one;
     if (known_.size() >= forget_at_) forget_unused();
-    const auto one = std::make_shared<ClientTable>(std::move(table));
+    const auto one = std::make_shared<ClientTable>(std::move(table), round_trips);
     known_.emplace(hash, one);
     narrow_.emplace_back(one);
     return one;
@@ -22,7 +23,7 @@ void ClientTables::forget_unused() {
     forget_at_ = 2 * known_.size() + 64;
 }
 
-void ClientTables::widen(const NetworkTable& classes, std::size_t count) {
+void ClientTables::widen(const NetworkTable& classes, const Clients& clients, std::size_t count) {
     if (narrow_.empty() || count == 0) return;
     std::size_t bytes = 0;
     for (const auto& [hash, known] : known_)
@@ -30,7 +31,11 @@ void ClientTables::widen(const NetworkTable& classes, std::size_t count) {
     for (; !narrow_.empty() && count > 0 && bytes < most_bytes; narrow_.pop_front()) {
         const auto table = narrow_.front().lock();
         if (!table) continue;
-        table->owned_ = std::make_unique<const NetworkTable>(classes, table->table());
+        std::vector<ClientClassIndex> answers(clients.classes.size());
+        for (ClientClassIndex k = 0; k < answers.size(); ++k)
+            if (!table->is_unlocated(k, clients))
+                answers[k] = static_cast<ClientClassIndex>(table->of_class(k) + 1);
+        table->owned_ = std::make_unique<const NetworkTable>(classes, answers);
         table->by_answer_.store(table->owned_.get(), std::memory_order_release);
         bytes += table->owned_->bytes();
         --count;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "dns/network_table.hpp"
+#include "policies/answer_plan.hpp"
 
 #include <atomic>
 #include <deque>
@@ -15,7 +16,14 @@ namespace fairway::dns {
 
 class ClientTable {
   public:
-    explicit ClientTable(ClassTable table) : numbers_(table.values().data()), table_(std::move(table)) {}
+    ClientTable(ClassTable table, RoundTrips round_trips)
+        : numbers_(table.values().data()), round_trips_(round_trips), table_(std::move(table)) {}
+
+    RoundTrips round_trips() const noexcept { return round_trips_; }
+    /// Whether clients of this class count as their resolver.
+    bool is_unlocated(ClientClassIndex k, const Clients& clients) const noexcept {
+        return k == 0 || (round_trips_ != RoundTrips::decide && !clients.classes[k].has_place());
+    }
 
     std::size_t of_class(ClientClassIndex k) const noexcept { return numbers_[k]; }
     const ClassTable& table() const { return table_; }
@@ -27,6 +35,7 @@ class ClientTable {
     friend class ClientTables;
     std::atomic<const NetworkTable*> by_answer_{nullptr};
     const std::uint16_t* numbers_;
+    RoundTrips round_trips_;
     ClassTable table_;
     std::unique_ptr<const NetworkTable> owned_;
 };
@@ -38,11 +47,11 @@ class ClientTables {
     /// Tables by answer take at most about this much memory. Further ones keep the scopes of the classes.
     static constexpr std::size_t most_bytes = std::size_t{256} << 20;
 
-    ClientTablePtr share(ClassTable table);
+    ClientTablePtr share(ClassTable table, RoundTrips round_trips);
     std::size_t known() const { return known_.size(); } ///< some of them perhaps no longer used
 
     /// Makes ClientTable::by_answer() for at most `count` tables that lack it.
-    void widen(const NetworkTable& classes, std::size_t count);
+    void widen(const NetworkTable& classes, const Clients& clients, std::size_t count);
 
   private:
     void forget_unused();

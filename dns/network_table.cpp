@@ -70,12 +70,11 @@ NetworkTable::Range range_of(ClientClassIndex c) { return {.client_class = c & 0
 
 template<typename Key>
 NetworkTable::Ranges<Key> by_answer(const NetworkTable::Ranges<Key>& classes,
-                                    const ClassTable::Values& numbers) {
+                                    const std::vector<ClientClassIndex>& answers) {
     NetworkTable::Ranges<Key> out{.starts = {}, .ranges = {}};
     ClientClassIndex previous = ~0U;
     for (std::size_t i = 0; i < classes.ranges.size(); ++i) {
-        const ClientClassIndex k = classes.ranges[i].client_class;
-        const ClientClassIndex answer = k == 0 ? 0 : numbers[k] + 1U;
+        const ClientClassIndex answer = answers[classes.ranges[i].client_class];
         if (std::exchange(previous, answer) == answer) continue;
         out.starts.push_back(classes.starts[i]);
         out.ranges.push_back(range_of(answer));
@@ -179,8 +178,8 @@ NetworkTable::NetworkTable(const std::vector<Clients::Network>& networks) {
     v6.finish();
 }
 
-NetworkTable::NetworkTable(const NetworkTable& classes, const ClassTable& table)
-    : v4_(by_answer(classes.v4_, table.values())), v6_(by_answer(classes.v6_, table.values())) {}
+NetworkTable::NetworkTable(const NetworkTable& classes, const std::vector<ClientClassIndex>& answers)
+    : v4_(by_answer(classes.v4_, answers)), v6_(by_answer(classes.v6_, answers)) {}
 
 std::size_t NetworkTable::bytes() const {
     const auto of = [](const auto& r) {

@@ -20,9 +20,8 @@ class NetworkTable {
     };
 
     explicit NetworkTable(const std::vector<Clients::Network>& networks);
-    /// The same addresses by their answers: 0 for class 0, else 1 + the number that `table` has for the
-    /// class.
-    NetworkTable(const NetworkTable& classes, const ClassTable& table);
+    /// The same addresses by the number that `answers` has for their class.
+    NetworkTable(const NetworkTable& classes, const std::vector<ClientClassIndex>& answers);
     Found find(const IpAddress& address) const noexcept;
     std::size_t ranges() const { return v4_.starts.size() + v6_.starts.size(); }
     std::size_t bytes() const; ///< of memory

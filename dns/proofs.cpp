@@ -3,6 +3,8 @@
 #include "dns/denial.hpp"
 #include "dns/resolution.hpp"
 
+#include <algorithm>
+
 namespace fairway::dns {
 
 void Resolution::add(const Node& node, const RrsetHeader& set, OwnerAt owner) noexcept {
@@ -64,7 +66,10 @@ std::size_t Resolution::use_signed_bindings(const Node& node, const RrsetHeader&
 bool Resolution::add_chosen(const ServiceAnswers& answers, const ServiceAnswers::Set& set,
                             std::uint16_t type) noexcept {
     const OwnerAt owner{name_at_, 0};
+    std::uint8_t* const records = message_.data() + message_.size();
     if (!message_.add(Section::answer, answers.wire(set), set.size, set.count, type, owner)) return false;
+    std::rotate(records, records + ServiceAnswers::rotation(set, type == rrtype::aaaa, random_),
+                records + set.size);
     if (!query_.edns.dnssec_ok || !answers.signatures()) return true;
     const Bytes signatures = answers.signatures_of(set);
     return message_.add(Section::answer, signatures.data(), signatures.size(), answers.signatures(),

@@ -16,6 +16,11 @@ Choosing choose_unlocated(const ClientTable& table, const Whereabouts& at, const
     const ClientPart& known = *snapshot.clients;
     ClientClassIndex resolver = at.told ? known.networks.find(at.resolver).client_class : 0;
     const ClientClass& its = known.clients->classes[resolver];
+    if (table.round_trips() == RoundTrips::yield && !its.is_named()) {
+        const auto own = known.networks.find(at.address);
+        if (at.told) scope = std::max<unsigned>(scope, own.scope);
+        if (own.client_class != 0) return {table.of_class(own.client_class), scope, Location::located};
+    }
     if (!its.lists.empty() && table.of_class(resolver) != table.of_class(its.unlisted)) {
         scope = std::max(scope, 16u); // see is_unroutable()
         if (!is_unroutable(at.address)) resolver = its.unlisted;

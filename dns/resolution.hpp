@@ -37,7 +37,9 @@ inline Choosing choose_by_place(const ClientTable& table, const Whereabouts& at,
     const NetworkTable* const by_answer = table.by_answer();
     const auto found = (by_answer ? *by_answer : snapshot.clients->networks).find(at.address);
     const unsigned scope = at.told ? found.scope : 0u;
-    if (found.client_class == 0) return choose_unlocated(table, at, snapshot, scope);
+    if (by_answer ? found.client_class == 0
+                  : table.is_unlocated(found.client_class, *snapshot.clients->clients))
+        return choose_unlocated(table, at, snapshot, scope);
     return {by_answer ? found.client_class - 1 : table.of_class(found.client_class), scope,
             Location::located};
 }

@@ -64,7 +64,8 @@ struct Server::Sockets {
 
     // TCP first: it cannot be shared, so a second server on the port is found out.
     void open(unsigned workers) {
-        if (!tcp && !keep(open_tcp(address), tcp)) return;
+        const Absent absent = followed ? Absent::fail : Absent::await;
+        if (!tcp && !keep(open_tcp(address, absent), tcp)) return;
         address.port = bound_address(tcp).port;
         // Given ones may belong to another user, beside whom we cannot bind: what is missing shares one of
         // them.
@@ -72,7 +73,7 @@ struct Server::Sockets {
         for (std::size_t w = given; w < workers; ++w) {
             Descriptor shared = given ? another(udp[w % given]) : Descriptor();
             if (shared) udp.push_back(std::move(shared));
-            else if (!given && !keep(open_udp(address), udp.emplace_back())) return;
+            else if (!given && !keep(open_udp(address, absent), udp.emplace_back())) return;
         }
     }
 

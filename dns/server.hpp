@@ -28,6 +28,7 @@ class Server {
 
     /// Binds every address of `settings` for UDP and TCP and answers from `first` on. 0.0.0.0 and [::] stand
     /// for the addresses there are, now and later. Port 0 takes a free one, the same for UDP and TCP.
+    /// An address that this machine does not have yet is served as soon as it exists.
     /// What is `given` is not bound again: all of an address' UDP sockets are read from, however many threads
     /// are configured, so that no query waits in one that nobody reads.
     static Started start(const DnsSettings& settings, SnapshotPtr first, Tell tell = nullptr,

@@ -150,8 +150,8 @@ struct ServiceAnswers::Compiled {
         return table;
     }
 
-    void share(ClassTable table, ClientTables& tables) {
-        classes = tables.share(std::move(table));
+    void share(const AnswerPlan& plan, ClassTable table, ClientTables& tables) {
+        classes = tables.share(std::move(table), plan.round_trips);
         head.classes_ = classes.get();
     }
 
@@ -160,7 +160,7 @@ struct ServiceAnswers::Compiled {
         if (table.counts()[table[0]] == table.size()) return use_single(plan, plan.choices[table[0]]);
         head.kind_ = Kind::by_client;
         for (const auto& c : plan.choices) add_choice(plan, c);
-        share(std::move(table), tables);
+        share(plan, std::move(table), tables);
     }
 
     void use_pools(const AnswerPlan& plan, std::size_t client_classes, ClientTables& tables) {
@@ -170,7 +170,7 @@ struct ServiceAnswers::Compiled {
         head.columns_ = static_cast<std::uint16_t>(columns.size());
         head.pools_ = static_cast<std::uint16_t>(pools.size());
         if (!plan.by_client.empty() && plan.pools.size() > 1)
-            share(table_of(plan, client_classes, plan.pools.size()), tables);
+            share(plan, table_of(plan, client_classes, plan.pools.size()), tables);
     }
 
     PoolAt add_pool(const AnswerPlan& plan, const Pool& pool) {
@@ -259,7 +259,9 @@ bool ServiceAnswers::operator==(const ServiceAnswers& o) const {
     const auto* const mine = reinterpret_cast<const std::uint8_t*>(this);
     const auto* const other = reinterpret_cast<const std::uint8_t*>(&o);
     return bytes_ == o.bytes_ && std::memcmp(mine + after, other + after, bytes_ - after) == 0 &&
-           (classes_ && o.classes_ ? classes_->table() == o.classes_->table() : classes_ == o.classes_);
+           (classes_ && o.classes_ ? classes_->table() == o.classes_->table() &&
+                                         classes_->round_trips() == o.classes_->round_trips()
+                                   : classes_ == o.classes_);
 }
 
 } // namespace fairway::dns

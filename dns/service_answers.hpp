@@ -51,6 +51,14 @@ class ServiceAnswers {
         std::uint32_t counter = 0; ///< see AnswerCounters
     };
 
+    /// The offset of the record that leads an answer. Many clients use only the first address, so the records
+    /// are rotated; they have one size, and signatures do not depend on their order (RFC 4034 section 6.3).
+    static std::size_t rotation(const Set& set, bool v6, Random& random) noexcept {
+        if (set.count < 2) [[likely]]
+            return 0;
+        return ((random.next() >> 32) * set.count >> 32) * (v6 ? 28U : 16U);
+    }
+
     using Ptr = std::shared_ptr<const ServiceAnswers>;
     /// With `signing` each set is followed by its signatures. The addresses are the same without it.
     static Ptr make(const AnswerPlan& plan, std::size_t client_classes, ClientTables& tables,

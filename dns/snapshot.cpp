@@ -23,7 +23,8 @@ std::size_t tables_within(const Snapshot& snapshot, std::size_t ms) {
 
 /// A publication does not wait for the table of a whole city database.
 void widen_at_once(const Snapshot& snapshot) {
-    snapshot.tables->widen(snapshot.clients->networks, tables_within(snapshot, 3));
+    snapshot.tables->widen(snapshot.clients->networks, *snapshot.clients->clients,
+                           tables_within(snapshot, 3));
 }
 
 ServiceAnswers::Ptr answers_of(const Snapshot& snapshot, ServiceIndex s, const AnswerPlan& plan) {
@@ -92,7 +93,8 @@ SnapshotPtr with_clients(const Snapshot& previous, const Model& model) {
 }
 
 void widen_scopes(const Snapshot& snapshot) {
-    snapshot.tables->widen(snapshot.clients->networks, std::max<std::size_t>(1, tables_within(snapshot, 40)));
+    snapshot.tables->widen(snapshot.clients->networks, *snapshot.clients->clients,
+                           std::max<std::size_t>(1, tables_within(snapshot, 40)));
 }
 
 } // namespace fairway::dns

@@ -62,13 +62,14 @@ void never_fragment(int fd, Family family) {
     else set(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_OMIT);
 }
 
-Opened open_bound(const SocketAddress& address, int type, int reuse, const char* transport) {
+Opened open_bound(const SocketAddress& address, int type, int reuse, const char* transport, Absent absent) {
     const int family = address.ip.family == Family::v4 ? AF_INET : AF_INET6;
     Descriptor socket(::socket(family, type | SOCK_CLOEXEC, 0));
     if (!socket) return failed(address, transport);
     // With SO_REUSEPORT the kernel would choose port 0 among those that other sockets share, too.
     if (address.port != 0 || reuse != SO_REUSEPORT) set(socket.fd(), SOL_SOCKET, reuse, 1);
     if (family == AF_INET6) set(socket.fd(), IPPROTO_IPV6, IPV6_V6ONLY, 1);
+    if (absent == Absent::await) await_address(socket);
     const RawAddress to = raw(address);
     if (bind(socket.fd(), to.get(), to.size)) return failed(address, transport);
     return {std::move(socket), {}, 0};
@@ -80,8 +81,16 @@ bool link_local(const IpAddress& a) {
 
 } // namespace
 
-Opened open_udp(const SocketAddress& address) {
-    Opened opened = open_bound(address, SOCK_DGRAM, SO_REUSEPORT, "UDP");
+void await_address(const Descriptor& socket) {
+    set(socket.fd(), IPPROTO_IP, IP_FREEBIND, 1);
+} // also for IPv6
+
+bool is_missing(const IpAddress& address) {
+    return open_bound({address, 0}, SOCK_DGRAM, SO_REUSEPORT, "UDP", Absent::fail).error == EADDRNOTAVAIL;
+}
+
+Opened open_udp(const SocketAddress& address, Absent absent) {
+    Opened opened = open_bound(address, SOCK_DGRAM, SO_REUSEPORT, "UDP", absent);
     if (!opened.socket) return opened;
     tune_udp(opened.socket, address.ip.family);
     return opened;
@@ -106,8 +115,8 @@ std::vector<Descriptor> GivenSockets::take(const SocketAddress& address, int typ
     return found;
 }
 
-Opened open_tcp(const SocketAddress& address) {
-    return open_bound(address, SOCK_STREAM | SOCK_NONBLOCK, SO_REUSEADDR, "TCP");
+Opened open_tcp(const SocketAddress& address, Absent absent) {
+    return open_bound(address, SOCK_STREAM | SOCK_NONBLOCK, SO_REUSEADDR, "TCP", absent);
 }
 
 SocketAddress bound_address(const Descriptor& socket) {

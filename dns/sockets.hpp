@@ -17,8 +17,15 @@ struct Opened {
     std::string problem;
     int error = 0; ///< errno
 };
-Opened open_udp(const SocketAddress& address); ///< shares its port with others of the user, unless that is 0
-Opened open_tcp(const SocketAddress& address); ///< bound, not yet listening
+/// What binding does if this machine does not have the address yet.
+enum class Absent { fail, await };
+/// Shares its port with others of the user, unless that is 0.
+Opened open_udp(const SocketAddress& address, Absent absent = Absent::fail);
+Opened open_tcp(const SocketAddress& address, Absent absent = Absent::fail); ///< bound, not yet listening
+
+/// Lets the socket bind to an address that is assigned later (IP_FREEBIND, ip(7)).
+void await_address(const Descriptor& socket);
+bool is_missing(const IpAddress& address); ///< on this machine, now
 
 /// Sockets bound by somebody else: the process before this one, or the service manager. Whoever wants an
 /// address asks here first.

@@ -41,6 +41,10 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::alias, "alias", warning,
      "The `alias` of an endpoint cannot be resolved. Its last addresses stay.",
      "Check the name and the resolvers of this machine.", {{C::alias_failing}}, {{C::alias_resolves}}},
+    {A::cname, "cname", warning,
+     "The `cname` of an endpoint cannot be resolved, or the resolver denies those of all endpoints. Checks probe"
+     " the last addresses.",
+     "Check the name and the resolvers of this machine."},
     {A::kubernetes, "kubernetes", warning,
      "A Kubernetes cluster cannot be watched, it or its ExternalDNS has sent no data yet, or an object has lost"
      " its addresses or has a pending drain. Critical if DNS still answers the addresses of a deleted object.",
@@ -162,8 +166,13 @@ std::span<const AlarmKind> alarm_kinds() {
      "The configuration cannot be copied to the state directory, so a start with a bad file would fail.",
      "Check the free space and the permissions of the state directory.", {{}, "configuration-not-kept"}},
     {A::data_file, "data_file", warning,
-     "A latency map or a GeoIP database was replaced and cannot be read. The previous data stay in use.",
-     "Replace the file again."},
+     "A latency map or a GeoIP database is unusable. Its last good copy is used, or none. Critical if a strict"
+     " branch needs a database that has no copy.",
+     "Replace the file."},
+    {A::listen_address, "listen_address", critical,
+     "This machine does not have an address of `dns.listen`. It is served as soon as it exists. A warning for"
+     " the other `listen` keys.",
+     "Assign the address, or correct the key and restart fairwayd."},
     {A::kubernetes_joins, "kubernetes_joins", warning,
      "Kubernetes objects cannot join or leave services.",
      "Fix the cause that the alarm names."},

@@ -15,7 +15,7 @@ namespace fairway::policies {
 /// In the order of the table.
 enum class AlarmId : std::uint8_t {
     // Services
-    all_down, all_excluded, strict_branch_down, checks_never_passed, endpoint_unfit, braked, suppressed, lost_ipv6, alias, kubernetes,
+    all_down, all_excluded, strict_branch_down, checks_never_passed, endpoint_unfit, braked, suppressed, lost_ipv6, alias, cname, kubernetes,
     redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
     // Databases and failover
     no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
@@ -23,7 +23,7 @@ enum class AlarmId : std::uint8_t {
     // Planned work
     frozen, hold_window, drill,
     // This name server
-    self_doubt, references_silent, own_fault, probes_delayed, configuration, configuration_copy, data_file,
+    self_doubt, references_silent, own_fault, probes_delayed, configuration, configuration_copy, data_file, listen_address,
     kubernetes_joins, store, state_gone, state_set_aside, descriptors, hook_helper, http_host, remote_control, remote_certificate,
     notifications, clock_wrong, clock_set, clock_doubt, signatures, zone_key,
     // Secondary name servers

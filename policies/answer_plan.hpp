@@ -59,6 +59,13 @@ struct Pool {
     bool operator==(const Pool&) const = default;
 };
 
+/// How a service treats a client subnet of which only round trips are known. They say nothing of its place.
+enum class RoundTrips : std::uint8_t {
+    decide,  ///< the policy asks for nothing else
+    yield,   ///< the subnet counts as its resolver if a branch can select that
+    ignored, ///< the subnet counts as its resolver
+};
+
 struct AnswerPlan {
     enum class Kind : std::uint8_t {
         servfail,  ///< the operator chose it (L8), or everything is excluded by force (L19)
@@ -75,6 +82,7 @@ struct AnswerPlan {
     std::vector<Choice> choices;
     ClassTable by_client;      ///< index into `choices`, or `pools`
     std::vector<Pool> pools{}; ///< pooled: at least one, each with a member; weights are theirs
+    RoundTrips round_trips = RoundTrips::decide; ///< set by served_plan()
     bool operator==(const AnswerPlan&) const = default;
 };
 

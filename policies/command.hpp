@@ -203,7 +203,7 @@ struct MemberRecord {
 
 /// What an alias' name had (L3): a restart while it cannot be resolved loses nothing.
 struct AliasRecord {
-    std::string service, datacenter, name;
+    std::string service, datacenter, name; ///< of a `cname` only the name
     std::vector<IpAddress> addresses;
     bool deleted = false; ///< the object that had them
     /// Of an object whose status has host names: what each resolved to, and the addresses beside them.

@@ -1,7 +1,7 @@
 policies_lib = static_library('policies',
   'alarm_book.cpp', 'alarms.cpp', 'permissions.cpp', 'median.cpp', 'observation.cpp', 'words.cpp',
   'health/alias.cpp', 'health/binding.cpp', 'health/brake.cpp', 'health/damping.cpp', 'health/doubt.cpp', 'health/lag.cpp', 'health/member.cpp',
-  'health/readiness.cpp',
+  'health/cnames.cpp', 'health/readiness.cpp',
   'choose/active_passive.cpp', 'choose/all.cpp', 'choose/all_down.cpp', 'choose/by_network.cpp', 'choose/geo.cpp', 'choose/in_turn.cpp',
   'choose/latency.cpp', 'choose/latency_book.cpp', 'choose/plan_cache.cpp', 'choose/reported.cpp', 'choose/routing_digest.cpp', 'choose/served.cpp', 'choose/redundancy.cpp', 'choose/selection.cpp', 'choose/shed.cpp', 'choose/stand_in.cpp',
   'choose/address_ranges.cpp', 'choose/visit_map.cpp', 'choose/visit_map_change.cpp', 'choose/visits.cpp',

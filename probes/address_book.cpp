@@ -30,6 +30,7 @@ Task<void> AddressBook::refresh(std::string name) {
     e.refreshing = false;
     e.due = loop_.now().mono + (failed ? floor : std::clamp(fresh.ttl, floor, ceiling));
     note(e.last, std::move(fresh));
+    if (e.last.addresses.empty()) e.last.addresses = e.remembered;
     for (const auto& wake : e.waiting) wake(true);
     e.waiting.clear();
 }
@@ -50,6 +51,10 @@ Task<Resolution> AddressBook::find(std::string name, Duration wait) {
     }
     Resolution now = entries_[name].last; // anew: the entry may have been forgotten while we waited
     co_return now;
+}
+
+void AddressBook::remember(const std::string& name, std::vector<IpAddress> addresses) {
+    entries_[name].remembered = std::move(addresses);
 }
 
 void AddressBook::expire_all() {

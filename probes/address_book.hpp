@@ -26,12 +26,15 @@ class AddressBook {
     /// fails. Known addresses are returned once a lookup that is due has taken `wait`.
     Task<Resolution> find(std::string name, Duration wait = {});
 
+    /// Addresses from before a restart, sorted. They are used only after a lookup has failed.
+    void remember(const std::string& name, std::vector<IpAddress> addresses);
     void expire_all(); ///< each name is resolved again when it is next needed
     void forget_all_but(const std::set<std::string>& names);
 
   private:
     struct Entry {
         Resolution last;
+        std::vector<IpAddress> remembered;
         Instant due{}; ///< to be asked for again
         Instant asked{};
         bool refreshing = false;

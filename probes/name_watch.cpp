@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace fairway::probes {
 
@@ -47,7 +48,8 @@ Task<void> NameWatch::ask(std::string name, Family family, Heard& heard) {
 }
 
 Task<void> NameWatch::follow(std::string name) {
-    for (;;) {
+    for (bool denied = false;;) {
+        const unsigned denials_before = denials_;
         Heard heard(loop_);
         TaskGroup asking(loop_);
         asking.spawn(ask(name, Family::v4, heard));
@@ -63,8 +65,13 @@ Task<void> NameWatch::follow(std::string name) {
         NameObservation seen = heard.told(name, loop_.now().mono);
         const bool failed = seen.addresses.empty() || !seen.error.empty();
         const Duration wait = failed ? shortest_wait : std::clamp(seen.ttl, shortest_wait, longest_wait);
+        const bool was_denied = std::exchange(denied, seen.addresses.empty() && seen.v4 && seen.v6);
+        if (denied && !was_denied) ++denials_;
         sink_(std::move(seen));
-        co_await sleep(loop_, wait);
+        const Instant due = loop_.now().mono + wait;
+        do {
+            co_await sleep(loop_, std::min(shortest_wait, due - loop_.now().mono));
+        } while (denials_ == denials_before && loop_.now().mono < due);
     }
 }
 

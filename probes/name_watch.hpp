@@ -39,6 +39,9 @@ class NameWatch {
     Loop& loop_;
     Resolve resolve_;
     Sink sink_;
+    /// Counts the names that have ceased to exist. After each, the other names are resolved before their TTL
+    /// is over, which shows whether the resolver denies all of them.
+    unsigned denials_ = 0;
     std::map<std::string, std::unique_ptr<TaskGroup>> followed_; ///< each with one task
 };
 

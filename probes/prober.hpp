@@ -16,6 +16,7 @@ namespace fairway::probes {
 struct Assignment {
     MemberId member = 0;
     ProbeSpec spec;
+    std::vector<IpAddress> last_addresses{}; ///< probed if the name of the target cannot be resolved
 };
 
 class Prober {

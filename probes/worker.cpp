@@ -239,6 +239,7 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
     const auto [place, is_new] = members_.try_emplace(a.member, Member{a.spec, {}, {}, 0, {}, {}});
     if (!is_new) return; // an id stands for one spec: it keeps its rhythm
     Member& m = place->second;
+    if (!a.last_addresses.empty()) tools_.book.remember(std::get<std::string>(a.spec.target), a.last_addresses);
     const bool is_program = std::holds_alternative<ExecCheck>(a.spec.check->kind);
     const Admission admission{&paces_[a.spec.target_text()], is_program ? &tools_.programs : nullptr};
     m.monitor = std::make_unique<Monitor>(

@@ -65,6 +65,18 @@ bool chain_is_too_long(std::string_view start, const CnameTargets& targets) {
     return true;
 }
 
+/// Of a chain that is too long.
+bool chain_loops(std::string_view start, const CnameTargets& targets) {
+    std::set<std::string_view> seen;
+    while (seen.size() <= longest_cname_chain) {
+        if (!seen.insert(start).second) return true;
+        const auto next = targets.find(start);
+        if (next == targets.end()) break;
+        start = next->second;
+    }
+    return false;
+}
+
 /// Reports services, and the first name of each zone. Of a service the first `cname` is followed.
 void limit_cname_chains(Binding& b) {
     CnameTargets targets;
@@ -76,6 +88,9 @@ void limit_cname_chains(Binding& b) {
         for (const Endpoint& e : s.endpoints)
             if (e.cname) targets.emplace(as_chars(s.name.wire()), as_chars(e.cname->wire()));
     const auto warn = [&](const Place& place, const Name& start) {
+        if (chain_loops(as_chars(start.wire()), targets))
+            return b.problems.warning(place, "the CNAME chain from " + start.to_string() +
+                                                 " is a loop, so clients get no address");
         b.problems.warning(place, "the CNAME chain from " + start.to_string() + " has more than " +
                                       std::to_string(longest_cname_chain) +
                                       " names. Its answer ends there, without an address");
@@ -83,7 +98,7 @@ void limit_cname_chains(Binding& b) {
     for (std::size_t i = 0; i < b.model.services.size(); ++i)
         if (const Name& name = b.model.services[i].name; chain_is_too_long(as_chars(name.wire()), targets))
             warn(b.services[i].name, name);
-    for (std::size_t z = 0; z < b.zones.size() && targets.size() >= longest_cname_chain; ++z)
+    for (std::size_t z = 0; z < b.zones.size() && !targets.empty(); ++z)
         for (std::size_t i = 0; i < b.model.zones[z].records.size(); ++i) {
             const RecordView r = b.model.zones[z].records[i];
             if (r.type != rrtype::cname || !chain_is_too_long(as_chars(r.owner), targets)) continue;

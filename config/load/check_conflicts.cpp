@@ -113,7 +113,16 @@ void review_conflicts(const Mapping& m, const Check& check) {
     if (const auto* http = std::get_if<HttpCheck>(&check.kind)) {
         http_conflicts(m, *http);
         if (http->reuse) reuse_conflicts(m, check);
+        if (!http->tls && check.port == 443)
+            warn_at(
+                m, "port",
+                "a server on port 443 usually expects TLS, and `type: http` sends none. Use `type: https`");
     }
+    if (const Node* host = m.get("host"); host && host->text.find('/') != std::string::npos)
+        warn_at(m, "host",
+                "`host` is sent as the Host header, and must not be a URL. Give only the name, and the rest "
+                "in `type` "
+                "and `path`");
     tls_conflicts(m, check);
     fact_conflicts(m, check);
 }

@@ -1,3 +1,4 @@
+#include "config/load/check_keys.hpp"
 #include "config/load/kind_readers.hpp"
 
 #include <algorithm>
@@ -6,75 +7,16 @@
 namespace fairway::load {
 namespace {
 
-/// Which keys belong to which kinds only; all others belong to every kind.
-struct Belongs {
-    std::string_view key, kinds;
-};
-constexpr Belongs belongs[] = {
-    {"method", "http | https"},
-    {"path", "http | https"},
-    {"headers", "http | https"},
-    {"status", "http | https"},
-    {"http_version", "http | https"},
-    {"reuse", "http | https"},
-    {"redirects", "http | https"},
-    {"body", "http | https"},
-    {"body_regex", "http | https"},
-    {"json", "http | https"},
-    {"body_window", "http | https"},
-    {"host", "http | https | grpc"},
-    {"sni", "https | tls | grpc | redis | zookeeper | patroni | etcd | nats | rabbitmq | mongodb | cassandra "
-            "| kafka"},
-    {"tls", "https | tls | grpc | prometheus | postgres | mysql | redis | zookeeper | patroni | etcd | nats "
-            "| rabbitmq | mongodb | cassandra | kafka"},
-    {"send", "tcp | tls | agent"},
-    {"expect", "tcp | tls"},
-    {"service", "grpc"},
-    {"query", "dns | prometheus | cassandra"},
-    {"record", "dns"},
-    {"rcode", "dns"},
-    {"data", "dns"},
-    {"command", "exec"},
-    {"url", "prometheus"},
-    {"value", "prometheus"},
-    {"user", "postgres | mysql | redis | etcd | rabbitmq | cassandra | kafka"},
-    {"dbname", "postgres | mysql"},
-    {"password_file", "postgres | mysql | redis | etcd | rabbitmq | cassandra | kafka"},
-    {"tokens", "push"},
-    {"ttl", "push"},
-    {"mode", "redis"},
-    {"group", "redis"},
-    {"mechanism", "kafka"},
-    {"topics", "kafka"},
-    {"facts", "http | https | prometheus"},
-    {"role", "postgres | exec | push | mysql | redis | zookeeper | http | https | prometheus | patroni | "
-             "etcd | nats | mongodb"},
-    {"max_lag",
-     "postgres | exec | push | mysql | redis | http | https | prometheus | patroni | etcd | mongodb"},
-    {"quorum", "postgres | exec | push | mysql | redis | zookeeper | http | https | prometheus | etcd | nats "
-               "| rabbitmq | mongodb | cassandra | kafka"},
-    {"require", "postgres | exec | push | mysql | redis | zookeeper | http | https | prometheus | patroni | "
-                "etcd | nats | rabbitmq | mongodb | cassandra | kafka"},
-    {"watch", "http | https | tcp | tls | grpc | agent | postgres | redis | zookeeper | patroni | etcd | "
-              "nats | rabbitmq | mongodb | cassandra | kafka"},
-    {"source", "http | https | tcp | tls | grpc | agent | dns | icmp | mysql | redis | zookeeper | patroni | "
-               "etcd | nats | rabbitmq | mongodb | cassandra | kafka"},
-    {"proxy", "http | https | tcp | tls | grpc | agent | redis | zookeeper | patroni | etcd | nats | "
-              "rabbitmq | mongodb | cassandra | kafka"},
-    {"proxy_protocol",
-     "http | https | tcp | tls | grpc | agent | mysql | redis | zookeeper | patroni | etcd | "
-     "nats | rabbitmq | mongodb | cassandra | kafka"},
-    {"port", "http | https | tcp | tls | grpc | agent | dns | exec | prometheus | postgres | mysql | redis | "
-             "zookeeper | patroni | etcd | nats | rabbitmq | mongodb | cassandra | kafka"},
-};
-
 void refuse_foreign_keys(const Mapping& m, std::string_view kind) {
-    for (const auto& [key, kinds] : belongs) {
-        const auto words = words_of(kinds);
-        if (m.has(key) && std::find(words.begin(), words.end(), kind) == words.end())
-            m.problems().error(m.place_of(key), "`" + std::string(key) +
-                                                    "` has no meaning for a check of type " +
-                                                    std::string(kind));
+    for (const Mapping::Entry& e : m.entries()) {
+        if (applies_to(e.name, kind)) continue;
+        std::string text =
+            "`" + std::string(e.name) + "` has no meaning for a check of type " + std::string(kind);
+        if (kind.starts_with("http") && e.name == "url")
+            text += ". Use `path`, as in `path: /healthz`; the endpoints give the addresses";
+        if (kind.starts_with("http") && e.name == "expect")
+            text += ". Use `status`, as in `status: 200`, or `body` for a text";
+        m.problems().error(e.place, text);
     }
 }
 

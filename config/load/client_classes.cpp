@@ -10,11 +10,9 @@
 namespace fairway::load {
 namespace {
 
-/// What a network does not say itself it has from the one around it, or from a database.
-void inherit_class(ClientClass& c, const ClientClass& from) {
-    if (c.rtt_ms.empty()) c.rtt_ms = from.rtt_ms;
-    for (std::size_t i = 0; i < from.rtt_ms.size(); ++i)
-        if (!c.rtt_ms[i]) c.rtt_ms[i] = from.rtt_ms[i];
+void inherit_location(ClientClass& c, const ClientClass& from) {
+    if (c.source_country.empty()) c.source_country = from.source_country;
+    if (!from.source_country.empty() && from.source_country != c.source_country) return;
     if (!c.coordinates || (c.country_center && from.coordinates && !from.country_center)) {
         c.coordinates = from.coordinates;
         c.country_center = from.country_center;
@@ -25,12 +23,20 @@ void inherit_class(ClientClass& c, const ClientClass& from) {
     }
     if (c.country.empty()) c.country = from.country;
     if (c.continent.empty()) c.continent = from.continent;
+}
+
+/// What a network does not say itself it has from the one around it, or from a database.
+void inherit_class(ClientClass& c, const ClientClass& from) {
+    if (c.rtt_ms.empty()) c.rtt_ms = from.rtt_ms;
+    for (std::size_t i = 0; i < from.rtt_ms.size(); ++i)
+        if (!c.rtt_ms[i]) c.rtt_ms[i] = from.rtt_ms[i];
+    inherit_location(c, from);
     if (!c.asn) c.asn = from.asn;
     std::vector<std::uint16_t> lists;
     std::ranges::set_union(c.lists, from.lists, std::back_inserter(lists));
     c.lists = std::move(lists);
     const bool located = std::exchange(c.elsewhere, false) || from.elsewhere;
-    c.elsewhere = located && c == ClientClass{};
+    c.elsewhere = located && !c.has_place();
 }
 
 /// The different classes that arise, also those that a later database still adds to. A city database has
@@ -55,12 +61,12 @@ class Combinations {
 
     /// Its index in `classes`, to which it is added at its first use.
     ClientClassIndex index_in(std::vector<ClientClass>& classes, std::uint32_t number) {
-        Combination& one = all_[number];
-        if (!one.index) {
-            one.index = static_cast<ClientClassIndex>(classes.size());
-            classes.push_back(one.content);
-        }
-        return *one.index;
+        if (const auto known = all_[number].index) return *known;
+        ClientClass c = all_[number].content;
+        auto index = static_cast<ClientClassIndex>(classes.size());
+        if (std::exchange(c.source_country, {}).empty()) classes.push_back(std::move(c));
+        else index = index_in(classes, number_of(std::move(c)));
+        return *(all_[number].index = index);
     }
 
   private:
@@ -98,12 +104,13 @@ std::optional<Prefix> next_prefix(std::span<const NetworkSource> sources) {
 }
 
 std::vector<NetworkSource::Entry> numbered_networks(std::map<Prefix, ClientClass> configured,
-                                                    Combinations& known) {
+                                                    const Asked& asked, Combinations& known) {
     std::vector<NetworkSource::Entry> entries;
     std::vector<decltype(configured)::const_iterator> outer;
     for (auto own = configured.begin(); own != configured.end(); ++own) {
         while (!outer.empty() && !outer.back()->first.encloses(own->first)) outer.pop_back();
         if (!outer.empty()) inherit_class(own->second, outer.back()->second);
+        complete_location(own->second, own->second.country, asked);
         outer.emplace_back(own);
         entries.emplace_back(own->first, known.number_of(own->second));
     }
@@ -114,6 +121,7 @@ std::vector<NetworkSource::Entry> numbered_networks(std::map<Prefix, ClientClass
 
 std::string class_key(const ClientClass& c) {
     std::string out = c.region + '\n' + c.country + '\n' + c.continent + '\n' + std::to_string(c.asn);
+    out += '/' + c.source_country;
     for (const auto list : c.lists) out += ' ' + std::to_string(list);
     for (const std::string& region : c.subregions) out += ',' + region;
     const auto put = [&](double d) { out.append(reinterpret_cast<const char*>(&d), sizeof d); };
@@ -130,16 +138,17 @@ std::string class_key(const ClientClass& c) {
     return out;
 }
 
-void use_country_center(ClientClass& c, std::string_view country) {
-    if (c.coordinates) return;
+void complete_location(ClientClass& c, std::string_view country, const Asked& asked) {
+    if (!asked.continents.empty() && c.continent.empty()) c.continent = continent_of(country);
+    if (!asked.coordinates || c.coordinates) return;
     c.coordinates = center_of(country);
     c.country_center = c.coordinates.has_value();
 }
 
 bool merge_classes(std::map<Prefix, ClientClass> configured, std::span<const GeoMapPtr> databases,
-                   Clients& out) {
+                   const Asked& asked, Clients& out) {
     Combinations known;
-    const auto own = numbered_networks(std::move(configured), known);
+    const auto own = numbered_networks(std::move(configured), asked, known);
     std::vector<NetworkSource> sources{{own}};
     for (const GeoMapPtr& database : databases) sources.push_back({database->networks});
     std::vector<Clients::Network> around; // those made that hold the present one

@@ -39,23 +39,17 @@ class ClientMap {
             b_.problems.error(m.place(), "latitude and longitude only make sense together");
         if (latitude && longitude) c.coordinates = at;
         else if (m.has("region")) c.coordinates = of_region(c.region, m.get("region")->place());
-        if (asked_.coordinates) use_country_center(c, c.country);
+        c.source_country = c.country;
     }
 
     void latency(const Node& n) {
-        const std::string path = n.path().string();
-        b_.data_files.insert(path);
-        const auto text = text_at(path, n.place(), b_.problems);
-        if (!text) return;
-        files_.push_back({load::absolute(path), false, FileStamp::of(path).modified()});
-        unsigned errors = 0;
-        const auto take = [&](const MeasuredLine& m, int) { return measurement(m); };
-        read_latency_map(*text, take, [&](int line, const std::string& why) {
-            b_.problems.error({path, line}, why);
-            if (++errors == most_map_errors)
-                b_.problems.error({path, line},
-                                  "there are so many errors that the rest of this file is not read");
-            return errors < most_map_errors;
+        const std::string file = n.path().string();
+        read_data_file(file, false, [&](const std::string& path, Diagnostics& problems) {
+            std::map<Prefix, std::vector<std::optional<double>>> rows;
+            read_rows(path, n.place(), rows, problems);
+            if (!problems.ok()) return;
+            for (auto& [prefix, row] : rows) classes_[prefix].rtt_ms = std::move(row);
+            files_.push_back({load::absolute(file), false, FileStamp::of(path).modified()});
         });
     }
 
@@ -64,17 +58,21 @@ class ClientMap {
         if (!read_value(n, *find_key("clients.geoip"), files, b_.problems)) return;
         if (asked_.nothing())
             return b_.problems.warning(n.place(), "`geoip` is not read, because no policy uses it");
+        asked_.source_countries =
+            (files.size() > 1 && asked_.coordinates) ||
+            std::ranges::any_of(classes_, [](const auto& c) { return !c.second.country.empty(); });
+        const std::size_t errors = b_.problems.errors();
         for (const std::string& file : files) {
             if (read_.contains(file)) continue;
-            b_.data_files.insert(file);
-            std::string error = unreadable(FileAccess::at(file));
-            if (const GeoMapPtr map = error.empty() ? read_geoip(file, asked_, b_.geoip, error) : nullptr) {
+            read_data_file(file, true, [&](const std::string& path, Diagnostics& problems) {
+                std::string error = unreadable(FileAccess::at(path));
+                const GeoMapPtr map = error.empty() ? read_geoip(path, asked_, b_.geoip, error) : nullptr;
+                if (!may_look_for(file)) error = "it is no database that this node has";
+                if (!map) return problems.error(n.place(), "`" + file + "` cannot be read: " + error);
                 databases_.push_back(read_[file] = map);
                 files_.push_back({load::absolute(file), true, map->made});
-                continue;
-            }
-            if (!may_look_for(file)) error = "it is no database that this node has";
-            return b_.problems.error(n.place(), "`" + file + "` cannot be read: " + error);
+            });
+            if (b_.problems.errors() > errors) return;
         }
         for (const std::string& gap : gaps()) {
             b_.problems.warning(n.place(), gap);
@@ -91,14 +89,74 @@ class ClientMap {
 
     void compile() {
         Clients& out = b_.model.clients.edit();
-        if (!merge_classes(std::move(classes_), databases_, out))
+        if (!merge_classes(std::move(classes_), databases_, asked_, out))
             b_.problems.error({}, "`clients` has more than " + std::to_string(most_client_classes) +
                                       " different kinds of network");
         out.files = std::move(files_);
+        out.faults = std::move(faults_);
         b_.geoip = std::move(read_);
     }
 
   private:
+    /// Calls `read(path, problems)`, which has no effect if it finds an error. Where FileAccess allows it, an
+    /// unusable file is replaced by its last good copy, or left out.
+    template<class Read> void read_data_file(const std::string& file, bool geoip, const Read& read) {
+        b_.data_files.insert(file);
+        const auto copies = FileAccess::data_copies(file, b_.model.state.directory);
+        Diagnostics problems;
+        const FileStamp stamp = copies ? FileStamp::of(FileAccess::at(file)) : FileStamp();
+        if (stamp != FileStamp() && stamp.size == 0) problems.error({file}, "the file is empty");
+        else read(file, problems);
+        if (problems.ok() || !copies) {
+            for (const Diagnostic& d : problems.all())
+                if (d.severity == Diagnostic::Severity::error) b_.problems.error(d.place, d.message);
+                else b_.problems.warning(d.place, d.message);
+            return;
+        }
+        const FileAccess unrecorded; // the copies are no inputs of the configuration
+        const bool has_copy = std::ranges::any_of(*copies, [&](const std::string& copy) {
+            if (FileStamp::of(copy).size == 0) return false;
+            Diagnostics of_copy;
+            read(copy, of_copy);
+            return of_copy.ok();
+        });
+        const Diagnostic& cause =
+            *std::ranges::find(problems.all(), Diagnostic::Severity::error, &Diagnostic::severity);
+        const std::string text =
+            cause.message + (has_copy ? " Fairway uses the last good copy of " : " Fairway runs without ") +
+            file + ".";
+        b_.problems.warning(cause.place, text);
+        faults_.push_back({load::absolute(file), cause.place.to_string() + ": " + text, geoip, has_copy});
+    }
+
+    void read_rows(const std::string& path, const Place& named_by,
+                   std::map<Prefix, std::vector<std::optional<double>>>& rows, Diagnostics& problems) const {
+        const auto text = text_at(path, named_by, problems);
+        if (!text) return;
+        std::set<std::string> unknown;
+        const auto take = [&](const MeasuredLine& m, int line) -> std::string {
+            const auto prefix = Prefix::parse(m.prefix);
+            if (!prefix) return bad_prefix(m.prefix);
+            const auto datacenter = b_.model.find_datacenter(m.datacenter);
+            if (!datacenter) {
+                if (unknown.size() < most_map_errors && unknown.insert(m.datacenter).second)
+                    problems.warning({path, line}, no_datacenter(m.datacenter) + ". Its rows are ignored");
+                return {};
+            }
+            auto& row = rows[*prefix];
+            row.resize(b_.model.datacenters.size());
+            if (row[*datacenter]) return m.prefix + " to " + m.datacenter + " is given twice";
+            row[*datacenter] = m.milliseconds;
+            return {};
+        };
+        read_latency_map(*text, take, [&](int line, const std::string& why) {
+            problems.error({path, line}, why);
+            if (problems.errors() < most_map_errors) return true;
+            problems.error({path, line}, "there are so many errors that the rest of this file is not read");
+            return false;
+        });
+    }
+
     /// A field that a policy needs.
     struct Need {
         bool GeoMap::Fields::*has;
@@ -178,30 +236,20 @@ class ClientMap {
         return std::nullopt;
     }
 
-    /// One line of the file; what is wrong with it, or nothing.
-    std::string measurement(const MeasuredLine& m) {
-        const auto prefix = Prefix::parse(m.prefix);
-        if (!prefix) return bad_prefix(m.prefix);
-        const auto datacenter = b_.model.find_datacenter(m.datacenter);
-        if (!datacenter) {
-            std::vector<std::string_view> names;
-            for (const Datacenter& d : b_.model.datacenters) names.push_back(d.name);
-            return "there is no datacenter " + with_nearest(m.datacenter, names);
-        }
-        auto& rtt = classes_[*prefix].rtt_ms;
-        rtt.resize(b_.model.datacenters.size());
-        if (rtt[*datacenter]) return m.prefix + " to " + m.datacenter + " is given twice";
-        rtt[*datacenter] = m.milliseconds;
-        return {};
+    std::string no_datacenter(const std::string& name) const {
+        std::vector<std::string_view> names;
+        for (const Datacenter& d : b_.model.datacenters) names.push_back(d.name);
+        return "there is no datacenter " + with_nearest(name, names);
     }
 
     Binding& b_;
-    const Asked asked_;
+    Asked asked_;
     std::map<Prefix, Place> networks_;      // those of `clients.networks`
     std::map<Prefix, ClientClass> classes_; // an enclosing network comes before those in it
     std::vector<GeoMapPtr> databases_;      // in the order of the configuration
     GeoipCache read_;
     std::vector<DataFile> files_;
+    std::vector<DataFault> faults_;
 };
 
 /// What the policies of all services ask about clients.

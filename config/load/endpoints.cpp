@@ -19,8 +19,24 @@ struct Addressed {
     std::optional<unsigned> weight;
 };
 
+/// A host name as RFC 1123 has it; four numbers in a row are a mistyped address.
+bool host_name(std::string_view text) {
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    return text.find_first_of(letters) != text.npos &&
+           text.find_first_not_of("0123456789-._abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") ==
+               text.npos &&
+           text.front() != '-' && Name::parse(text);
+}
+
 /// An address, or {address: ...} with more.
 bool read_address(const Node& n, Addressed& out, Binding& b) {
+    if (n.is_scalar() && !IpAddress::parse(n.text) && host_name(n.text)) {
+        b.problems.error(n.place(),
+                         "each entry of `addresses` must be an IP address, but it is " + n.describe() +
+                             ". To answer with the addresses of a host name, use `alias: " + n.text +
+                             (n.text.ends_with('.') ? "`" : ".`"));
+        return false;
+    }
     if (!n.is_mapping()) return read_value(n, key(".addresses.[]"), out.address, b.problems);
     const Mapping m(n, std::string_view(key(".addresses.[]").path), b.problems);
     if (!m.has("address")) b.problems.error(m.place(), "`address` is missing");
@@ -50,15 +66,6 @@ void read_addresses(const Node& list, Endpoint& e, Binding& b) {
     if (!e.addresses.empty() && e.only_for.size() == e.addresses.size())
         b.problems.error(list.place(), "each address is for some `networks` only, and all other clients "
                                        "would get none");
-}
-
-/// A host name as RFC 1123 has it; four numbers in a row are a mistyped address.
-bool host_name(std::string_view text) {
-    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-    return text.find_first_of(letters) != text.npos &&
-           text.find_first_not_of("0123456789-._abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") ==
-               text.npos &&
-           text.front() != '-' && Name::parse(text);
 }
 
 /// HOST, HOST:PORT, ADDRESS, ADDRESS:PORT, [ADDRESS]:PORT.
@@ -213,7 +220,9 @@ void check_coverage(const Endpoint& e, const Place& place, const Draft& d, Bindi
                                     (e.borrows() ? "probe the addresses as well, " : "probe only those, ") +
                                     only_targets_advice(e));
     else if (!looked_at)
-        b.problems.error(place, "no check probes " + subject + ". Add a `check`, or set `unchecked: true`");
+        b.problems.error(
+            place, "no check probes " + subject +
+                       ". Name a check in the service, as in `application: web`, or set `unchecked: true`");
     else if (!decides)
         b.problems.warning(place,
                            "the checks of " + subject + " only watch (`required: false`) and never decide");

@@ -23,8 +23,14 @@ FileStamp FileStamp::of(const std::string& path) {
             s.st_mtim.tv_sec * second + s.st_mtim.tv_nsec};
 }
 
-FileAccess::FileAccess(std::filesystem::path copy)
-    : before_(std::exchange(current, this)), copy_(std::move(copy)) {}
+FileAccess::FileAccess(std::filesystem::path copy, DataCopies data_copies)
+    : before_(std::exchange(current, this)), copy_(std::move(copy)), data_copies_(std::move(data_copies)) {}
+
+std::optional<std::vector<std::string>> FileAccess::data_copies(const std::string& file,
+                                                                const std::string& state_directory) {
+    if (!current || !current->data_copies_) return std::nullopt;
+    return current->data_copies_(absolute(file), state_directory);
+}
 
 FileAccess::~FileAccess() { current = before_; }
 

@@ -9,7 +9,9 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,11 +35,15 @@ struct Inputs {
     std::map<std::string, std::vector<std::string>> patterns; ///< of `include`, with their matches
 };
 
+/// Where the good copies of an unusable data file may be, newest first. Nullopt: the file is an error.
+using DataCopies = std::function<std::optional<std::vector<std::string>>(const std::string& file,
+                                                                         const std::string& state_directory)>;
+
 class FileAccess {
   public:
     /// Below `copy` lies each file by its whole path; what is not there is read at its own place. Empty:
     /// there is no copy.
-    explicit FileAccess(std::filesystem::path copy = {});
+    explicit FileAccess(std::filesystem::path copy = {}, DataCopies data_copies = {});
     ~FileAccess();
     FileAccess(const FileAccess&) = delete;
     FileAccess& operator=(const FileAccess&) = delete;
@@ -54,10 +60,14 @@ class FileAccess {
     static std::string at(const std::string& path);
     /// The folder of the copy that is read, to be put before a whole path; empty: there is none.
     static std::string copy();
+    /// As DataCopies; nullopt if none were given.
+    static std::optional<std::vector<std::string>> data_copies(const std::string& file,
+                                                               const std::string& state_directory);
 
   private:
     FileAccess* const before_;
     const std::filesystem::path copy_;
+    const DataCopies data_copies_;
     std::map<std::string, FileStamp> read_;
     Inputs inputs_;
 };

@@ -105,12 +105,12 @@ ClientClass class_of_record(MMDB_entry_s entry, const Asked& asked, GeoMap::Fiel
     has.country |= !country.empty();
     bool located = !country.empty() && !(asked.countries.empty() && asked.regions.empty());
     if (asked.countries.contains(country)) k.country = country;
-    if (!asked.continents.empty()) {
-        std::string continent = code_in(entry, "continent", "code", "continent_code");
-        if (continent.empty()) continent = continent_of(country);
-        if (!continent.empty()) located = has.continent = true;
-        if (asked.continents.contains(continent)) k.continent = continent;
-    }
+    if (!asked.continents.empty()) k.continent = code_in(entry, "continent", "code", "continent_code");
+    if (asked.coordinates) k.coordinates = coordinates_in(entry);
+    complete_location(k, country, asked);
+    has.coordinates |= k.coordinates.has_value();
+    if (!k.continent.empty()) located = has.continent = true;
+    if (!asked.continents.contains(k.continent)) k.continent.clear();
     for (const std::string& code :
          asked.regions.empty() ? std::vector<std::string>() : subdivisions_in(entry)) {
         has.region = true;
@@ -122,12 +122,8 @@ ClientClass class_of_record(MMDB_entry_s entry, const Asked& asked, GeoMap::Fiel
         located = has.asn = true;
         if (asked.asns.contains(asn)) k.asn = asn;
     }
-    if (asked.coordinates) {
-        k.coordinates = coordinates_in(entry);
-        use_country_center(k, country);
-        has.coordinates |= k.coordinates.has_value();
-    }
-    k.elsewhere = located && k == ClientClass{};
+    k.elsewhere = located && !k.has_place();
+    if (asked.source_countries && k.has_place()) k.source_country = country;
     return k;
 }
 

@@ -15,6 +15,7 @@ struct Asked {
     std::set<std::string, std::less<>> regions, countries, continents;
     std::set<std::uint32_t> asns;
     bool coordinates = false;
+    bool source_countries = false; ///< another source may name a different country for a network
     bool nothing() const {
         return regions.empty() && countries.empty() && continents.empty() && asns.empty() && !coordinates;
     }

@@ -1,5 +1,6 @@
 #include "config/load/mapping.hpp"
 
+#include "config/load/check_keys.hpp"
 #include "config/sentence.hpp"
 
 #include <algorithm>
@@ -24,6 +25,8 @@ struct Hint {
     std::string_view path, key, instead;
 };
 constexpr Hint hints[] = {
+    {"services.*", "check", "A service names its checks in `application`, as in `application: web`"},
+    {"services.*", "checks", "A service names its checks in `application`, as in `application: web`"},
     {"services.*.endpoints.*", "priority",
      "The policy sets the order of the datacenters: `policy: {type: active_passive, order: [FIRST, "
      "SECOND]}`"},
@@ -46,9 +49,10 @@ Mapping::Mapping(const Node& node, std::string_view path, Diagnostics& problems,
         entries_.push_back({scalar_key, node.place(), &node});
     } else {
         const Key* k = find_key(path);
-        problems.error(place_, (k ? "`" + std::string(k->name() == "*" ? k->parent() : k->path) + "`"
-                                  : std::string("this")) +
-                                   " must be a mapping, but it is " + node.describe());
+        problems.error(
+            place_,
+            (k ? "`" + std::string(k->name() == "*" ? k->parent() : k->path) + "`" : std::string("this")) +
+                " must be a mapping, but it is " + node.describe() + (k ? example_of(*k) : ""));
         return;
     }
     check(Extent::whole);
@@ -88,6 +92,8 @@ void Mapping::check_entry(Entry& e) {
             e.value = nullptr;
             return;
         }
+    if (const Node* type = path_ == "checks.*" ? get("type") : nullptr)
+        std::erase_if(known, [&](std::string_view name) { return !applies_to(name, type->text); });
     std::string message = "there is no key " + with_nearest(e.name, known);
     if (nearest(e.name, known).empty()) {
         message += ". The keys here are " + fairway::listed({known.begin(), known.end()});

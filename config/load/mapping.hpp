@@ -38,6 +38,9 @@ bool read_value(const Node& n, const Key& key, std::optional<T>& out, Diagnostic
     return true;
 }
 
+/// ". Example: `ttl: {normal: 10s}`" for a key that takes a mapping or a list; otherwise empty.
+std::string example_of(const Key& key);
+
 /// Reports "KEY: expected WHAT, found IT" at the node.
 void wrong(const Node& n, const Key& key, Diagnostics& problems, std::string_view what = {});
 

@@ -197,6 +197,30 @@ void self_doubt(Binding& b) {
                        "It cannot distinguish its own isolation from the loss of all other datacenters");
 }
 
+/// L4: a reference that fails with a datacenter makes its loss look like a fault of this name server.
+void references_are_outside(Binding& b) {
+    for (const SocketAddress& reference : b.model.self_doubt.references) {
+        const auto is_reference = [&](const Target& t) {
+            const auto* ip = std::get_if<IpAddress>(&t.host);
+            return ip && *ip == reference.ip;
+        };
+        const auto has_it = [&](const Endpoint& e) {
+            return std::ranges::count(e.addresses, reference.ip) > 0 ||
+                   std::ranges::any_of(e.targets, [&](auto& of) { return std::ranges::any_of(of.second, is_reference); });
+        };
+        for (std::size_t i = 0; i < b.model.services.size(); ++i) {
+            const auto& endpoints = b.model.services[i].endpoints;
+            const auto e = std::ranges::find_if(endpoints, has_it);
+            if (e == endpoints.end()) continue;
+            b.problems.warning(b.services[i].name,
+                               "the reference " + reference.ip.to_string() + " is also a target in " +
+                                   b.model.datacenters[e->datacenter].name +
+                                   ", and fails with it. Give `self_doubt.references` addresses outside the datacenters");
+            break;
+        }
+    }
+}
+
 /// L4: when both sites time out, this name server may be the one that is cut off. Reported for the first service.
 void all_down_needs_references(Binding& b) {
     const Model& m = b.model;
@@ -415,6 +439,7 @@ void review(Binding& b) {
     clients_are_known(b);
     review_locations(b);
     self_doubt(b);
+    references_are_outside(b);
     all_down_needs_references(b);
     review_answer_limits(b);
     databases_are_shared(b);

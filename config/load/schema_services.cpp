@@ -119,7 +119,7 @@ constexpr Key services_keys[] = {
     {"services.*.failover", mapping, "", "What happens when a datacenter fails. A single word sets `mode`."},
     Key{"services.*.failover.mode", word, "`automatic`; with `stateful` checks `approval`",
         "`active_passive`: whether the service fails over automatically, or waits for `fairwayctl approve`."}
-        .one_of("automatic | approval"),
+        .one_of("automatic | auto | approval"),
     Key{"services.*.failover.lost_share", word,
         "`next` for active_passive, latency and geo, otherwise `spread`",
         "Where the traffic of a failed datacenter goes: to the `next` datacenter, or `spread` over all "
@@ -129,9 +129,10 @@ constexpr Key services_keys[] = {
      "`active_passive` without `follow`: how the service returns to a preferred datacenter that has "
      "recovered. A single word sets `mode`."},
     Key{"services.*.failback.mode", word, "`delayed`; with `stateful` checks `manual`",
-        "`auto` fails back immediately, `delayed` waits for the time in `after`, and `manual` waits for "
+        "`auto` or `automatic` fails back immediately, `delayed` waits for the time in `after`, and `manual` "
+        "waits for "
         "`fairwayctl failback`."}
-        .one_of("auto | delayed | manual"),
+        .one_of("auto | automatic | delayed | manual"),
     Key{"services.*.failback.after", duration, "300s",
         "With `mode: delayed`: how long the preferred datacenter must be continuously healthy before the "
         "failback."}

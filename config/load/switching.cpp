@@ -31,9 +31,10 @@ void read_failover(const Mapping& service, Draft& d) {
     s.failover = s.stateful ? Service::Failover::approval : Service::Failover::automatic;
     const auto m = service.section("failover", "mode");
     if (!m) return;
-    const bool said =
-        m->choose("mode", s.failover,
-                  {{"automatic", Service::Failover::automatic}, {"approval", Service::Failover::approval}});
+    const bool said = m->choose("mode", s.failover,
+                                {{"automatic", Service::Failover::automatic},
+                                 {"auto", Service::Failover::automatic},
+                                 {"approval", Service::Failover::approval}});
     s.guarded = said && s.failover == Service::Failover::approval;
     if (!d.notes.usable) return;
     read_lost_share(*m, s);
@@ -50,7 +51,8 @@ void read_failback(const Mapping& service, Draft& d, Binding& b) {
     const Mapping m(*n, "services.*.failback", b.problems, "mode");
     using enum Service::Failback;
     const bool said =
-        m.choose("mode", s.failback, {{"auto", automatic}, {"delayed", delayed}, {"manual", manual}});
+        m.choose("mode", s.failback,
+                 {{"auto", automatic}, {"automatic", automatic}, {"delayed", delayed}, {"manual", manual}});
     const bool after = m.read("after", s.failback_after);
     if (after && !m.has("mode")) s.failback = delayed;
     if (said && after && s.failback != delayed) no_effect(m, "after", "only `mode: delayed` waits");

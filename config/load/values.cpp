@@ -71,7 +71,8 @@ void wrong(const Node& n, const Key& key, Diagnostics& problems, std::string_vie
     problems.error(n.place(), subject(key) +
                                   (expected.starts_with("at least one") ? " must have " : " must be ") +
                                   expected + ", but it is " + n.describe() +
-                                  (key.type == Type::boolean && n.quoted ? " in quotes" : ""));
+                                  (key.type == Type::boolean && n.quoted ? " in quotes" : "") +
+                                  (what.empty() ? example_of(key) : ""));
 }
 
 bool read_value(const Node& n, const Key& key, bool& out, Diagnostics& problems) {

@@ -75,6 +75,7 @@ Descriptor listen_tcp(const SocketAddress& address, dns::GivenSockets* given) {
     const int on = 1;
     setsockopt(fd.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (to.storage.ss_family == AF_INET6) setsockopt(fd.fd(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+    dns::await_address(fd);
     if (bind(fd.fd(), to.get(), to.size) != 0 || listen(fd.fd(), backlog) != 0) fail(address.to_string());
     return fd;
 }

@@ -10,7 +10,7 @@
 namespace fairway::daemon {
 
 /// Throws std::runtime_error with one sentence: "127.0.0.1:9553: Address already in use". One that is `given`
-/// is taken in place of a new one.
+/// is taken in place of a new one. The address may be assigned to this machine later.
 Descriptor listen_tcp(const SocketAddress& address, dns::GivenSockets* given = nullptr);
 
 /// A Unix socket of mode 0660, in a directory that is made (0755) if only that last one is missing. A stale

@@ -67,8 +67,7 @@ std::string place_of(const JsonValue& alarm) {
     std::string place = alarm.text("service");
     const std::string dc = alarm.text("datacenter");
     const std::string text = alarm.text("text");
-    if (!dc.empty() && !text.starts_with(dc + " ") && !text.starts_with(with_capital(dc) + " "))
-        place += (place.empty() ? "" : ", ") + dc;
+    if (!dc.empty() && !text.starts_with(dc + " ")) place += (place.empty() ? "" : ", ") + dc;
     return place.empty() ? place : place + ": ";
 }
 

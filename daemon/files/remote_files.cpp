@@ -51,7 +51,10 @@ void check_remote_files(const ControlSettings& settings, Diagnostics& problems) 
                                                    std::string(*ends < now ? "expired at " : "expires at ") +
                                                    to_string(*ends));
     try {
-        Tokens::read(settings.tokens_file);
+        if (Tokens::read(settings.tokens_file).empty())
+            problems.warning(
+                {settings.tokens_file},
+                "control.tokens: there is no token in it, so remote control refuses all operators");
     } catch (const std::runtime_error& e) { problems.error({}, std::string("control.tokens: ") + e.what()); }
 }
 

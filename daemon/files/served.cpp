@@ -122,6 +122,52 @@ std::vector<fs::path> ServedCopies::of(const fs::path& file) const {
     return all;
 }
 
+void ServedCopies::keep_data(const std::map<std::string, load::FileStamp>& files,
+                             const std::set<std::string>& unusable) const {
+    const fs::path data = folder_ / "data", next = folder_ / "data.new";
+    std::error_code none;
+    std::vector<fs::path> unused;
+    for (const auto& entry : fs::recursive_directory_iterator(data, none))
+        if (entry.is_regular_file(none) &&
+            !files.contains(entry.path().string().substr(data.string().size())))
+            unused.push_back(entry.path());
+    for (const fs::path& path : unused) fs::remove(path);
+    for (const auto& [path, stamp] : files) {
+        const fs::path to = in_copy(data, path);
+        const auto kept = load::FileStamp::of(to.string());
+        if (unusable.contains(path) || !fs::is_regular_file(path, none) ||
+            (kept.size == stamp.size && kept.changed == stamp.changed))
+            continue;
+        fs::create_directories(to.parent_path());
+        fs::permissions(folder_, fs::perms::owner_all);
+        try {
+            fs::remove(next);
+            fs::copy_file(path, next);
+            fs::permissions(next, fs::perms::owner_read | fs::perms::owner_write);
+            fs::last_write_time(next, fs::last_write_time(path));
+            fsync(Descriptor(open(next.c_str(), O_RDONLY | O_CLOEXEC)).fd());
+        } catch (const fs::filesystem_error&) {
+            fs::remove(next, none); // it may have filled the disk
+            throw;
+        }
+        if (load::FileStamp::of(path) == stamp) fs::rename(next, to);
+        else fs::remove(next); // replaced since it was read
+    }
+}
+
+std::vector<std::string> ServedCopies::data_copies(const std::string& file) const {
+    std::vector<std::string> all{in_copy(folder_ / "data", file).string()};
+    for (unsigned n = 1; n <= most; ++n) all.push_back(in_copy(folder_ / std::to_string(n), file).string());
+    return all;
+}
+
+load::DataCopies last_good_copies(std::optional<std::set<std::string>> only) {
+    return [only = std::move(only)](const std::string& file, const std::string& state_directory) {
+        return only && !only->contains(file) ? std::nullopt
+                                             : std::optional(ServedCopies(state_directory).data_copies(file));
+    };
+}
+
 void ServedCopies::hold(const fs::path& copy, const SourceFiles& files) const {
     const fs::path held = folder_ / "held", next = folder_ / "new";
     if (fs::exists(held)) return; // nothing else has come into force since

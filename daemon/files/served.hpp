@@ -5,7 +5,8 @@
 // holds a secret of its own (tokens, keys, passwords) is not in it.
 //
 // served/held is such a folder, too. It exists while the guard against losing most services or zones refuses
-// the files, and has the configuration that was in force at the refusal.
+// the files, and has the configuration that was in force at the refusal. served/data has the last good
+// version of each latency map and GeoIP database.
 #pragma once
 
 #include "config/load/files.hpp"
@@ -13,6 +14,7 @@
 
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,6 +47,12 @@ class ServedCopies {
     std::vector<std::filesystem::path> of(const std::filesystem::path& file) const;
     std::filesystem::path newest() const { return folder_ / "1"; }
 
+    /// Copies the data files that still have these stamps, and deletes the copies of all files but these and
+    /// the `unusable` ones. Throws std::runtime_error. Blocks for the disk.
+    void keep_data(const std::map<std::string, load::FileStamp>& files,
+                   const std::set<std::string>& unusable) const;
+    std::vector<std::string> data_copies(const std::string& file) const; ///< newest first; they may not exist
+
     /// Stores a refusal with the running configuration: the files of `copy`, if any, and `files`. Throws
     /// std::runtime_error. Blocks for the disk.
     void hold(const std::filesystem::path& copy, const SourceFiles& files) const;
@@ -55,6 +63,9 @@ class ServedCopies {
   private:
     std::filesystem::path folder_;
 };
+
+/// Replaces unusable data files by their copies. With `only`, any other unusable file is an error.
+load::DataCopies last_good_copies(std::optional<std::set<std::string>> only = std::nullopt);
 
 /// Does a copy say the same as these files?
 bool same(const std::filesystem::path& copy, const SourceFiles& files);

@@ -91,7 +91,6 @@ Tokens Tokens::read(const std::filesystem::path& file) {
         if (tokens.owner(e.token)) throw wrong("the token of " + e.name + " is another's too");
         tokens.all_.push_back(std::move(e));
     }
-    if (tokens.all_.empty()) throw std::runtime_error(file.string() + ": there is no token in it");
     return tokens;
 }
 

@@ -22,6 +22,7 @@ class Tokens {
     /// message.
     static Tokens read(const std::filesystem::path& file);
 
+    bool empty() const { return all_.empty(); }
     std::optional<std::string> owner(std::string_view token) const;
     /// Those of an unknown token permit no command.
     policies::Permissions permissions(std::string_view token) const;

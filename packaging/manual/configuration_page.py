@@ -43,7 +43,7 @@ present whenever its parent is; a service may also inherit it from a template.
 
 | type | syntax |
 |---|---|
-| duration | An integer and a unit (`ns`, `us`, `ms`, `s`, `m`, `h` or `d`), such as `250ms` or `10m`. |
+| duration | Numbers with units (`d`, `h`, `m`, `s`, `ms`, `us`, `ns`), the largest first, such as `250ms`, `0.5s` or `1m30s`. |
 | percentage | A number with a percent sign, such as `50%`. |
 | path | Absolute, or relative to the file that contains it. |
 | address and port | `127.0.0.1:53` or `[::1]:53`. |

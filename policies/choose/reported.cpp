@@ -76,7 +76,10 @@ class SampleOverlay {
 
 Clients over(const Model& model, const Clients& configured, const Learned& learned) {
     const std::vector<Reported> reported = comparable_networks(model, configured, learned);
-    Clients all{.classes = configured.classes, .lists = configured.lists, .files = configured.files};
+    Clients all{.classes = configured.classes,
+                .lists = configured.lists,
+                .files = configured.files,
+                .faults = configured.faults};
     all.networks.reserve(configured.networks.size() + reported.size());
     SampleOverlay overlay(all);
     auto next = reported.begin();

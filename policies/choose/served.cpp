@@ -67,8 +67,16 @@ std::vector<Choice::Variant> variants_of(EndpointIndex chosen, const std::vector
     return variants;
 }
 
+RoundTrips round_trips_of(const Service& service) {
+    bool measures = false;
+    each_policy(service.policy, [&](const Policy& p) { measures |= std::holds_alternative<Latency>(p); });
+    if (!measures) return RoundTrips::ignored;
+    return std::holds_alternative<Latency>(service.policy) ? RoundTrips::decide : RoundTrips::yield;
+}
+
 AnswerPlan served_plan(const AnswerPlan& plan, const Service& service, const Clients& clients) {
     AnswerPlan served = by_network(plan, service, clients);
+    served.round_trips = round_trips_of(service);
     const bool selects = std::ranges::any_of(
         service.endpoints, [](const Endpoint& e) { return e.select != Endpoint::Select::all; });
     if (!selects) return served;

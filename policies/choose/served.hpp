@@ -17,4 +17,6 @@ std::vector<Choice::Variant> variants_of(EndpointIndex chosen, const std::vector
 /// by_network(), then variants_of().
 AnswerPlan served_plan(const AnswerPlan& plan, const Service& service, const Clients& clients);
 
+RoundTrips round_trips_of(const Service& service);
+
 } // namespace fairway::policies

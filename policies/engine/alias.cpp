@@ -154,6 +154,7 @@ void renew(std::vector<IpAddress>& known, const NameObservation& seen) {
 } // namespace
 
 void Engine::State::adopt_aliases(const Restored& restored, Now now) {
+    cnames.adopt(*configured, restored.aliases);
     auto before = std::exchange(aliases, {});
     for (ServiceIndex s = 0; s < configured->services.size(); ++s) {
         const Service& service = configured->services[s];
@@ -261,6 +262,7 @@ void Engine::State::note(const AliasKey& key, AliasState& a, const NameObservati
 
 /// A cluster may tell of thousands of objects at once: they are not compared each with all.
 void Engine::State::note(std::span<const NameObservation> seen, Effects& out, Now now) {
+    out.aliases |= cnames.note(seen);
     std::multimap<std::string_view, const NameObservation*> named;
     for (const NameObservation& n : seen) named.emplace(n.name, &n);
     std::map<std::string, std::vector<IpAddress>> known;
@@ -312,12 +314,13 @@ std::string Engine::State::trouble_text(const AliasKey& key, const AliasState& a
                (has ? "No other site can take over, so DNS answers its addresses as long as their checks "
                       "pass. They may soon be reassigned" +
                           confirm
-                    : with_capital(key.datacenter) + " gets no traffic until there is another one");
+                    : key.datacenter + " gets no traffic until there is another one");
     return key.name + (a.alias.object ? ": " : " cannot be resolved: ") + a.alias.error +
            (has ? ". DNS keeps answering with the addresses that it had" : "");
 }
 
 void Engine::State::report_aliases(Report& r) const {
+    std::ranges::move(cnames.alarms(), std::back_inserter(r.alarms));
     for (const auto& [key, a] : aliases) {
         const ServiceState& s = services[a.service];
         const EndpointState& state = s.endpoints[a.endpoint];
@@ -384,8 +387,13 @@ Effects Engine::resolved(std::span<const NameObservation> seen, Now now) {
     return out;
 }
 
+std::vector<IpAddress> Engine::last_addresses(const ProbeSpec& spec) const {
+    return state_->cnames.last_addresses(spec);
+}
+
 std::vector<std::string> Engine::names() const {
     std::set<std::string> all;
+    std::ranges::move(state_->cnames.names(), std::inserter(all, all.end()));
     for (const auto& [key, a] : state_->aliases) {
         if (!a.alias.object) all.insert(key.name);
         for (const auto& [host, has] : a.hosts) all.insert(host);
@@ -400,7 +408,7 @@ std::vector<std::string> Engine::sources() const {
 }
 
 std::vector<AliasRecord> Engine::aliases() const {
-    std::vector<AliasRecord> all;
+    std::vector<AliasRecord> all = state_->cnames.records();
     for (const auto& [key, a] : state_->aliases)
         if (auto addresses = a.alias.addresses(); !addresses.empty() || !a.hosts.empty())
             all.push_back({key.service, key.datacenter, key.name, std::move(addresses), a.alias.deleted,

@@ -299,6 +299,7 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (seen.member >= slot_of.size() || slot_of[seen.member] < 0) return; // of a target no longer configured
     auto slot = static_cast<MemberSlot>(slot_of[seen.member]);
     MemberState& m = members[slot];
+    if (const auto failure = cnames.failure(m.spec, seen)) return take(*failure, out, now);
     if (seen.cause_open && all_users_fail(m)) {
         Observation failure = seen;
         failure.outcome = Outcome::fail;
@@ -309,7 +310,8 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (played_lost(m) && seen.outcome == Outcome::fail && !drill->report.seen)
         drill->report.seen = seen.ended - drill->report.begun;
     bool passed = seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded;
-    const auto replicated = m.health.last.facts.replicates;
+    const auto applying = [](const Facts& f) { return std::tie(f.replicates, f.cannot_apply, f.limits); };
+    const bool applies_otherwise = applying(seen.facts) != applying(m.health.last.facts);
     const auto standing = [&] { return std::pair(m.fallen, m.replication.stuck); };
     const auto stood = standing();
     MemberHealth::Facts facts = passed ? judge_facts(m, seen, now) : MemberHealth::Facts{};
@@ -319,8 +321,7 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});
     const bool loaded = note_load(m, seen);
-    if (step.changed || loaded || standing() != stood || seen.facts.replicates != replicated)
-        stir(m, now);
+    if (step.changed || loaded || standing() != stood || applies_otherwise) stir(m, now);
     if (step.changed) tell(m, seen, step, out, now);
     if (votes) poll(slot, seen, out, now);
 }

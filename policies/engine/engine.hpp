@@ -89,8 +89,10 @@ class Engine {
     std::span<const Member> members() const; ///< changes with reload(), and where members_changed says so
     /// How far down in the order of a service each of them stands, at best: the least are looked at first.
     std::vector<unsigned> ranks() const;
-    /// To be kept resolved: of aliases, and those that objects of clusters have. Changes with reload(), and where
-    /// names_changed says so.
+    /// Of a target that is a `cname`, also from before a restart.
+    std::vector<IpAddress> last_addresses(const ProbeSpec& spec) const;
+    /// To be kept resolved: of aliases, probed cnames, and those that objects of clusters have. Changes with
+    /// reload(), and where names_changed says so.
     std::vector<std::string> names() const;
     std::vector<std::string> sources() const; ///< whose addresses are answered: aliases and objects of clusters
     std::vector<AliasRecord> aliases() const;

@@ -50,8 +50,7 @@ std::string preferred(const ServiceContext& c) {
 std::string return_text(const ServiceState& s, const ServiceContext& c) {
     const bool ordered = std::holds_alternative<ActivePassive>(c.service.policy);
     const auto better = ordered ? best_place(s, c) : std::nullopt;
-    return with_capital(better ? c.datacenter(*better) : preferred(c)) + " is healthy again. " +
-           how_to_return(c);
+    return (better ? c.datacenter(*better) : preferred(c)) + " is healthy again. " + how_to_return(c);
 }
 
 /// What keeps a switch that needs no approval from its next step; empty: nothing does.

@@ -5,6 +5,7 @@
 #include "policies/engine/engine.hpp"
 #include "policies/engine/renamed.hpp"
 #include "policies/health/alias.hpp"
+#include "policies/health/cnames.hpp"
 #include "policies/health/doubt.hpp"
 #include "policies/health/votes.hpp"
 #include "policies/service/service.hpp"
@@ -64,6 +65,7 @@ struct Engine::State {
     ModelPtr configured; ///< as it was loaded
     ModelPtr model;      ///< the same, with the addresses that aliases have
     std::map<AliasKey, AliasState> aliases;
+    Cnames cnames;
     std::vector<ServiceIndex> realiased; ///< whose addresses are others than `model` says
     Instant rebound{};                   ///< when `model` was last brought up to date with them
     std::shared_ptr<const Binding> binding; ///< of `model`; copies share it

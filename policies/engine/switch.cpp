@@ -103,7 +103,7 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     bool follow = c.service.follows_primary();
     const auto seat = policies::seat(s, c);
     if (seat == to) return c.service.title() + " is in " + dc + " already";
-    if (s.endpoints[to].excluded) return with_capital(dc) + " is out of rotation: " + unfit_reason(s, c, to);
+    if (s.endpoints[to].excluded) return dc + " is out of rotation: " + unfit_reason(s, c, to);
     if (s.endpoints[to].group_verdict != Readiness::ready)
         return dc + " cannot take over: " + s.endpoints[to].group_reason;
     // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has

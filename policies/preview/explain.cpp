@@ -161,6 +161,9 @@ class Explainer {
         line("client", "", "kept",
              by ? "the client is in the network " + by->to_string() + known_of(clients)
                 : "the client is in no known network. As the subnet of a query it counts as its resolver");
+        if (k != 0 && !clients.has_place() && round_trips_of(c_.service) != RoundTrips::decide)
+            line("client", "", "kept",
+                 "only its round trips are known. As the subnet of a query it has the place of its resolver");
         if (s_.all_down || s_.all_excluded || s_.frozen || !s_.served) return;
         auto* geo = std::get_if<Geo>(&c_.service.policy);
         if (geo && !geo->branches.empty()) return branches(*geo, "", k);

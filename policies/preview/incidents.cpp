@@ -399,13 +399,13 @@ class Grouping {
     Incident& site(const std::string& datacenter, Dead& dead) {
         if (dead.incident) return *dead.incident;
         const std::string begun = when(r_.at.wall_at(dead.since), r_.at.wall);
-        dead.incident = &open("datacenter-" + datacenter,
-                              with_capital(datacenter) +
-                                  (dead.returns ? " is recovering from its failure at " + begun +
-                                                      ". Its services return when its checks have passed for "
-                                                      "long enough."
-                                                : " has been down since " + begun + "."),
-                              dead.since, datacenter);
+        dead.incident =
+            &open("datacenter-" + datacenter,
+                  datacenter + (dead.returns ? " is recovering from its failure at " + begun +
+                                                   ". Its services return when its checks have passed for "
+                                                   "long enough."
+                                             : " has been down since " + begun + "."),
+                  dead.since, datacenter);
         dead.incident->ending = dead.returns;
         dead.incident->planned = taken_out_before(datacenter, dead.since) ||
                                  std::ranges::all_of(r_.members, [&](const MemberReport& m) {
@@ -542,8 +542,7 @@ class Grouping {
                     r_.at.at(r_.overrides[o].since) == a.since)
                     return act(o);
         if (a.id == AlarmId::awaiting_failback)
-            return open("failback-" + r.preferred, with_capital(r.preferred) + " can serve again.", a.since,
-                        r.preferred);
+            return open("failback-" + r.preferred, r.preferred + " can serve again.", a.since, r.preferred);
         if (is_one_of(a, of_database)) {
             const std::string known = r.followed ? r.followed->system : "";
             std::string text = as_sentence(without_command(a.text));

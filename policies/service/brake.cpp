@@ -56,16 +56,14 @@ void pull_brake(Turn& t) {
         bool brake = any_fit && (at_once[e] || (least > 1 && ruled[e])) &&
                      t.s.endpoints[e].was_fit; // with nothing fit the brake is not asked (L8)
         if (brake && !t.s.endpoints[e].braked) {
-            auto& said =
-                t.say(Change::endpoint_braked, Severity::warning,
-                      with_capital(t.datacenter(e)) + " is unhealthy, but stays in rotation, because " +
-                          (at_once[e] ? "too many sites failed at once: "
-                                      : "min_datacenters is " + std::to_string(least) + ": ") +
-                          unfit_reason(t.s, t.c, e));
+            auto& said = t.say(Change::endpoint_braked, Severity::warning,
+                               t.datacenter(e) + " is unhealthy, but stays in rotation, because " +
+                                   (at_once[e] ? "too many sites failed at once: "
+                                               : "min_datacenters is " + std::to_string(least) + ": ") +
+                                   unfit_reason(t.s, t.c, e));
             said.datacenter = t.datacenter(e);
         } else if (!brake && t.s.endpoints[e].braked && !t.s.endpoints[e].fit)
-            t.because(e, with_capital(t.datacenter(e)) +
-                             " is now out of rotation: " + unfit_reason(t.s, t.c, e));
+            t.because(e, t.datacenter(e) + " is now out of rotation: " + unfit_reason(t.s, t.c, e));
         expect(!brake || !t.s.endpoints[e].excluded, "the brake keeps no site that an operator took out");
         t.s.endpoints[e].braked = brake;
     }

@@ -95,7 +95,7 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     const MemberState* m = culprit(t.c.bound[e], t.c.members);
     const bool asked_out = now.excluded || now.share == 0;
     std::string why =
-        with_capital(t.datacenter(e)) + (now.fit     ? " is healthy"
+        t.datacenter(e) + (now.fit     ? " is healthy"
                                          : asked_out ? " is out of rotation: " + unfit_reason(t.s, t.c, e)
                                                      : " is unhealthy: " + unfit_reason(t.s, t.c, e));
     if (!now.fit && m) {

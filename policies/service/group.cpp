@@ -141,7 +141,7 @@ std::string trouble(const Group& group, std::span<const Turn> turns) {
                        " stay where they are, because no site is healthy for all of them.";
     for (EndpointIndex e = 0; e < it->s.endpoints.size(); ++e)
         if (const EndpointState& state = it->s.endpoints[e]; !state.group_reason.empty())
-            add_sentence(text, with_capital(it->datacenter(e)) + ": " + state.group_reason);
+            add_sentence(text, it->datacenter(e) + ": " + state.group_reason);
     return text;
 }
 

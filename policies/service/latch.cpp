@@ -69,7 +69,7 @@ void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceCon
         d.notes.due.push_back(when);
     }
     if (std::exchange(d.awaiting_failback, true)) return;
-    std::string text = with_capital(dc) + " is healthy again.";
+    std::string text = dc + " is healthy again.";
     add_sentence(text, ruled);
     add_sentence(text, how_to_return(c));
     d.notes.say(c, Change::awaiting_failback, Severity::info, std::move(text)).datacenter = dc;
@@ -110,8 +110,7 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
     if (const auto when = fails ? others_may_return(c) : std::nullopt) return d.notes.due.push_back(*when);
     if (fails && left_to_another_node(s, c, best)) return; // that one tells when it has moved (L27)
     d.move = {best, Change::failover,
-              with_capital(c.datacenter(*s.active)) +
-                  (active.excluded ? " is out of rotation: " : " is unhealthy: ") +
+              c.datacenter(*s.active) + (active.excluded ? " is out of rotation: " : " is unhealthy: ") +
                   unfit_reason(s, c, *s.active)};
 }
 

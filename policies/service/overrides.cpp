@@ -1,6 +1,7 @@
 #include "policies/service/overrides.hpp"
 
 #include "config/sentence.hpp"
+#include "config/text.hpp"
 #include "policies/service/steering.hpp"
 #include "policies/service/when.hpp"
 
@@ -75,7 +76,7 @@ std::string deed(const Override& o, const std::string& what, WallTime now) {
         return " has drained " + what;
     };
     return o.operator_name + done() + (o.this_node ? " on this node only" : "") + until_text(o, now) +
-           (o.reason.empty() ? "" : " (" + o.reason + ")") + ".";
+           (o.reason.empty() ? "" : " (" + presentable(o.reason) + ")") + ".";
 }
 
 Place place_of(const Model& model, const Service& service, std::string_view name,

@@ -47,9 +47,8 @@ std::string standing_reason(const Turn& t, const AnswerPlan& plan) {
         else if (state.last_resort)
             add_sentence(other, "no other site is healthy, so " + t.datacenter(e) + " is used");
         else
-            add_sentence(other,
-                         with_capital(t.datacenter(e)) +
-                             " is still in rotation, although it is unhealthy: " + unfit_reason(t.s, t.c, e));
+            add_sentence(other, t.datacenter(e) + " is still in rotation, although it is unhealthy: " +
+                                    unfit_reason(t.s, t.c, e));
         undecided |= state.readiness == Readiness::undecided;
     }
     if (undecided && t.s.warm) return "the answer is the same as before the restart";

@@ -201,7 +201,7 @@ std::string outage_text(const ServiceState& s, const ServiceContext& c) {
                ". To send the traffic there: " + command;
     const std::vector<std::string> idle = idle_sites(s, c);
     if (idle.empty()) return all_down_text(c.service);
-    return "all sites that get traffic are down. " + with_capital(listed(idle)) +
+    return "all sites that get traffic are down. " + listed(idle) +
            (idle.size() == 1 ? " is healthy, but has" : " are healthy, but have") + " weight 0. " +
            (command.empty() ? "Raise the weight in the configuration, and reload"
                             : "To send the traffic there: " + command);

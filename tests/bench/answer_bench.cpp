@@ -89,7 +89,7 @@ Model make_model(int names, int weighted, int geographic) {
     return m;
 }
 
-std::vector<AnswerPlan> make_plans(int weighted, int geographic) {
+std::vector<AnswerPlan> make_plans(int weighted, int geographic, std::uint8_t addresses = 1) {
     std::vector<AnswerPlan> plans(static_cast<std::size_t>(weighted + geographic));
     for (std::size_t i = 0; i < plans.size(); ++i) {
         const bool by_client = i >= static_cast<std::size_t>(weighted);
@@ -97,6 +97,9 @@ std::vector<AnswerPlan> make_plans(int weighted, int geographic) {
         plans[i].ttl = 30;
         for (std::uint8_t k = 0; k < (by_client ? 8 : 4); ++k)
             plans[i].choices.push_back({k, {IpAddress{Family::v4, {203, 0, 113, k}}}, 4u - k % 4});
+        for (Choice& choice : plans[i].choices)
+            for (std::uint8_t n = 1; n < addresses; ++n)
+                choice.addresses.push_back({Family::v4, {198, 51, 100, n}});
         if (by_client) plans[i].by_client = {0, 0, 1, 2, 3, 4, 5, 6, 7};
     }
     return plans;
@@ -185,12 +188,14 @@ struct Scenario {
     int names, weighted, geographic;
     bool client_subnet;
     bool asks_proof = false, is_signed = false;
+    std::uint8_t addresses = 1; ///< of each answer of a service
 };
 const Scenario scenarios[] = {
     {"static-1k", 'n', 1'000, 0, 0, false},
     {"static-100k", 'n', 100'000, 0, 0, false},
     {"nxdomain", 'x', 1'000, 0, 0, false},
     {"weighted", 'd', 0, 1'000, 0, false},
+    {"four-addresses", 'd', 0, 1'000, 0, false, false, false, 4},
     {"client-subnet", 'g', 0, 0, 100, true},
     // In pairs, without and with a key.
     {"do-1k", 'n', 1'000, 0, 0, false, true},
@@ -207,7 +212,7 @@ const Scenario scenarios[] = {
 void run(const Scenario& s, std::size_t count) {
     Model model = make_model(s.names, s.weighted, s.geographic);
     if (s.is_signed) model.zones[0].keys = load::parse_key_file(key).keys;
-    const auto snapshot = compile(model, make_plans(s.weighted, s.geographic), 1);
+    const auto snapshot = compile(model, make_plans(s.weighted, s.geographic, s.addresses), 1);
     const int population = std::max({s.names, s.weighted, s.geographic});
     const auto packets = make_queries(s.letter, population, s.client_subnet, s.asks_proof,
                                       std::min<std::size_t>(count, 200'000));

@@ -129,17 +129,6 @@ def _(world):
     equal(alarm(fairway, "configuration"), None, "the alarm")
 
 
-@story("an address that this machine has not: a restart that could not listen is served with what was before")
-def _(world):
-    fairway = world.daemon("elsewhere")
-    keep(fairway, fairway.config.read_text())
-    fairway.config.write_text(fairway.config.read_text().replace("%s:%d" % fairway.dns, "192.0.2.77:53"))
-    fairway.start()
-    equal(fairway.addresses(WWW), ["192.0.2.1"], "www")
-    severity, text = alarm(fairway, "configuration")
-    check(severity == "critical" and "192.0.2.77" in text, text)
-
-
 @story("three crashes within a minute go back one configuration, and an orderly end forgets them")
 def _(world):
     fairway = world.daemon("crashes")

@@ -3,13 +3,14 @@
 
 from __future__ import annotations
 
+import collections
 import ipaddress
 import os
 import time
 
 import yaml
 
-from latency_world import CITIES_HEAD, NAME, Steering, at, branches, record_at, service
+from latency_world import ADDRESSES, CITIES_HEAD, NAME, Steering, at, branches, record_at, service
 from world import ROOT, Fairwayd, Lab, Silence, check, equal, story, tell, wait_until
 from lab import mmdb
 from lab.external_dns import ExternalDns, record
@@ -37,6 +38,7 @@ LAYOUTS: dict[str, tuple[mmdb.Record, set[str]]] = {
 WITH_DATABASE = "clients: {geoip: [where.mmdb]}\nservices:\n"
 RESOLVER, OFFICE_RESOLVER = "127.0.50.1", "127.0.60.1"  # the first is in Frankfurt
 UNKNOWN = "31.0.0.0/24"
+ALL = "all.gtm.example.com"
 SUBNETS = f"""
 clients:
   geoip: [where.mmdb]
@@ -45,7 +47,7 @@ clients:
     10.9.0.0/16: {at("sin")}
     10.10.0.0/16: {{country: SE}}
 services:
-""" + service() + service(COUNTRY, branches(("country: DE", "fra"))) + service(OFFICE, branches((f"networks: [{OFFICE_RESOLVER}/32]", "ams")))
+""" + service() + service(ALL, "all") + service(COUNTRY, branches(("country: DE", "fra"))) + service(OFFICE, branches((f"networks: [{OFFICE_RESOLVER}/32]", "ams")))
 # 30.0.0.0/16 has many places around Frankfurt. Only one network of 30.1.0.0/16 is not in New York.
 PLACES = {f"30.0.{n}.0/24": mmdb.city(47 + n % 3, 8 + n % 7, "DE") for n in range(256)} | {
     "30.1.0.0/16": record_at("nyc", "US"), "30.1.77.0/24": record_at("sin", "SG"), "2a00:1::/32": record_at("sto", "SE")}
@@ -105,9 +107,41 @@ def _(world: World) -> None:
     equal(world.via_resolver("30.1.77.0/24", COUNTRY), "nyc", "a country that no branch names")
 
 
+@story("a corrected country has its own continent and center, and inherits them only from a record of that country")
+def _(world: World) -> None:
+    config = WITH_DATABASE.replace("]}", "], networks: {30.0.1.0/24: {country: DE}, 30.1.1.0/24: {country: US}}}") + service() + GEO
+    fairway = Steering(world.lab, "corrected", config, {"where.mmdb": {
+        "30.0.0.0/16": mmdb.city(40.7, -74.0, "US", "NA"), "30.1.0.0/16": mmdb.city(13.4, 144.8, "US", "OC")}}).start()
+    equal([fairway.site(subnet) for subnet in ("30.0.1.0/24", "30.0.2.0/24", "30.1.1.0/24")], ["fra", "nyc", "sin"], "by distance")
+    equal([fairway.site(subnet, CONTINENT) for subnet in ("30.0.1.0/24", "30.0.2.0/24")], ["sto", "nyc"], "by continent")
+    fairway.stop()
+
+
+@story("round trips of a subnet do not change its place")
+def _(world: World) -> None:
+    mixed, office, abroad = "mixed.gtm.example.com", "10.5.0.0/24", "30.1.77.0/24"
+    policy = "{type: geo, branches: [{when: {country: DE}, strict: true, policy: {type: active_passive, order: [fra]}}, {policy: latency}]}"
+    fairway = Steering(world.lab, "measured", SUBNETS + service(mixed, policy), {"where.mmdb": PLACES}).start()
+    fairway.report((subnet, site, ms) for subnet in (office, abroad) for site, ms in (("sto", 5), ("nyc", 90), ("sin", 90)) for _ in range(3))
+    fairway.await_site(office, "sto")
+    equal([fairway.site(office, name, RESOLVER) for name in (NAME, COUNTRY, mixed)], ["sto", "fra", "fra"], "behind a German resolver")
+    equal(fairway.site(office, mixed), "sto", "behind an unknown resolver")
+    equal([fairway.site(abroad, name, RESOLVER) for name in (COUNTRY, mixed)], ["nyc", "sto"], "a subnet that the database locates")
+    fairway.stop()
+
+
 @story("only a private subnet inherits the resolver's membership in the networks of a branch")
 def _(world: World) -> None:
     equal([world.fairway.site(subnet, OFFICE, OFFICE_RESOLVER) for subnet in (None, "192.168.1.0/24", UNKNOWN)], ["ams", "ams", "nyc"], "the answers")
+
+
+@story("each address of an answer comes first equally often, over UDP and TCP")
+def _(world: World) -> None:
+    for tcp in (False, True):
+        answers = [[record.data for record in world.fairway.ask(ALL, tcp=tcp).answers] for _ in range(500)]
+        equal({tuple(sorted(answer)) for answer in answers}, {tuple(sorted(ADDRESSES.values()))}, "the addresses")
+        first = collections.Counter(answer[0] for answer in answers)
+        check(len(first) == 5 and min(first.values()) > 50, f"the first addresses: {first}")
 
 
 @story("the scope is as wide as the answer is the same, and no wider")

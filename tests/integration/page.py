@@ -108,7 +108,7 @@ def _(world):
     page = world.page("/")
     icon = next(a["href"] for a in page.all("link") if a["rel"] == "icon")
     check(icon in ("/icon.svg?state=bad", "/icon.svg?state=warn") and world.fairway.get(icon) != world.fairway.get("/icon.svg"), icon)
-    check("<title>▲ East has been down since" in world.fairway.get("/") or "<title>✕ East has been down since" in world.fairway.get("/"), "the title")
+    check("<title>▲ east has been down since" in world.fairway.get("/") or "<title>✕ east has been down since" in world.fairway.get("/"), "the title")
 
 
 tell(World)

@@ -298,7 +298,7 @@ TEST_CASE("groups: an operator's word on one is a word on all") {
         s.runs(10s);
         auto result = s.move("cart", "west");
         CHECK_FALSE(result.accepted);
-        CHECK(result.message.find("West cannot take over") != std::string::npos);
+        CHECK(result.message.find("west cannot take over") != std::string::npos);
         CHECK_FALSE(s.drain("cart", "east").accepted); // no datacenter would be left where both are fit
     }
 }

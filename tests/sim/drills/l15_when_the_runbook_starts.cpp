@@ -216,6 +216,6 @@ TEST_CASE("L15: while it waits for a switchover by hand, status says for what an
     s.runs(1min);
     s.database("east").steps_down();
     s.runs(30s);
-    CHECK(s.report("shop").reason == "No database accepts writes. Traffic stays on east. West takes over if "
+    CHECK(s.report("shop").reason == "No database accepts writes. Traffic stays on east. west takes over if "
                                      "this lasts for 1m (no_primary_hold).");
 }

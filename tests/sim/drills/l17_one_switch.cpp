@@ -171,7 +171,7 @@ TEST_CASE("L17: an operator's failover to where nothing could take over is refus
     s.runs(1min);
     auto told = s.failover("shop", "west");
     CHECK_FALSE(told.accepted);
-    CHECK(told.message.find("West") != std::string::npos);
+    CHECK(told.message.find("west") != std::string::npos);
     CHECK_FALSE(s.failover("shop", "nowhere").accepted);
     s.runs(1min);
     CHECK(s.runbook().runs().empty());

@@ -40,7 +40,7 @@ TEST_CASE("L18a: a dead site: what happened, what would be lost, why it waits, a
     REQUIRE_FALSE(id.empty());
     in_order(alarm_text(s, "approval"),
              {"database in west was ", "behind at 07:04 UTC", "A failover would lose these writes",
-              "Nothing in east responds any more.", "West can take over, but the failover needs approval."});
+              "Nothing in east responds any more.", "west can take over, but the failover needs approval."});
     CHECK(alarm_text(s, "approval").ends_with(" To continue: fairwayctl approve " + id));
     const auto dry = s.approve(id, false, true);
     in_order(joined(dry.details),

@@ -231,7 +231,7 @@ TEST_CASE(
     const auto told = s.engine().at_stake(id, s.clock());
     REQUIRE_FALSE(told.empty());
     CHECK(told.back() ==
-          "West would have a load of 1050 of 1000, which is 105% of its capacity. Its current load is 150.");
+          "west would have a load of 1050 of 1000, which is 105% of its capacity. Its current load is 150.");
 }
 
 TEST_CASE("load is shed in the same steps while latencies are learned") {

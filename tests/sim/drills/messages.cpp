@@ -60,12 +60,12 @@ TEST_CASE("messages: a takeover is promised only if it will happen without an op
         return s.report("cart").reason;
     };
     CHECK(reason_of_cart(by_approval, by_approval, 20s)
-              .ends_with("West could take over, but not without approval."));
+              .ends_with("west could take over, but not without approval."));
     CHECK(reason_of_cart(by_approval, by_approval, 2min)
               .ends_with(
                   "A switch to west for shop.gtm.example.com, which shares the database, needs approval."));
     CHECK(reason_of_cart(automatic, by_approval, 20s)
-              .ends_with("West takes over if this lasts for 10m (no_primary_hold)."));
+              .ends_with("west takes over if this lasts for 10m (no_primary_hold)."));
 }
 
 TEST_CASE("messages: a setting is named by its key, because the file may differ from what is in force") {
@@ -83,7 +83,7 @@ TEST_CASE("messages: a command that gets a datacenter in place of a service says
     using namespace fairway::policies;
     ClusterStory s{sites(3, {{"shop", automatic}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}};
     s.runs(1min);
-    const std::string expected = "East is a datacenter, not a service.";
+    const std::string expected = "east is a datacenter, not a service.";
     CHECK(s.command("ns1", Failback{.service = "east"}).message == expected);
     CHECK(s.command("ns1", Failover{.service = "east", .to = "west"}).message == expected);
     CHECK(s.command("ns1", SetOverride{.scope = {.service = "east"}}).message == expected);

@@ -146,7 +146,7 @@ TEST_CASE("a service that waits for its return, and gets another policy, waits f
     REQUIRE(s.undrain("www", "east").accepted);
     s.runs(5s);
     REQUIRE(s.report("www").state == "awaiting failback");
-    CHECK(s.report("www").reason.starts_with("East is healthy again."));
+    CHECK(s.report("www").reason.starts_with("east is healthy again."));
     s.reload(sites(2, {{"www", weighted}}));
     s.runs(1min);
     CHECK(s.report("www").state == "serving");

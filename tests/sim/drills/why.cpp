@@ -59,11 +59,11 @@ TEST_CASE("where nothing is fit and the answer stays, the reason does not") {
     s.runs(1min);
     REQUIRE(s.report("batch").state.starts_with("all down"));
     CHECK(why(s, "batch")
-              .starts_with("All sites are down. DNS keeps answering as if they were up (on_all_down). West "
+              .starts_with("All sites are down. DNS keeps answering as if they were up (on_all_down). west "
                            "is unhealthy"));
     s.application_works("west");
     s.runs(1min);
-    CHECK(why(s, "batch") == "West is healthy.");
+    CHECK(why(s, "batch") == "west is healthy.");
 }
 
 TEST_CASE("L20: after a restart the reason is still about the site that answers") {
@@ -72,10 +72,10 @@ TEST_CASE("L20: after a restart the reason is still about the site that answers"
     s.restart(2s);
     s.runs(10s);
     REQUIRE(s.answers("batch") == "east");
-    CHECK(why(s, "batch").find("East is healthy.") != std::string::npos);
+    CHECK(why(s, "batch").find("east is healthy.") != std::string::npos);
     REQUIRE(s.sets(Kind::freeze, "", "").accepted);
     s.runs(5s);
     s.restart(2s);
     s.runs(10s);
-    CHECK(why(s, "batch").find("East is healthy.") != std::string::npos);
+    CHECK(why(s, "batch").find("east is healthy.") != std::string::npos);
 }

@@ -226,7 +226,8 @@ const Row rows[] = {
      "`alias` names shop.gtm.example.com, which is this service itself"},
     {"alias that nothing looks at",
      service("    policy: weighted\n    endpoints: {^east: {alias: lb.example.net.}}\n"),
-     "No check probes the addresses of lb.example.net. Add a `check`, or set `unchecked: true`"},
+     "No check probes the addresses of lb.example.net. Name a check in the service, as in `application: "
+     "web`, or set `unchecked: true`"},
     {"cname beside other records",
      "zones: {gtm.example.com: {nameservers: {ns1: [192.0.2.1]}, records: [\"shop TXT x\"]}}\n"
      "datacenters: {east: {}}\nservices:\n  ^shop.gtm.example.com: {policy: weighted, unchecked: true,"
@@ -307,7 +308,8 @@ const Row rows[] = {
      with_policy("    application: web\n    endpoints: {^east: {addresses: [192.0.2.1], weight: 0}}\n"),
      "Every endpoint has weight 0, so nothing could be answered"},
     {"address without a check", with_policy("    endpoints: {^east: {addresses: [192.0.2.1]}}\n"),
-     "No check probes 192.0.2.1. Add a `check`, or set `unchecked: true`"},
+     "No check probes 192.0.2.1. Name a check in the service, as in `application: web`, or set `unchecked: "
+     "true`"},
     {"address whose check looks elsewhere",
      with_policy("    application: web\n    endpoints: {^east: {addresses: [192.0.2.1], targets: {web: "
                  "[\"10.0.0.1\"]}}}\n"),

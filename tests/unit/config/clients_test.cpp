@@ -64,10 +64,10 @@ TEST_CASE("every bad line of a latency map is reported, up to a bound") {
           "10.0.0.0/8,east,2\n12.0.0.0/8,east,-1\n"}});
     CHECK_FALSE(loaded.model);
     const std::string told = loaded.told();
-    CHECK(loaded.problems.errors() == 6);
+    CHECK(loaded.problems.errors() == 5);
     CHECK(told.find("l.csv:2: error: `10.0.0.1/8` is not a network such as 203.0.113.0/24: bits "
                     "beyond the length are set") != std::string::npos);
-    CHECK(told.find("l.csv:3: error: There is no datacenter `eats` (did you mean `east`?)") !=
+    CHECK(told.find("l.csv:3: warning: There is no datacenter `eats` (did you mean `east`?)") !=
           std::string::npos);
     CHECK(told.find("l.csv:4: error: `fast` is not a number of milliseconds from 0 to 60000") !=
           std::string::npos);

@@ -15,17 +15,36 @@
 using namespace fairway;
 
 TEST_CASE("a duration has a unit, and its text reads back") {
-    const std::pair<std::string_view, Duration> rows[] = {{"250ms", 250ms}, {"2s", 2s},   {"5m", 5min},
-                                                          {"24h", 24h},     {"1d", 24h},  {"0s", 0s},
-                                                          {"90s", 90s},     {"7us", 7us}, {"3ns", 3ns}};
+    const std::pair<std::string_view, Duration> rows[] = {
+        {"250ms", 250ms}, {"2s", 2s},      {"5m", 5min},   {"24h", 24h},
+        {"1d", 24h},      {"0s", 0s},      {"90s", 90s},   {"7us", 7us},
+        {"3ns", 3ns},     {"0.5s", 500ms}, {"1m30s", 90s}, {"1.25h1.50s", 75min + 1500ms}};
     for (const auto& [text, d] : rows) {
         CAPTURE(text);
         REQUIRE(parse_duration(text));
         CHECK(*parse_duration(text) == d);
         CHECK(*parse_duration(to_string(d)) == d);
     }
-    for (std::string_view bad : {"", "2", "s", "-2s", "+2s", "2 s", "2.5s", "2S", "2sec", "2s ", " 2s",
-                                 "1h30m", "0x2s", "9223372036854775807s", "99999999999999999999s"}) {
+    for (std::string_view bad : {"",
+                                 "2",
+                                 "s",
+                                 "-2s",
+                                 "+2s",
+                                 "2 s",
+                                 "2.s",
+                                 ".5s",
+                                 "0.5ns",
+                                 "2S",
+                                 "2sec",
+                                 "2s ",
+                                 " 2s",
+                                 "30m1h",
+                                 "1s1s",
+                                 "1m30",
+                                 "106751d24h",
+                                 "0x2s",
+                                 "9223372036854775807s",
+                                 "99999999999999999999s"}) {
         CAPTURE(bad);
         CHECK_FALSE(parse_duration(bad));
     }
@@ -174,8 +193,8 @@ TEST_CASE("a diagnostic names as much of its place as is known") {
     Diagnostics d;
     d.error({"f.yaml", 12, 5}, "no");
     d.warning({"z.zone", 3}, "hm");
-    d.error({}, "nowhere");
-    CHECK(d.to_string() == "f.yaml:12:5: error: No.\nz.zone:3: warning: Hm.\nerror: Nowhere.\n");
+    d.error({}, "nothing");
+    CHECK(d.to_string() == "f.yaml:12:5: error: No.\nz.zone:3: warning: hm.\nerror: Nothing.\n");
     CHECK(d.errors() == 2);
     CHECK_FALSE(d.ok());
 }

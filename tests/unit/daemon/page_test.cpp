@@ -102,7 +102,7 @@ TEST_CASE("every page stays below 300 kB when a datacenter of 2,000 services die
     CHECK(overview.size() < most);
     CHECK(page::datacenter(facts, "east").size() < most);
     CHECK(page::service(facts, r.services[1], {}, {}).size() < most);
-    CHECK(overview.find("East has been down since ") != overview.npos);
+    CHECK(overview.find("east has been down since ") != overview.npos);
     CHECK(overview.find("200 pending approvals") != overview.npos);
     CHECK(times(overview, "class=\"decision\"") == 5);
     CHECK(times(overview, "<li>The promote hook runs, for &lt;60s&gt; at most.</li>") == 5);

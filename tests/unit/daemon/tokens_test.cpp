@@ -50,7 +50,7 @@ TEST_CASE("a file that cannot be right is refused by line, and no token is in wh
         CHECK(said.find(wanted) != std::string::npos);
         CHECK(said.find(one) == std::string::npos);
     };
-    refused("", "no token");
+    CHECK_FALSE(Tokens::read(File("# ann has left\n").path).owner(one));
     refused("ann\n", ":1: a line has the form NAME TOKEN");
     refused("# x\nann " + one + " more\n", ":2: a line has the form NAME TOKEN");
     refused("ann secret\n", "shorter than 20");

@@ -139,9 +139,8 @@ TEST_CASE("an address that cannot be bound is named, with what to do") {
     taken.listen = {first->addresses()[0], *SocketAddress::parse("203.0.113.99:53535")};
     auto [second, problems] = Server::start(taken, answering("192.0.2.1", 1));
     CHECK_FALSE(second);
-    REQUIRE(problems.size() == 2);
+    REQUIRE(problems.size() == 1); // an address that is missing is awaited
     CHECK(problems[0].find(first->addresses()[0].to_string() + " (TCP): address in use") == 0);
-    CHECK(problems[1] == "203.0.113.99:53535 (TCP): no such address on this machine");
 }
 
 TEST_CASE("room that a service manager gave to a socket is not taken away, whatever our rights" *

@@ -113,7 +113,9 @@ TEST_CASE("an approval that would make two primaries is not the next step: to st
 }
 
 TEST_CASE("a reason becomes a sentence; what is typed stays as it is typed") {
-    CHECK(as_sentence("west holds the primary") == "West holds the primary.");
+    CHECK(as_sentence("the primary is in west") == "The primary is in west.");
+    for (const std::string name : {"iad", "www", "backup", "a", "no"})
+        CHECK(as_sentence(name + " is down") == name + " is down.");
     CHECK(as_sentence("127.0.0.1:80 refuses") == "127.0.0.1:80 refuses.");
     CHECK(as_sentence("web 127.0.0.1:80: refused") == "web 127.0.0.1:80: refused.");
     CHECK(as_sentence("to go on: fairwayctl approve x") == "To go on: fairwayctl approve x");
