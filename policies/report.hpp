@@ -63,6 +63,7 @@ struct Stake {
     std::string loss;    ///< what could be lost, in sentences
     std::string first;   ///< what to do before: "stop the database in east"; empty: nothing
     std::string command; ///< that lets it go on
+    bool runs_elsewhere = false; ///< it must be approved here only if the node that runs the hooks is down
 };
 
 /// The latest run of the preflight hook with one datacenter as the target.

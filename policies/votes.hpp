@@ -67,6 +67,9 @@ struct Announcement {
     struct Hooks {
         Ability ability = Ability::none;
         bool automatic = false; ///< `failover: automatic`
+        /// The targets whose preflight has found something. True: it has failed. False: it only cannot fence
+        /// an unreachable machine.
+        std::map<std::string, bool> preflights{};
         bool operator==(const Hooks&) const = default;
     };
     std::map<std::string, Hooks> hooks;            ///< by service

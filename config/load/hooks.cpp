@@ -183,9 +183,9 @@ std::string advice_on_hooks(const Service& s) {
     const ShippedProduct* product = product_of(s);
     std::vector<std::string> missing;
     if (!s.hooks.contains(Hook::Step::preflight))
-        missing.emplace_back("`preflight`, which verifies them before a disaster");
+        missing.emplace_back("`preflight` (which verifies them before a disaster)");
     if (!s.hooks.contains(Hook::Step::unfence))
-        missing.emplace_back("`unfence`, which rolls a switchover back");
+        missing.emplace_back("`unfence` (which rolls a switchover back)");
     if (!product || missing.empty()) return {};
     return s.title() + " uses the shipped hooks without " + listed(missing, "and without") +
            ". `hooks: {use: " + std::string(product->name) + "}` selects all of them.";

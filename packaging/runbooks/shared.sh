@@ -134,14 +134,20 @@ run_on_machine() { # NAME HOST SECONDS ASSIGNMENTS FUNCTION [ARGUMENT...]
 
 # ---- cut_off: a function of the settings, or the path of a program
 
-is_program() { [[ $1 == /* && -f $1 && -x $1 ]]; }
+# The kernel cannot run a script whose first line ends with CR LF.
+is_program() {
+    local first=''
+    [[ $1 == /* && -f $1 && -x $1 ]] || return 1
+    [[ ! -r $1 ]] || LC_ALL=C IFS= read -r -n 256 first <"$1" || true
+    [[ $first != '#!'*$'\r' ]]
+}
 
 # Succeeds if there is a cut_off to run. Otherwise $lack is the reason.
 has_cut_off() {
     ! declare -F cut_off >/dev/null || return 0
     lack="$configuration has no cut_off"
     [[ $cut_off ]] || return 1
-    lack="cut_off in $configuration is $cut_off, which is not the absolute path of an executable file"
+    lack="cut_off in $configuration is $cut_off, which is not the absolute path of an executable file, or has CR LF line ends"
     is_program "$cut_off"
 }
 
@@ -160,7 +166,7 @@ report_cut_off() {
     local first_word=$'^[^{]*\\{ *\n *(/[-+./_[:alnum:]]+)[ ;\n]'
     if has_cut_off; then
         [[ $(declare -f cut_off) =~ $first_word ]] && ! is_program "${BASH_REMATCH[1]}" || return 0
-        lack="cut_off in $configuration runs ${BASH_REMATCH[1]}, which is not an executable file"
+        lack="cut_off in $configuration runs ${BASH_REMATCH[1]}, which is not an executable file, or has CR LF line ends"
     fi
     echo "FAIRWAY_CANNOT_FENCE=$lack"
 }

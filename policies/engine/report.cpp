@@ -442,6 +442,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (to && w.given_up.empty() && danger.data().empty() && (stake.loss.empty() || danger.fence_again))
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data: only the answer changes.";
+    stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
     stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : "");
     return stake;

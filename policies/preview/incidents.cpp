@@ -266,6 +266,7 @@ class Grouping {
     void next_act(Incident& i, const Stake& stake) {
         if (stake.first.empty()) i.next.push_back(stake.command);
         else first_[&i].insert(stake.first);
+        if (stake.runs_elsewhere) first_[&i].insert("check that the name server that runs the hooks is down");
     }
 
     /// The worst alarm tells how a service stands, of several the oldest. The state has an alarm of its own.

@@ -71,10 +71,10 @@ class Gate {
             add(no_runner, asks,
                 "the name server that runs the hooks, " + c_.model.node.name +
                     ", would be lost with the primary in " + w_.from);
-        if (to_ && has(Hook::Step::preflight) && requires_fence(c_.service) &&
-            s_.endpoints[*to_].cannot_fence)
+        const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to);
+        if (preflight.cannot_fence && requires_fence(c_.service))
             add(not_ready, waits,
-                "the preflight hook reports that an unreachable machine in " + w_.from + " cannot be fenced");
+                preflight.hook + " reports that an unreachable machine in " + w_.from + " cannot be fenced");
         return std::move(all_);
     }
 
@@ -187,8 +187,8 @@ class Gate {
         if (const auto& since = e_.claims[*from_].unreadable; since && all_.size() > before)
             all_.back().text = "the database in " + w_.from + " has been unreadable since " +
                                when(c_.now.wall_at(*since), c_.now.wall);
-        if (to_ && !preflight_text(s_, c_, *to_).empty())
-            add(not_ready, waits, "the preflight hook fails for " + w_.to);
+        if (const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to); preflight.fails)
+            add(not_ready, waits, preflight.hook + " fails for " + w_.to);
     }
 
     void check_never_passed() {

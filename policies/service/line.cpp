@@ -60,6 +60,15 @@ bool has_seen_primary(const ServiceState& s, const ServiceContext& c) {
     return seen;
 }
 
+std::map<std::string, bool> own_preflights(const ServiceState& s, const ServiceContext& c) {
+    std::map<std::string, bool> all;
+    if (!c.service.hooks.contains(Hook::Step::preflight)) return all;
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+        if (const bool fails = !preflight_text(s, c, e).empty(); fails || s.endpoints[e].cannot_fence)
+            all.emplace(c.datacenter(e), fails);
+    return all;
+}
+
 NodeSet absent_nodes(const Assembly& votes, bool witnesses) {
     NodeSet away = 0;
     for (NodeIndex n = 0; n < votes.peers.size(); ++n)
@@ -79,7 +88,22 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
     if ((freeze && freeze->this_node) || c.doubt || (!s.served && !s.keeps_plan))
         return {Ability::paused, automatic};
     const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
-    return {!writes ? Ability::asks : has_seen_primary(s, c) ? Ability::able : Ability::unsure, automatic};
+    return {!writes                  ? Ability::asks
+            : has_seen_primary(s, c) ? Ability::able
+                                     : Ability::unsure,
+            automatic, own_preflights(s, c)};
+}
+
+RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
+                                      const std::string& to) {
+    const auto runner = c.votes ? runs_hooks_after_loss(s, c, lost, to).node : std::nullopt;
+    const bool elsewhere = runner && runner != c.votes->self();
+    const auto all = elsewhere ? hooks_of(*runner, s, c).preflights : own_preflights(s, c);
+    const auto found = all.find(to);
+    if (found == all.end()) return {};
+    return {.hook = "the preflight hook" + (elsewhere ? " on " + c.votes->cluster.nodes[*runner].name : ""),
+            .fails = found->second,
+            .cannot_fence = !found->second};
 }
 
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c) {

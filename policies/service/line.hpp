@@ -43,6 +43,15 @@ struct Successor {
 Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
                                 const std::string& to);
 
+/// What `preflight` has found on that node, or on this one if there is none. Each has its own keys and
+/// settings.
+struct RunnersPreflight {
+    std::string hook; ///< "the preflight hook on ns2"
+    bool fails = false, cannot_fence = false;
+};
+RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
+                                      const std::string& to);
+
 /// Why etcd could be without a quorum after the loss of a datacenter. Empty: it would keep it, or there is
 /// none.
 std::string etcd_after_loss(const Assembly& votes, const std::string& lost);

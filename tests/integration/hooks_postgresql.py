@@ -65,6 +65,10 @@ def cut_off_forms(world: World) -> None:
     world.hook("fence", east, west, 1, "executable", conf=as_program)
     (world.lab.directory / "off-east").unlink()
     program.chmod(0o755)
+    text = program.read_text()
+    program.write_text(text, newline="\r\n")
+    world.hook("preflight", east, west, 0, "CR LF", conf=as_program)
+    program.write_text(text)
     world.windows = True
     try:
         for conf in ("", as_program, as_function):

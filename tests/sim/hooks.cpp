@@ -93,7 +93,10 @@ void Runbook::finish(std::size_t which, std::string wrong) {
               .warnings =
                   job.program.warning.empty() ? std::vector<std::string>() : std::vector{job.program.warning},
               .promotes = servers_to_promote(job.service, runs_[which]),
-              .cannot_fence = job.program.cannot_fence});
+              .cannot_fence =
+                  job.program.cannot_fence_on.empty() || job.program.cannot_fence_on == runs_[which].node
+                      ? job.program.cannot_fence
+                      : ""});
 }
 
 void Runbook::interrupt(const std::string& node, bool takes_effect) {

@@ -17,11 +17,12 @@ namespace fairway::sim {
 /// How one step's program behaves.
 struct Program {
     Duration takes = 1s;
-    std::string failure;      ///< not empty: it ends with this instead of doing anything
-    std::string warning;      ///< printed when it succeeds
-    std::string cannot_fence; ///< likewise, by a preflight
-    bool hangs = false;       ///< until it is killed at its timeout
-    bool lies = false;        ///< it reports success and does nothing
+    std::string failure;         ///< not empty: it ends with this instead of doing anything
+    std::string warning;         ///< printed when it succeeds
+    std::string cannot_fence;    ///< likewise, by a preflight
+    std::string cannot_fence_on; ///< the only node that prints it; empty: all
+    bool hangs = false;          ///< until it is killed at its timeout
+    bool lies = false;           ///< it reports success and does nothing
 };
 
 /// The name server that runs a program.

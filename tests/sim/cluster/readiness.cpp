@@ -42,6 +42,24 @@ TEST_CASE("G6: an idle cluster notices that etcd refuses writes, and its trials 
     CHECK(why_not_ready(s) == "");
 }
 
+TEST_CASE("G6: every node judges by the preflight of the node that would run the hooks") {
+    std::string service = automatic;
+    service.insert(service.find("fence:"), "preflight: {exec: [/srv/preflight]}, ");
+    for (const std::string node : {"ns1", "ns2", "ns3"}) {
+        ClusterStory s{sites(3, {{"shop", service}}), three_nodes, with_etcd};
+        Program& preflight = s.runbook().programs[fairway::Hook::Step::preflight];
+        preflight.cannot_fence = "there is no cut_off";
+        preflight.cannot_fence_on = node;
+        s.runs(3min);
+        for (const char* asked : {"ns1", "ns2", "ns3"})
+            CHECK(s.report(asked).services.front().automatic_off.empty() == (node != "ns2"));
+        preflight.cannot_fence.clear();
+        s.runs(6min);
+        for (const char* asked : {"ns1", "ns2", "ns3"})
+            CHECK(s.report(asked).services.front().automatic_off == "");
+    }
+}
+
 TEST_CASE("G6: a failed member of etcd warns, and ends readiness if the quorum could go with the primary") {
     ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, etcd_beside_nodes()};
     s.runs(1min);
