@@ -40,7 +40,7 @@ def main() -> int:
     parser.add_argument("--full", dest="tier", action="store_const", const="full", default="quick",
                         help="the first tier with ASan and UBSan; adds lint and more third-party servers")
     parser.add_argument("--all", dest="tier", action="store_const", const="all",
-                        help="--full, and TSan, drills, slow stores, fuzzers, clang, packaging and random simulations; takes hours")
+                        help="--full, and drills, slow stores, fuzzers, clang, packaging and random simulations; takes hours")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--only", action="append", default=[], metavar="NAME",
                        help="only these programs, of any tier: names or patterns such as 'wire-*', separated by commas")
