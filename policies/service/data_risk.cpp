@@ -71,11 +71,21 @@ std::string standby_name(const MemberState& m, const ServiceContext& c) {
     return "the database " + (members > 1 ? m.spec.target_text() + " " : "") + "in " + m.spec.datacenter;
 }
 
+/// Since when a standby has received nothing: it has no connection, or its position stood still while that of
+/// the primary advanced in two probes. A standby does not notice a link that drops packets.
+std::optional<Instant> receives_nothing_since(const MemberState& m) {
+    const Duration interval = m.spec.check->timing.interval;
+    const auto& moved = m.replication.moved;
+    const bool stalled = m.lag->basis == Lag::Basis::positions && m.lag->time > interval * 3 / 2 && moved &&
+                         m.lag->sampled - *moved > interval / 2;
+    return stalled ? std::min(*moved, m.replication.cut.value_or(*moved)) : m.replication.cut;
+}
+
 /// Whether the failed primary may have acknowledged more than `max_lag` of writes that no probe has seen, and
-/// that a standby without a connection has not received.
+/// that a standby with broken replication has not received.
 bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointIndex from,
                             const ServiceContext& c) {
-    const auto& cut = m.replication.cut;
+    const auto cut = receives_nothing_since(m);
     const auto fault = primary_lost(c, from);
     return cut && fault && c.any_member(from, [&](const MemberState& primary) {
         if (!primary.health.claim.was_primary) return false;
@@ -109,7 +119,7 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
     if (m.lag->time > *database.max_lag) return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
     if (from && may_have_missed_writes(m, *database.max_lag, *from, c))
         return standby_name(m, c) + " has received nothing since " +
-               when(c.now.wall_at(*m.replication.cut), c.now.wall) +
+               when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) +
                ", and the primary may have written since" + limit;
     return m.lag->at_least ? unknown : "";
 }

@@ -193,6 +193,18 @@ TEST_CASE("G2: a primary that is stopping continues to write, as far as Fairway 
     CHECK((alarm_text(s, "approval").find("has received nothing since") != std::string::npos) == loses);
 }
 
+TEST_CASE("G2: a standby that had stalled before the primary fell silent may have missed its writes") {
+    for (const bool stalled : {true, false}) {
+        RealSites s(layout(one_each));
+        s.server("10.2.0.7").lags(stalled ? Duration(1h) : Duration(2s));
+        s.runs(7s);
+        s.partition("east");
+        s.runs(2min);
+        CHECK(s.fenced() == !stalled);
+        CHECK((alarm_text(s, "approval").find("has received nothing since") != std::string::npos) == stalled);
+    }
+}
+
 TEST_CASE("L17: a promotion that left its target without a role runs again after the approval") {
     RealSites s(layout(one_each));
     s.program(Hook::Step::promote).failure = "exit status 1: the server has gone away";
