@@ -47,6 +47,13 @@ def _(lab: Lab) -> None:
     refused(0).hook("unfence", 23, 24).writes("east", 24, END).is_found("G1", "exit status 0")
     refused(1).is_found("END", "not rolled back")
 
+    def dies(status: int) -> Case:
+        case = Case().writes("east", 0, 20).command("switch shop --to west", 19, 23.5, status).fault("power", "east", 20, END)
+        case.hook("fence", 19.8, 21, 1, no_loss=True).hook("unfence", 21, 23, 1)
+        return case.hook("fence", 24, 26).hook("promote", 26, 27).takes_over(28, has_until=19.5)
+    dies(1).is_found("", "the primary dies in the fence, the command fails, and a failover with the same id follows")
+    dies(3).is_found("G1", "the command has left the switch running")
+
 
 @story("G2: an automatic failover loses at most max_lag, two intervals and a timeout")
 def _(lab: Lab) -> None:

@@ -39,8 +39,11 @@ def was_healthy(history: History, site: str, start: float, end: float) -> bool:
 
 
 def last_switch_ended(history: History, run: HookRun) -> float:
-    """A switch may have the id of an earlier one that was completed or rolled back."""
-    return max((h.end for h in history.hooks if h.end <= run.start and (h.step == "failback" or h.step in ("promote", "unfence") and h.status == 0)), default=-math.inf)
+    """A switch may have the id of an earlier one that was completed or rolled back, or whose command failed with its rollback."""
+    ends = [h.end for h in history.hooks if h.step == "failback" or h.step in ("promote", "unfence") and h.status == 0]
+    ends += [c.end for c in history.commands if asks_for_switch(c) and c.status == 1
+             and any(h.step == "unfence" and c.start < h.start and h.end <= c.end for h in history.hooks)]
+    return max((end for end in ends if end <= run.start), default=-math.inf)
 
 
 def hooks_of_switch(history: History, run: HookRun) -> list[HookRun]:
