@@ -6,6 +6,7 @@
 #include "policies/service/line.hpp"
 #include "policies/service/shared_database.hpp"
 #include "policies/service/standbys.hpp"
+#include "policies/service/superseded.hpp"
 #include "policies/service/switch_end.hpp"
 #include "policies/service/switch_view.hpp"
 
@@ -32,7 +33,7 @@ bool answers(const Turn& t, EndpointIndex e, Instant since) {
 bool a_standby(const Turn& t, EndpointIndex e) {
     if (t.s.endpoints[e].superseded || !t.s.relaxed.empty()) return false;
     if (t.s.endpoints[e].rejoined) return true; // its verdict may still wait out the hold-down
-    return t.c.any_member(e, [&](const MemberState& m) {
+    return !awaits_old_primary(t.c, e) && t.c.any_member(e, [&](const MemberState& m) {
         return m.health.claim.role == Role::standby && m.health.verdict() == Readiness::ready &&
                m.health.last.begun > t.c.now.at(t.s.rejoin->since);
     });

@@ -2,6 +2,7 @@
 
 #include "policies/service/shared_claim.hpp"
 #include "policies/service/shared_database.hpp"
+#include "policies/service/site_data.hpp"
 
 #include <algorithm>
 
@@ -28,6 +29,14 @@ bool has_rejoined(const MemberState& m, const Followed& followed, Instant since)
 }
 
 } // namespace
+
+bool awaits_old_primary(const ServiceContext& c, EndpointIndex e) {
+    const auto was_primary = [](const MemberState* m) { return m->health.claim.known == Role::primary; };
+    return std::ranges::any_of(databases_in(c, e), [&](const SiteDatabase& database) {
+        return !database.elects && database.members.size() > 1 &&
+               std::ranges::any_of(database.members, was_primary);
+    });
+}
 
 bool expect_promotion(ServiceState& s, EndpointIndex e, bool begun) {
     if (!s.followed || s.followed->endpoint == e) return false;
@@ -89,7 +98,7 @@ void end_supersessions(Turn& t) {
             stands_by |= m.health.last.facts.role == Role::standby;
             claims |= m.health.last.facts.role == Role::primary;
         });
-        if (rejoined && !claims) {
+        if (rejoined && !claims && !awaits_old_primary(t.c, e)) {
             state.superseded.reset();
             state.unfenced = false;
             state.rejoined = true;

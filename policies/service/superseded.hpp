@@ -22,4 +22,8 @@ bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedCl
 /// A service that is added after a switch begins with the primary and the marks of its database.
 void follow_precedent(Turn& t);
 
+/// Another standby in the datacenter does not replace the old primary, which is the server that the hooks
+/// know.
+bool awaits_old_primary(const ServiceContext& c, EndpointIndex e);
+
 } // namespace fairway::policies

@@ -219,6 +219,18 @@ TEST_CASE("L17: a promotion that left its target without a role runs again after
     CHECK(s.answers("shop") == "west");
 }
 
+TEST_CASE("L18: another standby in its datacenter does not count as the old primary's rejoin") {
+    RealSites s(layout(two_standbys), true);
+    REQUIRE(s.move("shop", "west").accepted);
+    s.runs(5min);
+    s.program(Hook::Step::rejoin).failure = "exit status 1: the disk is full";
+    REQUIRE(s.move("shop", "east").accepted);
+    s.runs(5min);
+    REQUIRE(s.answers("shop") == "east");
+    CHECK(s.alarm("rejoin"));
+    CHECK(s.why_not() != "");
+}
+
 TEST_CASE("L18: a failed rejoin runs again on the command that its alarm offers") {
     RealSites s(layout(one_each));
     CHECK_FALSE(s.command(policies::RetryRejoin{"shop.gtm.example.com"}).accepted);

@@ -197,12 +197,14 @@ has_record() { # TIMELINE POSITION
 }
 
 # Sets $last and $last_length for the last WAL record. The control file names it only after a clean shutdown of a primary.
-find_last_record() {
+# With a filter, it is the last record since the checkpoint that matches, or else the checkpoint.
+find_last_record() { # [FILTER]
     local start=$checkpoint line pattern='/ *([0-9]+), tx: .* lsn: ([0-9A-F]+/[0-9A-F]+), prev'
     last=$checkpoint last_length=256
     [[ $state != 'shut down' ]] || return 0
     if ((timeline > checkpoint_timeline)); then start=${history##*:}; fi
-    line=$(LC_ALL=C "$bin/pg_waldump" -p "$data/pg_wal" -t "$timeline" -s "$(lsn "$start")" 2>/dev/null | grep -a '^rmgr:' | tail -n 1) || true
+    line=$(LC_ALL=C "$bin/pg_waldump" -p "$data/pg_wal" -t "$timeline" -s "$(lsn "$start")" 2>/dev/null |
+        awk -v filter="${1:-}" '/^rmgr:/ && (!last || $0 ~ filter) { last = $0 } END { print last }') || true
     [[ ${line%%desc:*} =~ $pattern ]] || fail "pg_waldump cannot read the WAL from $(lsn "$start") on, so the final position is unknown."
     last_length=${BASH_REMATCH[1]}
     number last "${BASH_REMATCH[2]}"

@@ -40,7 +40,8 @@ final_position() {
         report final standby
         return
     fi
-    find_last_record
+    # After a shutdown that failed, as on a full disk, the standby may lack records that no client has seen acknowledged.
+    find_last_record '^rmgr: Transaction .* desc: (COMMIT|PREPARE|ABORT_PREPARED)'
     report final "$system $timeline $last"
 }
 
