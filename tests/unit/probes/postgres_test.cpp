@@ -103,7 +103,7 @@ TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
     const auto standby = [](const char* streaming, const char* host, const char* port) {
         std::string goodbye;
         return against(plain(), session({"t", "on", "7301", "null", "3", "9", "null", "null", streaming, host,
-                                         port, "*", "on", "0", "null"},
+                                         port, "*", "on", "0", "null", "7", "100 8 10 0 64"},
                                         goodbye))
             .facts;
     };
@@ -112,6 +112,8 @@ TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
     CHECK(connected.upstream == "db.east:5432");
     CHECK_FALSE(connected.awaits_standby); // the setting has no effect before a promotion
     CHECK(connected.cannot_commit.empty());
+    CHECK(connected.applied == 7);
+    CHECK(connected.limits == ReplayLimits{100, 8, 10, 0, 64});
     CHECK(standby("t", "2001:db8::1", "5433").upstream == "[2001:db8::1]:5433");
     CHECK(standby("f", "null", "null").receives == false);
     CHECK(standby("null", "null", "null").receives == std::nullopt); // without pg_monitor
@@ -120,10 +122,10 @@ TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
 TEST_CASE("postgres: a primary with too few synchronous standbys cannot commit") {
     const auto primary = [](const char* names, const char* level, const char* connected) {
         std::string goodbye;
-        const Observation o =
-            against(plain(), session({"f", "off", "7301", "00000001", "null", "9", "null", "null", "null",
-                                      "null", "null", names, level, connected, "77@1.5"},
-                                     goodbye));
+        const Observation o = against(
+            plain(), session({"f", "off", "7301", "00000001", "null", "9", "null", "null", "null", "null",
+                              "null", names, level, connected, "77@1.5", "null", "100 8 10 0 64"},
+                             goodbye));
         CHECK_SEEN(o, pass, ok);
         CHECK(o.facts.awaits_standby == (*names != 0));
         return o.facts.cannot_commit;
