@@ -48,6 +48,8 @@ class ClientMap {
             std::map<Prefix, std::vector<std::optional<double>>> rows;
             read_rows(path, n.place(), rows, problems);
             if (!problems.ok()) return;
+            if (rows.empty() && !problems.all().empty()) // it is the map of other datacenters
+                b_.geoip_gaps.insert("`" + file + "` has no usable row. " + problems.all().front().message);
             for (auto& [prefix, row] : rows) classes_[prefix].rtt_ms = std::move(row);
             files_.push_back({load::absolute(file), false, FileStamp::of(path).modified()});
         });

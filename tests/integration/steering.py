@@ -184,7 +184,7 @@ def _(world: World) -> None:
     world.weigh("ams=0", "fra=100")
     world.web["fra"].kill()
     text = world.alarm(WWW, "all_down")["text"]
-    check("Ams is healthy, but has weight 0" in text, f"the alarm: {text}")
+    check("ams is healthy, but has weight 0" in text, f"the alarm: {text}")
     world.fairway.ctl(*text.partition("fairwayctl ")[2].rstrip(".").split())
     world.answered(WWW, "ams")
     world.web["fra"].start()
