@@ -29,13 +29,17 @@ quote() { local text=${1//\\/\\\\}; printf "'%s'" "${text//\'/\'\'}"; }
 
 # The server's process, also while it is starting and has written no pid file.
 processes() {
-    local process name inodes
+    local process name inodes major minor device='[0-9a-f]+:[0-9a-f]+'
+    # /proc/locks has the device of the mount, which on btrfs is not the one that stat reports.
+    if IFS=': ' read -r major minor < <(findmnt -no MAJ:MIN -T "$data" 2>/dev/null | tail -n 1); then
+        printf -v device '%02x:%02x' "$major" "$minor"
+    fi
     inodes=$(stat -c %i "$data/ibdata1" "$data/aria_log_control" 2>/dev/null | paste -sd '|') || true
     for process in /proc/[0-9]*; do
         read -r name 2>/dev/null <"$process/comm" || continue
         [[ $name == mysqld || $name == mariadbd ]] || continue
         # The working directory of a process that has changed its user is hidden, but its file locks are not.
-        if [[ $process/cwd -ef $data ]] || grep -Eq " ${process#/proc/} [0-9a-f:]+:($inodes) " /proc/locks; then echo "${process#/proc/}"; fi
+        if [[ $process/cwd -ef $data ]] || grep -Eq " ${process#/proc/} $device:($inodes) " /proc/locks; then echo "${process#/proc/}"; fi
     done
 }
 
