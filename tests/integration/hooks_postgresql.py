@@ -243,12 +243,12 @@ def logs(world: World) -> None:
 
 
 @story("a switchover away from a full disk loses nothing, and the old primary rejoins once it has room")
-def full_disk(world: World) -> None:
+def full_disk(world: World, restarted: bool = False) -> None:
     if ctypes.CDLL(None).unshare(CLONE_NEWNS):
         raise Skip("needs a mount namespace")
     world.clear()
     east, disk = world.east, world.home / "disk"
-    disk.mkdir()
+    disk.mkdir(exist_ok=True)
     subprocess.run(["sh", "-c", 'mount --make-rprivate / && mount -t tmpfs -o size=40m,mode=777 none "$0"', disk], check=True)
     world.east = world.servers[0] = small = Server(world, "east", 1, home=disk)
     try:
@@ -256,15 +256,23 @@ def full_disk(world: World) -> None:
         writer = Writer(small)
         subprocess.run(["dd", "if=/dev/zero", f"of={disk}/filler", "bs=4k"], capture_output=True)
         check("cannot write postgresql.auto.conf" in world.hook("fence", small, west, NO_LOSS=1), "the disk is full")
+        if restarted:
+            (disk / "filler").unlink()
+            small.boot()
         world.hook("promote", small, west, NO_LOSS=1)
         equal(writer.lost_in(west), set(), "lost writes")
-        (disk / "filler").unlink()
+        (disk / "filler").unlink(missing_ok=True)
         world.hook("rejoin", small, west)
         small.replicates(west)
     finally:
         small.crash()
         world.east = world.servers[0] = east
         subprocess.run(["umount", "--lazy", disk], check=True)
+
+
+@story("a primary that was fenced on a full disk is still known as one after its service manager has restarted it")
+def full_disk_and_restart(world: World) -> None:
+    full_disk(world, restarted=True)
 
 
 @story("a stalled standby blocks the fast shutdown and is not promoted, and failback rolls back")

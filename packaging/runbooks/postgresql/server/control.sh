@@ -267,7 +267,10 @@ commits() { # SECONDS [STATEMENT to run first]
 
 store_fence() {
     add_fence_settings
-    store_settings || say "cannot write postgresql.auto.conf of $site: only standby.signal holds the fence"
+    if ! store_settings; then
+        say "cannot write postgresql.auto.conf of $site: only standby.signal holds the fence"
+        if get fairway.fenced && [[ $value == primary ]]; then : >>"$data/fairway.fenced" || true; fi
+    fi
     : >>"$data/standby.signal" && sync "$data/standby.signal" "$data"
 }
 

@@ -59,7 +59,8 @@ unfence() { # NEWEST_TIMELINE of the other sites
         fail "the database is a standby, not a fenced primary. Check FAIRWAY_FROM."
     # A restart, unlike a promotion, keeps the timeline.
     if [[ $role != primary || ! $postmaster ]] || stopping; then stop_server; fi
-    rm -f "$data/standby.signal"
+    rm -f "$data/standby.signal" "$data/fairway.fenced"
+    load_settings
     if get fairway.fenced; then
         remove_fence_settings
         store_settings

@@ -5,12 +5,15 @@
 load_settings() {
     lines=()
     [[ ! -e $data/postgresql.auto.conf ]] || mapfile -t lines <"$data/postgresql.auto.conf"
+    # An empty file stands in for the note that a full disk had no room for.
+    if [[ -e $data/fairway.fenced ]]; then put fairway.fenced primary; fi
 }
 
 # Replaces the file atomically and durably.
 store_settings() {
     local new=$data/postgresql.auto.conf.fairway
-    printf '%s\n' "${lines[@]}" >"$new" && sync "$new" && mv -f "$new" "$data/postgresql.auto.conf" && sync "$data"
+    printf '%s\n' "${lines[@]}" >"$new" && sync "$new" && mv -f "$new" "$data/postgresql.auto.conf" &&
+        rm -f "$data/fairway.fenced" && sync "$data"
 }
 
 # Succeeds if the file sets the parameter. Sets $raw to the text in the file, and $value to what it means.
