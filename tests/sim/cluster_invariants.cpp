@@ -173,7 +173,7 @@ void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& se
     const std::string what =
         std::string(to_string(request.step)) + " of " + request.switch_id + " on " + node.name;
     const Model& model = node.controller->engine().model();
-    if (model.cluster.etcd && !request.alone) {
+    if (model.cluster.etcd && !request.alone && request.step != Hook::Step::preflight) { // it takes no lock
         if (const std::string bad = runbook_.collisions(); !bad.empty()) broken(6, bad);
         if (time_.now() - node.wrote_to_etcd > right_lasts) broken(7, what + " begins without the etcd");
     }
