@@ -170,18 +170,20 @@ void move_pointers(std::uint8_t* soa, const ZoneInfo& zone, std::size_t by) noex
         if (at) put16(soa + at, get16(soa + at) + by);
 }
 
+[[gnu::noinline]] void copy_rotated(std::uint8_t* to, const std::uint8_t* wire, std::size_t size,
+                                    std::size_t by) noexcept {
+    std::memcpy(to, wire + by, size - by);
+    std::memcpy(to + size - by, wire, by);
+}
+
 [[gnu::always_inline]] inline Reply write_plain(const Writing& w, const Plain& plain) noexcept {
     const std::size_t start = w.query.question_end;
     std::size_t end = start + plain.size;
     std::uint8_t* const to = w.out.data() + start;
-    const std::size_t first = plain.size - plain.rotation;
-    if (plain.size <= 64 && end + copy_slack <= w.out.size()) {
-        copy_wide(to, plain.wire + plain.rotation, first);
-        if (plain.rotation) copy_wide(to + first, plain.wire, plain.rotation);
-    } else {
-        std::memcpy(to, plain.wire + plain.rotation, first);
-        std::memcpy(to + first, plain.wire, plain.rotation);
-    }
+    if (plain.rotation) [[unlikely]]
+        copy_rotated(to, plain.wire, plain.size, plain.rotation);
+    else if (plain.size <= 64 && end + copy_slack <= w.out.size()) copy_wide(to, plain.wire, plain.size);
+    else std::memcpy(to, plain.wire, plain.size);
     if (!plain.negative) {
         if (plain.signature_count) {
             std::memcpy(w.out.data() + end, plain.signatures.data(), plain.signatures.size());
