@@ -1,5 +1,6 @@
 #include "config/load/hooks.hpp"
 
+#include "config/load/draft.hpp"
 #include "config/load/programs.hpp"
 #include "config/probe_spec.hpp"
 #include "config/sentence.hpp"

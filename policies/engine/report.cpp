@@ -75,7 +75,7 @@ std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     std::string held = !s.primaries.empty() ? two_primaries_text(s, c, s.primaries)
                        : s.no_primary       ? no_primary_text(s, c)
                                             : "";
-    const std::string waits = switch_waits_for(s, c);
+    std::string waits = switch_waits_for(s, c);
     if (held.empty() && !waits.empty()) return waits;
     add_sentence(held, waits);
     if (!held.empty()) return held;

@@ -2,6 +2,8 @@
 // apply.
 #include "tests/sim/drill.hpp"
 
+#include <algorithm>
+
 using namespace fairway;
 using namespace fairway::sim;
 using namespace std::chrono_literals;
