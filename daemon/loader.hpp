@@ -19,7 +19,7 @@
 #include "dns/snapshot.hpp"
 #include "policies/choose/reported.hpp"
 #include "policies/command.hpp"
-#include "policies/zone_keys.hpp"
+#include "policies/zones/keys.hpp"
 
 #include <atomic>
 #include <filesystem>

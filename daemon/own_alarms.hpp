@@ -10,7 +10,7 @@
 #include "daemon/report/newest_report.hpp"
 #include "policies/alarms.hpp"
 #include "policies/clock_evidence.hpp"
-#include "policies/zone_keys.hpp"
+#include "policies/zones/keys.hpp"
 #include "probes/async/loop.hpp"
 
 #include <cstdint>

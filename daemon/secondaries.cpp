@@ -1,7 +1,7 @@
 #include "daemon/secondaries.hpp"
 
 #include "config/system/raw_address.hpp"
-#include "policies/zone_version.hpp"
+#include "policies/zones/version.hpp"
 
 #include <sys/socket.h>
 

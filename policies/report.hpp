@@ -57,7 +57,7 @@ struct ClusterReport {
     std::vector<Runner> runners{};
 };
 
-/// What a person has to know before a switch that waits goes on (policies/service/danger.hpp).
+/// What a person has to know before a switch that waits goes on (policies/service/runbook/danger.hpp).
 struct Stake {
     std::string known;   ///< why it waits, in sentences
     std::string loss;    ///< what could be lost, in sentences

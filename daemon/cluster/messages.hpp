@@ -8,7 +8,7 @@
 #include "config/cluster.hpp"
 #include "config/time.hpp"
 #include "policies/node_message.hpp"
-#include "policies/zone_version.hpp"
+#include "policies/zones/version.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,7 +1,7 @@
 // signed-zones in the state directory: which zones are signed, by which public keys, and from which key file.
 #pragma once
 
-#include "policies/zone_keys.hpp"
+#include "policies/zones/keys.hpp"
 
 #include <filesystem>
 #include <string>

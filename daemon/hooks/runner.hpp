@@ -3,7 +3,7 @@
 #pragma once
 
 #include "config/model.hpp"
-#include "policies/service/runbook.hpp"
+#include "policies/service/runbook/runbook.hpp"
 
 #include <functional>
 

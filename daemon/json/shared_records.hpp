@@ -4,7 +4,7 @@
 #pragma once
 
 #include "policies/records.hpp"
-#include "policies/service/right.hpp"
+#include "policies/service/runbook/lock.hpp"
 
 #include <optional>
 #include <string>

@@ -12,7 +12,7 @@ using parts::Json;
 
 namespace {
 
-/// These words precede the output of a hook (policies/service/runbook.cpp and rejoin.cpp), or the reply of a
+/// These words precede the output of a hook (policies/service/runbook/runbook.cpp and rejoin.cpp), or the reply of a
 /// cluster's API server (daemon/kubernetes_clusters.cpp).
 constexpr std::array<std::string_view, 6> foreign_words{" hook failed: ",
                                                         " hook is not known to have ended: ",

@@ -8,8 +8,8 @@
 
 #include "config/model.hpp"
 #include "dns/snapshot.hpp"
-#include "policies/standing.hpp"
-#include "policies/zone_version.hpp"
+#include "policies/zones/standing.hpp"
+#include "policies/zones/version.hpp"
 
 #include <filesystem>
 #include <functional>

@@ -4,7 +4,7 @@
 //     site "DATACENTER" in|out|configured "DRAINED ADDRESSES" "SOURCE" "RESOLVED ADDRESSES"
 #pragma once
 
-#include "policies/standing.hpp"
+#include "policies/zones/standing.hpp"
 
 #include <string>
 

@@ -5,7 +5,7 @@
 // would contradict the record: they would raise an alarm, or move the service back.
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/shared_claim.hpp"
-#include "policies/service/superseded.hpp"
+#include "policies/service/runbook/superseded.hpp"
 
 #include <algorithm>
 

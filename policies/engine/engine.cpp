@@ -1,8 +1,8 @@
 #include "policies/engine/record_sync.hpp"
 
-#include "policies/service/shared_database.hpp"
-#include "policies/service/superseded.hpp"
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/superseded.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 #include <algorithm>
 

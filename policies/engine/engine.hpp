@@ -10,7 +10,7 @@
 #include "policies/effects.hpp"
 #include "policies/observation.hpp"
 #include "policies/report.hpp"
-#include "policies/standing.hpp"
+#include "policies/zones/standing.hpp"
 #include "policies/transition.hpp"
 
 #include <memory>

@@ -1,7 +1,7 @@
 // Where the nodes of a cluster have each active/passive service without `follow` (L27).
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/provisional.hpp"
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 #include <algorithm>
 

@@ -1,15 +1,15 @@
 // Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/gate.hpp"
-#include "policies/service/line.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
 #include "policies/service/rules.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/site_data.hpp"
-#include "policies/service/standbys.hpp"
-#include "policies/service/superseded.hpp"
-#include "policies/service/switch_end.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/superseded.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
 namespace fairway::policies {

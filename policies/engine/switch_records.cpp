@@ -2,7 +2,7 @@
 // come.
 #include "config/fingerprint.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 namespace fairway::policies {
 

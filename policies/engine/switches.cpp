@@ -1,11 +1,11 @@
 // Switches among the nodes of a cluster (L28): what is told of them, what becomes of that here, and which
 // node an operator's command is for.
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/gate.hpp"
-#include "policies/service/line.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/switch_end.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 

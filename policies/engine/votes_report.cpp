@@ -3,10 +3,10 @@
 
 #include "config/counted.hpp"
 #include "policies/alarms.hpp"
-#include "policies/service/line.hpp"
-#include "policies/service/outage.hpp"
-#include "policies/service/standbys.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <bit>
 #include <map>

@@ -262,7 +262,7 @@ class Grouping {
         }
     }
 
-    /// The approval, or what has to be done before it is safe (policies/service/danger.cpp).
+    /// The approval, or what has to be done before it is safe (policies/service/runbook/danger.cpp).
     void next_act(Incident& i, const Stake& stake) {
         if (stake.first.empty()) i.next.push_back(stake.command);
         else first_[&i].insert(stake.first);

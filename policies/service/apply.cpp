@@ -2,8 +2,8 @@
 #include "policies/service/decided.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/shared_claim.hpp"
-#include "policies/service/superseded.hpp"
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/superseded.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 #include <algorithm>
 

@@ -2,8 +2,8 @@
 // L12).
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
-#include "policies/service/line.hpp"
-#include "policies/service/outage.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"

@@ -1,7 +1,7 @@
 #include "policies/service/objects.hpp"
 
-#include "policies/service/shared_database.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "policies/service/provisional.hpp"
 
-#include "policies/service/quorum.hpp"
+#include "policies/service/runbook/quorum.hpp"
 
 namespace fairway::policies {
 

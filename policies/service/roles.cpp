@@ -1,7 +1,7 @@
 #include "policies/service/roles.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/service/site_data.hpp"
+#include "policies/service/runbook/site_data.hpp"
 
 #include <algorithm>
 

@@ -12,7 +12,7 @@
 #include "policies/mistake.hpp"
 #include "policies/report.hpp"
 #include "policies/service/lasting.hpp"
-#include "policies/service/runbook.hpp"
+#include "policies/service/runbook/runbook.hpp"
 
 #include <optional>
 #include <set>
@@ -337,7 +337,7 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m);
 std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 /// How old the data are that a switch to this site would go on with. Empty: it moves no data.
 std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
-/// The worst lag of the members that count (policies/service/site_data.hpp).
+/// The worst lag of the members that count (policies/service/runbook/site_data.hpp).
 std::optional<Duration> lag_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// One of them is known to be further behind than allowed.
 bool lag_exceeds(const ServiceState& s, const ServiceContext& c, EndpointIndex to);

@@ -2,11 +2,11 @@
 
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
-#include "policies/service/gate.hpp"
-#include "policies/service/line.hpp"
-#include "policies/service/outage.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/standbys.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/standbys.hpp"
 #include "policies/service/steering.hpp"
 
 #include <algorithm>

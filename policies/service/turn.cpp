@@ -2,8 +2,8 @@
 #include "config/fingerprint.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
-#include "policies/service/superseded.hpp"
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/superseded.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "policies/health/hidden_role.hpp"
-#include "policies/service/gate.hpp"
+#include "policies/service/runbook/gate.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>

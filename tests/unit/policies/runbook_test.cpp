@@ -1,5 +1,5 @@
 // L16-L18: a switch walks through the operator's runbook, one step after the other.
-#include "policies/service/runbook.hpp"
+#include "policies/service/runbook/runbook.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>

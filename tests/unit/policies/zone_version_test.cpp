@@ -1,5 +1,5 @@
 // Serial numbers of zones that others take copies of: they never fall, and name servers agree on them.
-#include "policies/zone_version.hpp"
+#include "policies/zones/version.hpp"
 
 #include <doctest/doctest.h>
 

@@ -4,7 +4,7 @@
 // the page and the readiness metric ask the same function.
 #pragma once
 
-#include "policies/service/danger.hpp"
+#include "policies/service/runbook/danger.hpp"
 #include "policies/service/service.hpp"
 
 #include <span>

@@ -1,8 +1,8 @@
-#include "policies/service/outage.hpp"
+#include "policies/service/runbook/trigger.hpp"
 
 #include "policies/health/hidden_role.hpp"
-#include "policies/service/quorum.hpp"
-#include "policies/service/shared_database.hpp"
+#include "policies/service/runbook/quorum.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>

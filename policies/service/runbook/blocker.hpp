@@ -1,4 +1,4 @@
-// What stands in the way of a step of a switch (policies/service/gate.hpp).
+// What stands in the way of a step of a switch (policies/service/runbook/gate.hpp).
 #pragma once
 
 #include "policies/observation.hpp"

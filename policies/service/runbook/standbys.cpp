@@ -1,7 +1,7 @@
-#include "policies/service/standbys.hpp"
+#include "policies/service/runbook/standbys.hpp"
 
-#include "policies/service/site_data.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,6 +1,6 @@
-#include "policies/service/quorum.hpp"
+#include "policies/service/runbook/quorum.hpp"
 
-#include "policies/service/shared_database.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 
 #include <algorithm>
 #include <bit>

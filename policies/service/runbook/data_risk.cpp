@@ -1,7 +1,7 @@
 // What a switch would cost in data (L16): how far each standby is behind the primary, and whether that is
 // known.
-#include "policies/service/site_data.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>

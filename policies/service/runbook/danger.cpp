@@ -1,4 +1,4 @@
-#include "policies/service/danger.hpp"
+#include "policies/service/runbook/danger.hpp"
 
 #include "config/sentence.hpp"
 

@@ -1,7 +1,7 @@
-#include "policies/service/shared_database.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 
-#include "policies/service/gate.hpp"
-#include "policies/service/outage.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/trigger.hpp"
 
 #include <algorithm>
 

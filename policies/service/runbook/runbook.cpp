@@ -1,8 +1,8 @@
-#include "policies/service/runbook.hpp"
+#include "policies/service/runbook/runbook.hpp"
 
 #include "config/sentence.hpp"
 #include "policies/mistake.hpp"
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 #include <algorithm>
 

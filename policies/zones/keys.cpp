@@ -1,4 +1,4 @@
-#include "policies/zone_keys.hpp"
+#include "policies/zones/keys.hpp"
 
 #include <algorithm>
 

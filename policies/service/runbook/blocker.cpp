@@ -1,4 +1,4 @@
-#include "policies/service/blocker.hpp"
+#include "policies/service/runbook/blocker.hpp"
 
 #include <array>
 

@@ -1,6 +1,6 @@
 // The stage that runs the preflight hook outside of a switch: hourly, and on command (L18).
-#include "policies/service/gate.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 namespace fairway::policies {
 

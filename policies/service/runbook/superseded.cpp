@@ -1,8 +1,8 @@
-#include "policies/service/superseded.hpp"
+#include "policies/service/runbook/superseded.hpp"
 
 #include "policies/service/shared_claim.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/site_data.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/site_data.hpp"
 
 #include <algorithm>
 

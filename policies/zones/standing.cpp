@@ -1,4 +1,4 @@
-#include "policies/standing.hpp"
+#include "policies/zones/standing.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,15 +1,15 @@
 // The stage that decides when the runbook starts, and where it leads (L12, L15 to L17).
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
-#include "policies/service/gate.hpp"
-#include "policies/service/line.hpp"
-#include "policies/service/outage.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/standbys.hpp"
-#include "policies/service/switch_end.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>

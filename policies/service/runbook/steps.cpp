@@ -1,4 +1,4 @@
-#include "policies/service/steps.hpp"
+#include "policies/service/runbook/steps.hpp"
 
 namespace fairway::policies {
 

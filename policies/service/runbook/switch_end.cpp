@@ -1,4 +1,4 @@
-#include "policies/service/switch_end.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 
 #include "config/fingerprint.hpp"
 #include "config/sentence.hpp"

@@ -1,9 +1,9 @@
-#include "policies/service/line.hpp"
+#include "policies/service/runbook/runner.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/switch_end.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 #include <tuple>

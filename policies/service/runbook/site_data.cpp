@@ -1,6 +1,6 @@
-#include "policies/service/site_data.hpp"
+#include "policies/service/runbook/site_data.hpp"
 
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 #include <tuple>

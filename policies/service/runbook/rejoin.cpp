@@ -2,13 +2,13 @@
 // `rejoin` hook makes its database a standby. It promotes nothing and moves nothing; what it fails at a
 // person mends.
 #include "config/sentence.hpp"
-#include "policies/service/gate.hpp"
-#include "policies/service/line.hpp"
-#include "policies/service/shared_database.hpp"
-#include "policies/service/standbys.hpp"
-#include "policies/service/superseded.hpp"
-#include "policies/service/switch_end.hpp"
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/superseded.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
-#include "policies/service/switch_view.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
-#include "policies/service/gate.hpp"
-#include "policies/service/outage.hpp"
-#include "policies/service/standbys.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/standbys.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>

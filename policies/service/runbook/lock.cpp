@@ -1,4 +1,4 @@
-#include "policies/service/right.hpp"
+#include "policies/service/runbook/lock.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // then the next right act and the command.
 #pragma once
 
-#include "policies/service/blocker.hpp"
+#include "policies/service/runbook/blocker.hpp"
 #include "policies/switch.hpp"
 
 namespace fairway::policies {

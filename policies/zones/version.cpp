@@ -1,4 +1,4 @@
-#include "policies/zone_version.hpp"
+#include "policies/zones/version.hpp"
 
 #include <algorithm>
 
