@@ -193,6 +193,10 @@ class World:
         """The member of that check."""
         return next(m for m in self.fairway.status()["members"] if m["check"] == name)
 
+    def wait_for_fact(self, name, fact):
+        """A probe that timed out or was skipped on a busy machine has no facts."""
+        wait_until(f"a probe of {name} reports {fact}", lambda: fact in self.seen(name)["last"]["facts"], 20)
+
 
 def fetched(url):
     try:
@@ -223,8 +227,7 @@ def _(world):
 
 @story("a certificate's end is a fact, and a warning keeps nobody out")
 def _(world):
-    member = world.seen("https2")
-    check("certificate_ends=20" in member["last"]["facts"], member["last"]["facts"])
+    world.wait_for_fact("https2", "certificate_ends=20")
     ends = world.fairway.metric("fairway_member_certificate_expiry_timestamp_seconds", check="https2", datacenter="east")
     check(ends and 9 < (ends - time.time()) / 86400 <= 10, f"it ends at {ends}")
     wait_until("it is up", lambda: world.seen("https2")["verdict"] == "ready", 10)
@@ -233,8 +236,8 @@ def _(world):
 
 @story("facts are taken from an HTTP answer and from a sample")
 def _(world):
-    check("quorum=yes" in world.seen("http1_facts")["last"]["facts"], world.seen("http1_facts")["last"])
-    check("lag=7s" in world.seen("prometheus_facts")["last"]["facts"], world.seen("prometheus_facts")["last"])
+    world.wait_for_fact("http1_facts", "quorum=yes")
+    world.wait_for_fact("prometheus_facts", "lag=7s")
 
 
 @story("reuse: one connection carries look after look")
