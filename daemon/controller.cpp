@@ -305,7 +305,6 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     void carry_out(Effects e, const StateStore::Done& stored = {}) {
         if (!writes(e) && stored) stored("");
         if (e.empty() && !publisher.has_new_names()) return arm(); // nearly every look
-        engine.mark_drill(e);
         std::set<std::string> latched;
         for (ServiceIndex s : e.latched) latched.insert(engine.model().services[s].title());
         const std::set<ServiceIndex> held(e.latched.begin(), e.latched.end());
@@ -482,7 +481,8 @@ void Controller::records_answer(bool answers) {
 }
 
 void Controller::etcd_members(const std::map<std::string, std::string>& failing) {
-    state_->engine.etcd_members(failing, state_->loop.now());
+    if (state_->still) return state_->missed.push_back([this, failing] { etcd_members(failing); });
+    state_->carry_out(state_->engine.etcd_members(failing, state_->loop.now()));
 }
 
 void Controller::keep_token(std::uint64_t token) {

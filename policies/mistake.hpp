@@ -2,12 +2,13 @@
 //
 // In a developer's build and in tests a broken one ends the process. In a packaged build (NDEBUG) it is
 // thrown, and the turn of the service ends there: the service keeps its last answer, and an alarm names the
-// place.
+// place. Outside of a turn it ends the engine's step, with the same alarm.
 #pragma once
 
 #include <cstdio>
 #include <cstdlib>
 #include <source_location>
+#include <string>
 
 namespace fairway::policies {
 
@@ -15,6 +16,13 @@ struct Mistake {
     const char* expected; ///< in words
     std::source_location at;
 };
+
+/// "turn.cpp:120, expected: ..."
+inline std::string to_string(const Mistake& mistake) {
+    const std::string path = mistake.at.file_name();
+    return path.substr(path.rfind('/') + 1) + ":" + std::to_string(mistake.at.line()) +
+           ", expected: " + mistake.expected;
+}
 
 #ifdef NDEBUG
 inline bool mistakes_end_the_process = false;

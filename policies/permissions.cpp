@@ -1,38 +1,35 @@
 #include "policies/permissions.hpp"
 
 #include "config/title.hpp"
+#include "policies/commands.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace fairway::policies {
 
 namespace {
 
 struct PermissionRow {
-    std::string_view name;
-    bool of_services;
-    std::array<std::string_view, 3> routes;
+    std::string_view route, name;
+    bool of_services = false;
 };
 
-constexpr auto permission_rows = std::to_array<PermissionRow>({
-    {"weight", true, {"weight", "reset-weight"}},
-    {"drain", true, {"drain", "undrain"}},
-    {"maintenance", true, {"maintenance", "end-maintenance"}},
-    {"force", true, {"force-up", "force-down", "unforce"}},
-    {"freeze", true, {"freeze", "unfreeze"}},
-    {"failover", true, {"failover"}},
-    {"failback", true, {"failback"}},
-    {"switch", true, {"switch", "abort"}},
-    {"approve", true, {"approve", "rejoin"}},
-    {"preflight", true, {"preflight"}},
-    {"drill", false, {"drill", "abort-drill"}},
-    {"latency", false, {"latency"}},
-    {"reload", false, {"reload"}},
-    {"upgrade", false, {"upgrade"}},
-    {"check-config", false, {"compare"}},
-    {"kubernetes", false, {"kubernetes-accept", "external-dns"}},
-});
+/// The commands, and the routes that do not reach the engine.
+const std::vector<PermissionRow>& permission_rows() {
+    static const std::vector<PermissionRow> rows = [] {
+        std::vector<PermissionRow> all;
+        for (const CommandKind& kind : command_kinds())
+            all.push_back({kind.route, kind.permission, kind.of_services});
+        all.insert(all.end(), {{"latency", "latency"},
+                               {"reload", "reload"},
+                               {"upgrade", "upgrade"},
+                               {"compare", "check-config"},
+                               {"kubernetes-accept", "kubernetes"},
+                               {"external-dns", "kubernetes"}});
+        return all;
+    }();
+    return rows;
+}
 
 std::string limit_text(const Permissions::Names& names) {
     std::string text;
@@ -51,22 +48,20 @@ bool has_open_scope(const Command& command) {
 
 std::vector<std::string_view> permission_names() {
     std::vector<std::string_view> names;
-    names.reserve(permission_rows.size());
-    for (const PermissionRow& row : permission_rows) names.push_back(row.name);
+    for (const PermissionRow& row : permission_rows())
+        if (std::ranges::count(names, row.name) == 0) names.push_back(row.name);
     return names;
 }
 
 bool is_of_services(std::string_view permission) {
-    const auto* const row = std::ranges::find(permission_rows, permission, &PermissionRow::name);
-    return row != permission_rows.end() && row->of_services;
+    const auto row = std::ranges::find(permission_rows(), permission, &PermissionRow::name);
+    return row != permission_rows().end() && row->of_services;
 }
 
 std::string route_denial(const Permissions& permissions, std::string_view route) {
     route = route.substr(0, route.find('/'));
-    const auto* const row = std::ranges::find_if(permission_rows, [&](const PermissionRow& r) {
-        return !route.empty() && std::ranges::count(r.routes, route) > 0;
-    });
-    const std::string_view name = row == permission_rows.end() ? "" : row->name;
+    const auto row = std::ranges::find(permission_rows(), route, &PermissionRow::route);
+    const std::string_view name = row == permission_rows().end() ? "" : row->name;
     if (permissions.commands && !permissions.commands->contains(name))
         return limit_text(*permissions.commands);
     if (permissions.services && !is_of_services(name))

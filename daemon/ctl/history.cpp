@@ -47,6 +47,17 @@ std::string arrow(const JsonValue& record) {
     return from.empty() && to.empty() ? "" : or_hyphen(from) + " -> " + or_hyphen(to) + ": ";
 }
 
+/// The flags that a command was given with: "[--accept-unknown] ".
+std::string given_flags(const JsonValue& record) {
+    std::string text;
+    for (std::string name : record.keys()) {
+        if (!record.flag(name)) continue;
+        std::ranges::replace(name, '_', '-');
+        text += (text.empty() ? "[--" : " --") + name;
+    }
+    return text.empty() ? "" : text + "] ";
+}
+
 /// What it was about, in a sentence.
 std::string story(const JsonValue& e) {
     const JsonValue record = e.at("record"), result = e.at("result");
@@ -59,8 +70,9 @@ std::string story(const JsonValue& e) {
         return arrow(record) + (result.flag("ok") ? "succeeded" : "failed: " + result.text("detail"));
     if (record.flag("dry_run") && result.flag("accepted")) return "Dry run; nothing was changed.";
     const std::string scope = record.text("scope");
-    return (scope.empty() ? "" : scope + ": ") + (result.flag("accepted") ? "" : "refused: ") +
-           result.text("message") + (reason.empty() ? "" : " (" + reason + ")");
+    return given_flags(record) + (scope.empty() ? "" : scope + ": ") +
+           (result.flag("accepted") ? "" : "refused: ") + result.text("message") +
+           (reason.empty() ? "" : " (" + reason + ")");
 }
 
 Colour colour(const JsonValue& e) {

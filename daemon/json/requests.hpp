@@ -1,4 +1,4 @@
-// What the control API is asked, from JSON to a command: one reader a command, and every field is looked at.
+// What the control API is asked, from JSON to a command: by policies/commands.hpp. Every field is looked at.
 #pragma once
 
 #include "config/model.hpp"

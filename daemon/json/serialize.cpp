@@ -2,6 +2,7 @@
 
 #include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
+#include "policies/commands.hpp"
 #include "policies/preview/incidents.hpp"
 #include "policies/service/steering.hpp"
 
@@ -329,41 +330,33 @@ Json json(const Transition& t, Now now) {
     return j;
 }
 
-struct CommandWords {
-    Json operator()(const SetOverride& c) const {
-        Json j{{"command", to_string(c.kind)},
-               {"scope", c.scope.to_string()},
-               {"reason", c.reason},
-               {"for", c.lasts < until_ended ? to_string(c.lasts) : ""},
-               {"force", c.force}};
-        if (c.share < 1) j["share"] = c.share;
-        if (c.kind == Override::Kind::weight)
-            j.update({{"weights", c.weights}, {"over", to_string(c.over)}, {"dry_run", c.dry_run}});
-        return j;
+/// A command as the history has it: every option under its name in a request.
+struct CommandRecord : OptionVisitor<CommandRecord> {
+    Json json;
+    std::string of_service{}, of_datacenter{};
+
+    void option(const char* name, const auto& value) { json[name] = value; }
+    void service(const char* name, const std::string& value, Need) { option(name, of_service = value); }
+    void datacenter(const char* name, const std::string& value, Need) { option(name, of_datacenter = value); }
+    void duration(const char* name, Duration value) {
+        option(name, value < until_ended ? to_string(value) : "");
     }
-    Json operator()(const EndOverride& c) const {
-        const bool either = c.kind == Override::Kind::force_up || c.kind == Override::Kind::force_down;
-        return {{"command", either ? "end force" : "end " + std::string(to_string(c.kind))},
-                {"scope", c.scope.to_string()},
-                {"force", c.force}};
+    void share(const char* name, double value) {
+        if (value < 1) option(name, value);
     }
-    Json operator()(const Failover& c) const {
-        return {
-            {"command", "failover"}, {"service", c.service}, {"to", c.to}, {"accept_claim", c.accept_claim}};
-    }
-    Json operator()(const Failback& c) const { return {{"command", "failback"}, {"service", c.service}}; }
-    Json operator()(const Preflight& c) const { return {{"command", "preflight"}, {"service", c.service}}; }
-    Json operator()(const RetryRejoin& c) const { return {{"command", "rejoin"}, {"service", c.service}}; }
-    Json operator()(const Approve& c) const {
-        return {{"command", "approve"}, {"id", c.switch_id}, {"dry_run", c.dry_run}};
-    }
-    Json operator()(const Move& c) const {
-        return {{"command", "switch"}, {"service", c.service}, {"to", c.to}, {"dry_run", c.dry_run}};
-    }
-    Json operator()(const Abort& c) const {
-        return {{"command", "abort"}, {"service", c.service}, {"force", c.force}};
+    /// The parts of a scope become one text. The record of every override has `force`.
+    void scope(const Scope& value, Need) {
+        for (const char* part : {"service", "datacenter", "tag", "address"}) json.erase(part);
+        json.update({{"scope", value.to_string()}, {"force", false}});
     }
 };
+
+CommandRecord command_record(const Command& c) {
+    CommandRecord record{{}, Json{{"command", kind_of(c).recorded}}};
+    describe_command(record, c);
+    record.json["operator"] = c.operator_name;
+    return record;
+}
 
 /// A list is written element by element: of 2,000 services the whole would take ten times its text as Json.
 template<class T, class... More>
@@ -432,26 +425,15 @@ std::string to_json(const LoggedTransition& h, Now now) {
     return dump(j);
 }
 
-std::string to_json(const Command& c) {
-    Json j = std::visit(CommandWords{}, c.what);
-    j["operator"] = c.operator_name;
-    return dump(j);
-}
+std::string to_json(const Command& c) { return dump(command_record(c).json); }
 
 JournalEntry command_entry(const Command& c) {
-    JournalEntry e{.kind = JournalEntry::Kind::command, .record = to_json(c)};
-    std::visit(
-        [&e](const auto& what) {
-            if constexpr (requires { what.scope; }) {
-                e.service = what.scope.service;
-                e.datacenter = what.scope.datacenter;
-            }
-            if constexpr (requires { what.service; }) e.service = what.service;
-            if constexpr (requires { what.to; }) e.datacenter = what.to;
-        },
-        c.what);
-    e.what = std::visit(CommandWords{}, c.what)["command"].get<std::string>();
-    return e;
+    const CommandRecord record = command_record(c);
+    return {.kind = JournalEntry::Kind::command,
+            .what = std::string(kind_of(c).recorded),
+            .service = record.of_service,
+            .datacenter = record.of_datacenter,
+            .record = dump(record.json)};
 }
 
 std::string hook_json(const Service& service, const HookRequest& r) {

@@ -380,11 +380,7 @@ Instant Engine::State::alias_due() const {
 }
 
 Effects Engine::resolved(std::span<const NameObservation> seen, Now now) {
-    Effects out;
-    state_->note(seen, out, now);
-    out.append(state_->settle(now));
-    state_->review_drill(out, now);
-    return out;
+    return state_->step(now, [&](Effects& out) { state_->note(seen, out, now); });
 }
 
 std::vector<IpAddress> Engine::last_addresses(const ProbeSpec& spec) const {

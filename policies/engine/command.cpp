@@ -103,11 +103,9 @@ CommandResult Engine::State::refuse_frozen(const Command& command, Now now) {
     return {.accepted = true};
 }
 
-Engine::Commanded Engine::command(const Command& command, Now now) {
-    Commanded done;
-    state_->follow_clock(done.effects, now);
-    done.result = state_->refuse_frozen(command, now);
-    if (!done.result.accepted) return done;
+CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
+    State& st = *state_;
+    if (CommandResult frozen = st.refuse_frozen(command, now); !frozen.accepted) return frozen;
     // An operator acts on what is real.
     auto* set = std::get_if<SetOverride>(&command.what);
     auto* end = std::get_if<EndOverride>(&command.what);
@@ -117,38 +115,37 @@ Engine::Commanded Engine::command(const Command& command, Now now) {
         (set && set->kind == Override::Kind::drill) || (end && end->kind == Override::Kind::drill);
     std::unique_ptr<State> in_drill; // a command that is refused ends none, and is judged by what is real
     Effects before;
-    if (state_->drilling() && !of_drills && !asks) {
-        in_drill = std::make_unique<State>(*state_);
-        before = done.effects;
-        state_->end_drill(done.effects, command.operator_name + " has given a command", Severity::info, now);
-        done.effects.append(state_->settle(now));
+    if (st.drilling() && !of_drills && !asks) {
+        in_drill = std::make_unique<State>(st);
+        before = out;
+        st.end_drill(out, command.operator_name + " has given a command", Severity::info, now);
+        out.append(st.settle(now));
     }
-    auto about = state_->touched(command);
+    auto about = st.touched(command);
     const bool shows = approval && approval->dry_run;
     const auto stake = !approval ? std::vector<std::string>{}
                        : shows   ? if_approved(approval->switch_id, report(now), now, approval->accept_two_primaries)
                                  : at_stake(approval->switch_id, now);
-    done.result =
-        std::visit([&](auto& what) { return state_->run(what, command.operator_name, done.effects, now); },
-                   command.what);
-    if (!done.result.accepted && in_drill) {
-        state_ = std::move(in_drill);
-        done.effects = std::move(before);
-        return done;
+    CommandResult result =
+        std::visit([&](auto& what) { return st.run(what, command.operator_name, out, now); }, command.what);
+    if (!result.accepted && in_drill) {
+        st = std::move(*in_drill);
+        out = std::move(before);
+        return result;
     }
-    done.result.message = as_sentence(done.result.message);
-    if (done.result.accepted) std::ranges::copy(stake, std::back_inserter(done.result.details));
+    result.message = as_sentence(result.message);
+    if (result.accepted) std::ranges::copy(stake, std::back_inserter(result.details));
     for (ServiceIndex i : about)
-        if (ServiceState& s = state_->services[i];
-            s.frozen && done.result.accepted && command.while_frozen && !asks) {
+        if (ServiceState& s = st.services[i]; s.frozen && result.accepted && command.while_frozen && !asks) {
             s.thawed = true;
-            bool override = std::holds_alternative<SetOverride>(command.what) ||
-                            std::holds_alternative<EndOverride>(command.what);
-            if (s.running && !override) s.running->while_frozen = true;
+            if (s.running && !set && !end) s.running->while_frozen = true;
         }
-    done.effects.append(state_->settle(now));
-    state_->review_drill(done.effects, now);
-    state_->quiet_maintenance(done.effects, now);
+    return result;
+}
+
+Engine::Commanded Engine::command(const Command& command, Now now) {
+    Commanded done{refused("an internal error has interrupted the command. See: fairwayctl status"), {}};
+    done.effects = state_->step(now, [&](Effects& out) { done.result = obey(command, out, now); });
     if (std::holds_alternative<EndOverride>(command.what))
         done.effects.latched = done.effects.plans; // rest on its end
     return done;

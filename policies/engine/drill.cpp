@@ -224,7 +224,6 @@ void Engine::State::review_drill(Effects& out, Now now) {
     for (const ServiceState& s : services)
         if (!s.drill_held.empty())
             drill->report.held.push_back(model->services[s.index].title() + ": " + s.drill_held);
-    mark_drill(out);
 }
 
 bool Engine::State::played_lost(const MemberState& m) const {
@@ -243,21 +242,21 @@ std::optional<Observation> Engine::lost_in_drill(const Observation& truth) const
     return st.played_lost(m) ? std::optional(as_lost(truth, *m.spec.check)) : std::nullopt;
 }
 
+void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
+    const MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
+    const auto moved = drill->truth[seen.member].observe(seen, *m.spec.check, false, {});
+    if (moved.works != Moved::down && !moved.judge) return;
+    if (std::ranges::any_of(m.services, [&](ServiceIndex s) { return is_fenced_by_drill(services[s], *drill); }))
+        return;
+    end_drill(out, m.spec.target_text() + " has really failed: " + std::string(fairway::to_string(seen.reason)),
+              Severity::warning, now);
+    drill->affected.clear(); // their recovery will be that of a real failure
+}
+
 Effects Engine::truth(const Observation& seen, Now now) {
-    State& st = *state_;
-    Effects out;
-    if (!lost_in_drill(seen)) return out;
-    const MemberState& m = st.members[static_cast<std::size_t>(st.slot_of[seen.member])];
-    const auto step = st.drill->truth[seen.member].observe(seen, *m.spec.check, false, {});
-    if (step.works != Moved::down && !step.judge) return out;
-    if (std::ranges::any_of(m.services, [&](ServiceIndex s) { return is_fenced_by_drill(st.services[s], *st.drill); }))
-        return out;
-    st.end_drill(out,
-                 m.spec.target_text() + " has really failed: " + std::string(fairway::to_string(seen.reason)),
-                 Severity::warning, now);
-    st.drill->affected.clear(); // their recovery will be that of a real failure
-    out.append(st.settle(now));
-    return out;
+    return state_->step(now, [&](Effects& out) {
+        if (lost_in_drill(seen)) state_->take_truth(seen, out, now);
+    });
 }
 
 } // namespace fairway::policies

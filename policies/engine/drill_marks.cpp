@@ -126,9 +126,4 @@ void Engine::State::mark_drill_recovery(Effects& out) {
     }
 }
 
-void Engine::mark_drill(Effects& out) {
-    if (!state_->drill || out.transitions.empty()) return;
-    state_->drilling() ? state_->mark_drill(out) : state_->mark_drill_recovery(out);
-}
-
 } // namespace fairway::policies

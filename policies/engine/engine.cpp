@@ -206,11 +206,6 @@ Effects Engine::State::turn(ServiceIndex s, Now now) {
     return out;
 }
 
-bool Engine::State::idle(Now now) const {
-    return marked.empty() && overrides.empty() && steering_due == Instant::max() && aliases.empty() &&
-           votes.claims.empty() && (dues.empty() || dues.begin()->first > now.mono);
-}
-
 Effects Engine::State::settle(Now now) {
     Effects out;
     expire_overrides(out, now);
@@ -353,83 +348,72 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
 }
 
 Effects Engine::start(Now now) {
-    Effects out;
-    state_->follow_clock(out, now);
-    RecordSync(*state_, out, now).join_cluster();
-    state_->review_freezes(out, now);
-    state_->mark_all();
-    out.append(state_->settle(now));
-    out.plans.clear(); // every plan is new to the world, whatever it is
-    for (ServiceIndex s = 0; s < state_->services.size(); ++s) out.plans.push_back(s);
-    return out;
+    State& st = *state_;
+    Effects all = st.step(now, [&](Effects& out) {
+        RecordSync(st, out, now).join_cluster();
+        st.review_freezes(out, now);
+        st.mark_all();
+    });
+    st.publish_all(all); // every plan is new to the world, whatever it is
+    return all;
 }
 
 Effects Engine::observe(std::span<const Observation> batch, Now now) {
-    Effects out;
-    state_->follow_clock(out, now);
-    for (const Observation& seen : batch) state_->take(seen, out, now);
-    state_->weigh_silence(out, now);
-    state_->hear_witnesses(out, now);
-    if (state_->idle(now)) return out;
-    out.append(state_->settle(now));
-    state_->review_drill(out, now);
-    state_->quiet_maintenance(out, now);
-    return out;
+    State& st = *state_;
+    return st.step(now, [&](Effects& out) {
+        for (const Observation& seen : batch) st.take(seen, out, now);
+        st.weigh_silence(out, now);
+        st.hear_witnesses(out, now);
+    });
 }
 
 Effects Engine::tick(Now now) {
-    Effects out;
-    state_->follow_clock(out, now);
-    state_->weigh_silence(out, now);
-    state_->review_contact(out, now);
-    out.append(state_->settle(now));
-    state_->review_drill(out, now);
-    state_->quiet_maintenance(out, now);
-    return out;
+    State& st = *state_;
+    return st.step(now, [&](Effects& out) {
+        st.weigh_silence(out, now);
+        st.review_contact(out, now);
+    });
 }
 
-Effects Engine::hook_ended(const HookResult& result, Now now) {
-    auto& st = *state_;
-    const auto index = st.model->find_titled(result.service);
-    if (!index) return {};
-    ServiceState& s = st.services[*index];
+void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now now) {
+    const auto index = model->find_titled(result.service);
+    if (!index) return;
+    mark(*index);
+    ServiceState& s = services[*index];
     if (result.step == Hook::Step::rejoin && s.rejoin && s.rejoin_running &&
         s.rejoin->switch_id == result.switch_id) {
-        Effects out;
-        out.transitions.push_back(rejoin_ended(s, st.model->services[*index], result, now));
-        out.services.push_back(stored(s, *st.model, now));
-        out.append(st.turn(*index, now));
-        return out;
+        out.transitions.push_back(rejoin_ended(s, model->services[*index], result, now));
+        out.services.push_back(stored(s, *model, now));
+        return;
     }
     if (s.orphan == result.switch_id) s.orphan.clear();
-    const ServiceContext c = st.context(*index, now);
-    Effects out;
+    const ServiceContext c = context(*index, now);
     if (result.step == Hook::Step::preflight) preflight_ended(s, c, result, out);
-    if (!s.running) {
-        out.append(st.turn(*index, now));
-        return out;
-    }
+    if (!s.running) return;
     const auto claims = claims_of(s, c);
     const bool promoted = s.running->promotion_begun;
     RunbookStep step = policies::hook_ended(*s.running, s.hook_running, result, runbook_view(s, c, claims));
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
-    if (promoted && !s.running->promotion_begun) st.note_promotion(*index, s.running->to, false, out, now);
+    if (promoted && !s.running->promotion_begun) note_promotion(*index, s.running->to, false, out, now);
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
     if (result.ok && result.step == Hook::Step::promote && s.running->blind)
-        st.believe_promotion(*index, s.running->to, out, now);
+        believe_promotion(*index, s.running->to, out, now);
     if (step.ended) {
         note_end(s, end_of(*s.running, out.transitions.back().reason, now.wall));
         s.running.reset();
     }
-    if (step.changed) out.services.push_back(stored(s, *st.model, now));
-    out.append(st.turn(*index, now));
-    return out;
+    if (step.changed) out.services.push_back(stored(s, *model, now));
+}
+
+Effects Engine::hook_ended(const HookResult& result, Now now) {
+    return state_->step(now, [&](Effects& out) { state_->take_hook_result(result, out, now); });
 }
 
 Effects Engine::store(bool writes, Now now) {
-    state_->forgetful = !writes;
-    if (writes) state_->mark_all(); // a switch that waited for this alone may begin
-    return tick(now);
+    return state_->step(now, [&](Effects&) {
+        state_->forgetful = !writes;
+        if (writes) state_->mark_all(); // a switch that waited for this alone may begin
+    });
 }
 
 Instant Engine::next_due() const {

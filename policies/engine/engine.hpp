@@ -2,6 +2,7 @@
 //
 // It owns no thread, clock, socket or file. daemon/controller feeds it and carries its effects out; the
 // simulation drives the same controller in virtual time. Everything it says is in the Effects it returns.
+// Every function that returns them takes the same step (policies/engine/step.cpp).
 #pragma once
 
 #include "config/model.hpp"
@@ -58,7 +59,7 @@ class Engine {
     Effects records_answer(bool answers, Now now); ///< the shared store, to this node
     bool records_answer() const;
     /// The members of etcd that fail for this node, by endpoint, each with its error.
-    void etcd_members(const std::map<std::string, std::string>& failing, Now now);
+    Effects etcd_members(const std::map<std::string, std::string>& failing, Now now);
     bool has_other_names(NodeIndex node) const; ///< a datacenter is being renamed, and that node differs
     /// Which other node has the switch that the command is about, or would run its hooks (L28).
     std::optional<NodeIndex> in_charge(const Command& command, Now now) const;
@@ -108,8 +109,6 @@ class Engine {
     std::optional<Observation> lost_in_drill(const Observation& truth) const;
     bool in_drill() const; ///< else lost_in_drill() is nothing, whatever was seen
     Effects truth(const Observation& seen, Now now);
-    /// Marks the transitions that a drill or its recovery has caused. Call it once for the effects of each step.
-    void mark_drill(Effects& effects);
     const DrillReport* drill() const; ///< the running one or the last; null if there was none
 
     ClientView client_view(ServiceIndex s, Now now) const; ///< policies/service_outage.hpp
@@ -124,6 +123,7 @@ class Engine {
   private:
     friend class RecordSync;
     struct State;
+    CommandResult obey(const Command& command, Effects& out, Now now);
     explicit Engine(std::unique_ptr<State> state);
     std::unique_ptr<State> state_;
 };

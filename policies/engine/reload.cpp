@@ -210,29 +210,28 @@ void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now)
     review_doubt(out, now);
     out.append(settle(now));
     tell_reloaded(out, *old, old_services, *model, services, reload, now);
-    out.plans.clear();
-    for (ServiceIndex s = 0; s < services.size(); ++s) out.plans.push_back(s);
 }
 
 Effects Engine::reload(ModelPtr model, Now now) {
-    auto& st = *state_;
-    Effects out;
-    if (st.drilling()) st.end_drill(out, "the configuration was reloaded", Severity::info, now);
-    const Renamed names = renamed(*st.model, *model);
-    st.rename_overrides(names, out, now);
-    for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
-    for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
-    st.about_to_fall.clear(); // the next look at each brings it back
-    st.take_over(std::move(model), true, out, now);
-    return out;
+    State& st = *state_;
+    Effects all = st.step(now, [&](Effects& out) {
+        if (st.drilling()) st.end_drill(out, "the configuration was reloaded", Severity::info, now);
+        const Renamed names = renamed(*st.model, *model);
+        st.rename_overrides(names, out, now);
+        for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
+        for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
+        st.about_to_fall.clear(); // the next look at each brings it back
+        st.take_over(std::move(model), true, out, now);
+    });
+    st.publish_all(all);
+    return all;
 }
 
 Effects Engine::update(ModelPtr model, Now now) {
-    Effects out;
-    state_->take_over(std::move(model), false, out, now);
-    state_->review_drill(out, now);
-    state_->quiet_maintenance(out, now);
-    return out;
+    Effects all =
+        state_->step(now, [&](Effects& out) { state_->take_over(std::move(model), false, out, now); });
+    state_->publish_all(all);
+    return all;
 }
 
 } // namespace fairway::policies

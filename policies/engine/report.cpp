@@ -3,10 +3,10 @@
 #include "policies/alarms.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/runbook/gate.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -451,6 +451,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
 std::vector<Alarm> Engine::alarms(Now now) const {
     const State& st = *state_;
     Report r;
+    if (st.interrupted) r.alarms.push_back(*st.interrupted);
     if (st.doubt.active)
         r.alarms.push_back(
             make_alarm(AlarmId::self_doubt,

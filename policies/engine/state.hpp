@@ -1,6 +1,7 @@
 // Inside the engine: its members, its services, its doubt. Private to policies/.
 #pragma once
 
+#include "policies/alarms.hpp"
 #include "policies/engine/drill.hpp"
 #include "policies/engine/engine.hpp"
 #include "policies/engine/renamed.hpp"
@@ -99,6 +100,7 @@ struct Engine::State {
     Layout own_layout;                           ///< in a cluster: abridged
     std::map<std::string, Layout> other_layouts; ///< of other nodes, and earlier ones of this node
     Renamed other_names;                         ///< what their names, and the stored ones, mean here
+    std::optional<Alarm> interrupted; ///< a mistake outside of a service's turn; it lasts until a restart
     Instant clock_proved{};               ///< from then on what the wall clock says of an absence is believed
 
     // ---- making (make.cpp, reload.cpp)
@@ -108,12 +110,28 @@ struct Engine::State {
     void restore(const Restored& restored, Now now);
     void bind_members(Now now); ///< to `model`; what is known keeps its history
 
+    // ---- the step of every entry (step.cpp)
+    /// `body(out)` takes the event in, and marks the services that it concerns.
+    template<class Body> Effects step(Now now, const Body& body) {
+        Effects out;
+        try {
+            follow_clock(out, now);
+            body(out);
+            end_step(out, now);
+        } catch (const Mistake& mistake) { break_off(mistake, out, now); }
+        return out;
+    }
+    void end_step(Effects& out, Now now);
+    void break_off(const Mistake& mistake, Effects& out, Now now);
+    /// Nothing to settle, no drill and no maintenance: what nearly every look comes to.
+    bool idle(Now now) const;
+    void publish_all(Effects& out) const;
+
     // ---- stepping (engine.cpp)
+    void take_hook_result(const HookResult& result, Effects& out, Now now);
     void take(const Observation& seen, Effects& out, Now now);
     void tell(const MemberState& m, const Observation& seen, const MemberHealth::Step& step, Effects& out,
               Now now);
-    /// Nothing to settle, no drill and no maintenance: what nearly every look comes to.
-    bool idle(Now now) const;
     Effects settle(Now now); ///< turns of every dirty service
     Effects turns(Now now);
     Effects turn_together(const Group& group, Now now);
@@ -183,6 +201,7 @@ struct Engine::State {
     bool somebody_cannot_see(const Poll& poll) const;
     void take_message(NodeIndex from, const NodeMessage& message, Effects& out, Now now);
     void take_ballot(MemberSlot slot, NodeIndex from, const Ballot& b, bool whole, Effects& out, Now now);
+    void take_peer(NodeIndex node, const PeerState& is, Effects& out, Now now);
     void take_sight(const Observation& seen, Effects& out, Now now);
     void tell_agreed(const MemberState& m, const Shared& before, const Tally& t, Effects& out, Now now);
     void review_contact(Effects& out, Now now);
@@ -219,7 +238,8 @@ struct Engine::State {
     void end_drill(Effects& out, const std::string& why, Severity severity, Now now,
                    const std::optional<std::string>& who = {});
     void review_drill(Effects& out,
-                      Now now); ///< after each step: its guard, and the mark on what is its doing
+                      Now now); ///< after each step: its guard
+    void take_truth(const Observation& seen, Effects& out, Now now);
     std::string guard_of_drill(const Effects& out) const;
     void mark_drill(Effects& out); ///< drill_marks.cpp
     void await_drill_recovery(Now now);

@@ -191,17 +191,20 @@ void Engine::State::report_switches(Report& r, Now now) const {
 
 Effects Engine::records_answer(bool answers, Now now) {
     State& st = *state_;
-    if (!st.votes || std::exchange(st.votes.records_answer, answers) == answers) return {};
-    st.votes.informed = st.votes.owes_announcement = true;
-    st.mark_all(); // a switch that waited for this alone may go on
-    return tick(now);
+    return st.step(now, [&](Effects&) {
+        if (!st.votes || std::exchange(st.votes.records_answer, answers) == answers) return;
+        st.votes.informed = st.votes.owes_announcement = true;
+        st.mark_all(); // a switch that waited for this alone may go on
+    });
 }
 
-void Engine::etcd_members(const std::map<std::string, std::string>& failing, Now now) {
-    auto& faults = state_->votes.etcd_faults;
-    std::erase_if(faults, [&](const auto& fault) { return !failing.contains(fault.first); });
-    for (const auto& [endpoint, problem] : failing)
-        faults.try_emplace(endpoint, Assembly::EtcdFault{problem, now.mono});
+Effects Engine::etcd_members(const std::map<std::string, std::string>& failing, Now now) {
+    return state_->step(now, [&](Effects&) {
+        auto& faults = state_->votes.etcd_faults;
+        std::erase_if(faults, [&](const auto& fault) { return !failing.contains(fault.first); });
+        for (const auto& [endpoint, problem] : failing)
+            faults.try_emplace(endpoint, Assembly::EtcdFault{problem, now.mono});
+    });
 }
 
 bool Engine::records_answer() const { return state_->votes.records_answer; }

@@ -407,35 +407,27 @@ void Engine::State::go_alone() {
 }
 
 Effects Engine::told(NodeIndex from, const NodeMessage& message, Now now) {
-    State& st = *state_;
-    Effects out;
-    if (!st.votes || from >= st.votes.peers.size()) return out;
-    st.follow_clock(out, now);
-    st.take_message(from, message, out, now);
-    out.append(st.settle(now));
-    return out;
+    return state_->step(now, [&](Effects& out) {
+        if (from < state_->votes.peers.size()) state_->take_message(from, message, out, now);
+    });
 }
 
-Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
-    State& st = *state_;
-    Effects out;
-    if (!st.votes || node >= st.votes.peers.size()) return out;
-    Assembly::Peer& peer = st.votes.peers[node];
+void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out, Now now) {
+    Assembly::Peer& peer = votes.peers[node];
     peer.why = is.why;
     peer.runbook = is.runbook;
     peer.version = is.version;
     peer.clock = is.clock;
-    const bool heard = st.votes.hears(node), present = st.votes.is_present(node);
+    const bool heard = votes.hears(node), present = votes.is_present(node);
     const bool departs = is.heard && is.left;
-    if (heard == is.heard && present == (is.heard && !departs)) return out;
-    st.follow_clock(out, now);
-    st.votes.heard = is.heard ? st.votes.heard | only(node) : st.votes.heard & ~only(node);
-    st.votes.departed = departs ? st.votes.departed | only(node) : st.votes.departed & ~only(node);
-    if (present != st.votes.is_present(node)) peer.since = now.mono;
-    if (st.votes.hears_most_places()) st.votes.majority_since = st.votes.majority_since.value_or(now.mono);
-    else if (!st.votes.connecting) st.votes.majority_since.reset();
-    st.votes.informed = true;
-    const ClusterNode& n = st.votes.cluster.nodes[node];
+    if (heard == is.heard && present == (is.heard && !departs)) return;
+    votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
+    votes.departed = departs ? votes.departed | only(node) : votes.departed & ~only(node);
+    if (present != votes.is_present(node)) peer.since = now.mono;
+    if (votes.hears_most_places()) votes.majority_since = votes.majority_since.value_or(now.mono);
+    else if (!votes.connecting) votes.majority_since.reset();
+    votes.informed = true;
+    const ClusterNode& n = votes.cluster.nodes[node];
     if (heard != is.heard)
         out.transitions.push_back(
             {.change = is.heard ? Change::node_heard : Change::node_lost,
@@ -444,11 +436,15 @@ Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
              .reason = is.heard ? n.name + " in " + n.datacenter + " is reachable"
                                 : n.name + " in " + n.datacenter + " has become unreachable: " + is.why,
              .decided = now.mono});
-    st.recount_all(out, now);
-    st.review_contact(out, now);
-    st.mark_all(); // it may be this node's turn to run the hooks
-    out.append(st.settle(now));
-    return out;
+    recount_all(out, now);
+    review_contact(out, now);
+    mark_all(); // it may be this node's turn to run the hooks
+}
+
+Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
+    return state_->step(now, [&](Effects& out) {
+        if (node < state_->votes.peers.size()) state_->take_peer(node, is, out, now);
+    });
 }
 
 NodeMessage Engine::full_message(Now now) const {

@@ -255,10 +255,7 @@ Effects end_turn(Turn& t) {
 }
 
 Effects broken_off(ServiceState& s, const ServiceContext& c, const Mistake& mistake) {
-    const std::string_view path = mistake.at.file_name();
-    const std::string place(path.substr(path.rfind('/') + 1));
-    const std::string at =
-        place + ":" + std::to_string(mistake.at.line()) + ", expected: " + mistake.expected;
+    const std::string at = to_string(mistake);
     Effects out;
     if (s.fault_of_ours.empty()) s.fault_of_ours_since = c.now.mono;
     if (std::exchange(s.fault_of_ours, at) != at)

@@ -1,6 +1,7 @@
 // JSON and log lines: what others read.
 #include "daemon/json/requests.hpp"
 #include "daemon/json/serialize.hpp"
+#include "policies/commands.hpp"
 #include "policies/service/lasting.hpp"
 #include "daemon/json/value.hpp"
 #include "daemon/log/log.hpp"
@@ -139,6 +140,33 @@ TEST_CASE("commands are read field by field, and nothing in them is ignored") {
     CHECK(command<Failback>("failback", R"({"service":"a.b"})").service == "a.b");
     CHECK(command<Approve>("approve", R"({"id":"x/1"})").switch_id == "x/1");
     CHECK_FALSE(read_command("destroy", parsed("{}"), "ann"));
+}
+
+TEST_CASE("the history has every flag of every command") {
+    const std::map<std::string_view, std::string> needed{
+        {"service", R"("a.b")"}, {"datacenter", R"("east")"}, {"to", R"("east")"},
+        {"reason", R"("x")"},    {"id", R"("a.b:1")"},        {"weights", R"({"east":1})"}};
+    const std::set<std::string_view> not_flags{"tag", "address", "for", "over", "share"};
+    std::set<std::string_view> flags;
+    for (const CommandKind& kind : command_kinds()) {
+        CAPTURE(kind.route);
+        std::string body;
+        std::vector<std::string> given;
+        for (const std::string_view option : options_of(kind.blank)) {
+            if (not_flags.contains(option)) continue;
+            const auto value = needed.find(option);
+            if (value == needed.end()) given.emplace_back(*flags.insert(option).first);
+            body += (body.empty() ? "{\"" : ",\"") + std::string(option) +
+                    "\":" + (value == needed.end() ? "true" : value->second);
+        }
+        const auto read = read_command(kind.route, parsed(body + "}"), "ann");
+        REQUIRE(std::holds_alternative<Command>(read.value()));
+        const JournalEntry entry = command_entry(std::get<Command>(*read));
+        CHECK(entry.what == kind.recorded);
+        for (const std::string& flag : given) CHECK(parsed(entry.record).flag(flag));
+    }
+    for (const char* flag : {"accept_two_primaries", "accept_unknown", "without_cluster", "while_frozen"})
+        CHECK(flags.contains(flag));
 }
 
 TEST_CASE("a bad command is one sentence") {
