@@ -354,6 +354,7 @@ struct Model {
     std::vector<Datacenter> datacenters;
     std::vector<KubernetesCluster> kubernetes; ///< sorted by name
     std::vector<UnheardSource> unheard;        ///< set by the daemon's loader
+    std::vector<UnheardSource> object_sources; ///< likewise: all of them, heard or not
     CopyOnWrite<Clients> clients; ///< a city database has millions of networks
     LearnedSettings learned;
     std::vector<CheckPtr> checks;

@@ -37,7 +37,7 @@ void Adoption::start(const Loaded& first) {
         parts_.controller.announce(Change::configuration_refused, Severity::critical, first.other);
         parts_.alarms.configuration(file_, first.other);
     }
-    parts_.controller.start();
+    parts_.controller.start(first.other.empty() && !first.shrunk);
     parts_.kubernetes.configure(first.joining, false);
     parts_.alarms.data_files("");
     parts_.alarms.zone_keys(first.keys.losses);
@@ -57,7 +57,7 @@ Loader::Callbacks Adoption::callbacks() {
         .kept = [this](const std::string& error) { parts_.alarms.configuration_copy(error); },
         .withheld =
             [this] {
-                const auto ask = [this] { return parts_.controller.engine().withheld(); };
+                const auto ask = [this] { return parts_.controller.engine().withheld(parts_.loop.now()); };
                 return parts_.control_thread.ask(ask).value_or("");
             },
         .requests_reviewed =

@@ -58,6 +58,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     std::map<Publisher::Ticket, Loop::HandlePtr> patience; ///< one per publication that waits for the store
     std::size_t unwritten = 0;                             ///< records that the store has not answered for
     bool beat_unanswered = false;
+    std::size_t open_hooks = 0; ///< they run, or wait for the disk or for their lock
 
     std::map<std::string, StoredService> records; ///< the newest record of each service
     std::vector<std::string> owed;                ///< services whose last write failed: in the next one again
@@ -210,11 +211,19 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
 
     /// Adds what earlier writes failed to store, as it is now.
     void add_owed(StateWrite& write) {
-        for (const auto& name : std::exchange(owed, {})) write.services.push_back(records.at(name));
+        for (const auto& name : std::exchange(owed, {})) {
+            if (const auto record = records.find(name); record != records.end())
+                write.services.push_back(record->second);
+            else write.forgotten_services.push_back(name);
+        }
         if (std::exchange(overrides_owed, false)) take_overrides(write);
         if (std::exchange(aliases_owed, false)) write.aliases = engine.aliases();
         for (const auto& r : write.members) members_owed.erase(r.key);
-        for (const auto& key : std::exchange(members_owed, {})) write.members.push_back(members.at(key));
+        for (const auto& key : std::exchange(members_owed, {})) {
+            if (const auto record = members.find(key); record != members.end())
+                write.members.push_back(record->second);
+            else write.forgotten_members.push_back(key);
+        }
     }
 
     void take_overrides(StateWrite& write) { write.overrides = engine.stored_overrides(); }
@@ -223,10 +232,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     void send(StateWrite write, std::function<void(State&, const std::string&)> after) {
         add_owed(write);
         write.generation = publisher.generation() + generation_reserve;
-        std::vector<std::string> names;
+        std::vector<std::string> names = write.forgotten_services;
         for (const auto& r : write.services) names.push_back(r.service);
         const bool overrides = write.overrides.has_value(), aliases = write.aliases.has_value();
-        std::vector<std::string> keys;
+        std::vector<std::string> keys = write.forgotten_members;
         for (const auto& r : write.members) keys.push_back(r.key);
         unwritten += names.size() + keys.size();
         auto done = [weak = weak_from_this(), names, keys, overrides, aliases,
@@ -296,7 +305,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     // ---- effects
 
     static bool writes(const Effects& e) {
-        return !e.services.empty() || !e.members.empty() || e.overrides || e.aliases;
+        return !e.services.empty() || !e.members.empty() || e.overrides || e.aliases ||
+               !e.forgotten_services.empty() || !e.forgotten_members.empty();
     }
     /// Health is a hint, and so is what an alias has: nothing waits for them.
     static bool durable(const Effects& e) { return !e.services.empty() || e.overrides; }
@@ -326,6 +336,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     /// What rests on the records of `e` waits for them, unless the store is known to fail.
     void hold(Effects& e, std::vector<LoggedTransition> causes, const StateStore::Done& stored) {
         const Publisher::Ticket ticket = publisher.queue(std::move(e.latched), std::move(causes));
+        open_hooks += e.hooks.size();
         hooks_held[ticket] = std::move(e.hooks);
         const bool wait = durable(e) && !store_fails(state_part);
         if (wait) unless_answered(ticket, [ticket](State& self) { self.await_store(ticket); });
@@ -335,6 +346,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
 
     void write(Effects& e, Publisher::Ticket ticket, const StateStore::Done& stored) {
         StateWrite w;
+        for (const auto& name : e.forgotten_services) records.erase(name);
+        w.forgotten_services = std::move(e.forgotten_services);
+        for (const auto& key : e.forgotten_members) members.erase(key);
+        w.forgotten_members = std::move(e.forgotten_members);
         for (const auto& r : e.services) records[r.service] = r;
         w.services = std::move(e.services);
         for (const auto& r : e.members) members[r.key] = r;
@@ -349,7 +364,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
 
     void run_hook(const HookRequest& request) {
         auto done = [weak = weak_from_this()](HookResult result) {
-            if (auto self = weak.lock()) self->carry_out(self->engine.hook_ended(result, self->loop.now()));
+            const auto self = weak.lock();
+            if (!self) return;
+            --self->open_hooks;
+            self->carry_out(self->engine.hook_ended(result, self->loop.now()));
         };
         const auto index = engine.model().find_titled(request.service);
         const Service* service = index ? &engine.model().services[*index] : nullptr;
@@ -383,6 +401,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     std::string hold_still() {
+        if (open_hooks > 0) return "a hook is running or about to start, and would be interrupted";
         const auto overrides = engine.overrides();
         if (std::ranges::any_of(overrides, [](const Override& o) { return o.kind == Override::Kind::drill; }))
             return "a drill is running. End it first: fairwayctl drill abort";
@@ -428,10 +447,10 @@ Controller::Controller(Loop& loop, probes::Prober& prober, StateStore& store, Ho
 
 Controller::~Controller() = default;
 
-void Controller::start() {
+void Controller::start(bool accepted) {
     state_->assign();
     state_->prober.resolve(state_->engine.names());
-    state_->carry_out(state_->engine.start(state_->loop.now()));
+    state_->carry_out(state_->engine.start(state_->loop.now(), accepted));
     state_->alarm_book.restore(state_->engine.alarms(state_->loop.now()));
     state_->beat_once();
 }

@@ -30,7 +30,7 @@ class Controller {
                ModelPtr model, const policies::Restored& restored);
     ~Controller();
 
-    void start();
+    void start(bool accepted = true);                     ///< see Engine::start()
     void observe(std::span<const Observation> batch);     ///< the prober's sink
     void resolved(std::span<const NameObservation> seen); ///< its sink for names
     void resolved(const NameObservation& seen) { resolved(std::span(&seen, 1)); }

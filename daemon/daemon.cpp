@@ -123,10 +123,9 @@ struct Daemon::State {
           zones(
               {loop, log, controller, reports, front, neighbours, loader, [this] { return handover.done(); }},
               configured.serials),
-          handover(std::move(program),
-                   {loop, control_thread, controller, front, listeners, neighbours, storage, hooks, learner,
-                    loader, metrics, alerts, carried, recorder, log, model->state.directory,
-                    model->control.socket, given.control_stays}),
+          handover(std::move(program), {loop, control_thread, controller, front, listeners, neighbours,
+                                        storage, learner, loader, metrics, alerts, carried, recorder, log,
+                                        model->state.directory, model->control.socket, given.control_stays}),
           loader(configured, learned(configured, restored), adoption.callbacks()),
           learner(loop, storage, model->learned, restored.learned,
                   {[this] { return frozen(); }, [this](Learned l) { loader.learn(std::move(l)); }}) {

@@ -125,15 +125,16 @@ fs::path directory_of(const fs::path& file, const Model* model) {
     return model ? fs::path(model->state.directory) : fs::path();
 }
 
-/// Without a stored refusal a much smaller configuration is served, with a warning.
-void warn_of_loss(const std::vector<fs::path>& copies, const Loaded& loaded) {
-    if (copies.empty() || same(copies.front(), *loaded.files)) return;
+/// Without a stored refusal a much smaller configuration is served, with a warning. True: it is one.
+bool warn_of_loss(const std::vector<fs::path>& copies, const Loaded& loaded) {
+    if (copies.empty() || same(copies.front(), *loaded.files)) return false;
     const std::string loss = loss_since(copies.front(), *loaded.model);
-    if (loss.empty()) return;
+    if (loss.empty()) return false;
     Diagnostics problems;
     problems.warning({loaded.model->file},
                      "this configuration is served, although a reload would have needed --force: " + loss);
     say(problems, loaded.model.get());
+    return true;
 }
 
 std::string trimmed(std::string value) {
@@ -185,7 +186,7 @@ std::string stored_refusal(const Model& model) {
 namespace {
 
 /// `loaded`, which is what the file says, or the copy that is served in its place.
-Loaded file_or_copy(const fs::path& file, const Loaded& loaded, const Diagnostics& problems) {
+Loaded file_or_copy(const fs::path& file, Loaded loaded, const Diagnostics& problems) {
     const fs::path directory = directory_of(file, loaded.model.get());
     if (directory.empty()) return loaded;
     const unsigned back = Starts(directory).begin(wall_now());
@@ -200,7 +201,7 @@ Loaded file_or_copy(const fs::path& file, const Loaded& loaded, const Diagnostic
         return older.model ? older : loaded;
     }
     served.release();
-    warn_of_loss(copies, loaded);
+    loaded.shrunk = warn_of_loss(copies, loaded);
     std::erase_if(copies, [&](const fs::path& copy) { return same(copy, *loaded.files); });
     const auto further = back % (copies.size() + 1); // after the oldest it is the file's turn again
     if (further == 0) {

@@ -129,8 +129,7 @@ std::string Handover::hold_still() {
     };
     std::string why = ask([this]() -> std::string {
         parts_.learner.write();
-        return parts_.hooks.busy() ? "a hook is running, and would be interrupted"
-                                   : parts_.controller.hold_still();
+        return parts_.controller.hold_still();
     });
     if (why.empty() && !parts_.storage.pause(store_empties)) why = "the disk is slow, and still writing";
     else if (why.empty()) why = ask([this] { return parts_.controller.not_stored(); });

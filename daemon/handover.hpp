@@ -15,7 +15,6 @@
 #include "daemon/cluster/neighbours.hpp"
 #include "daemon/controller.hpp"
 #include "daemon/dns_front.hpp"
-#include "daemon/hooks/link.hpp"
 #include "daemon/loader.hpp"
 #include "daemon/log/log.hpp"
 #include "daemon/metrics.hpp"
@@ -40,7 +39,6 @@ struct HandedOver {
     WebServer& listeners;
     Neighbours& neighbours;
     Storage& storage;
-    HookLink& hooks;
     Learner& learner;
     Loader& loader;
     Metrics& metrics;

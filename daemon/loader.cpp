@@ -156,6 +156,7 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     }
     loaded.inputs = reload_inputs(files, *model, *loaded.source);
     loaded.joining = std::make_shared<const load::JoinRules>(loaded.source->rules());
+    model->object_sources = load::unheard_sources(*model, *loaded.joining, {});
     if (!model->kubernetes.empty())
         model->unheard = load::unheard_sources(
             *model, *loaded.joining,

@@ -51,6 +51,7 @@ struct Loaded {
     std::map<std::string, load::FileStamp> data_files{}; ///< as they were read
     std::filesystem::path copy{}; ///< the folder in served/ that has its files; empty: none does
     bool fallback = false;        ///< it was read there, so no switch starts by itself
+    bool shrunk = false;          ///< a reload would have needed --force for it
     /// Of the files at their own place, also if they were refused; without the data files of a model.
     std::shared_ptr<const load::Inputs> inputs{};
     dns::PendingZones pending{}; ///< large zones that a start has left to renew_signatures()
@@ -94,8 +95,7 @@ class Loader {
         std::function<void(Update, const std::string& why)> refused = {};
         /// What was served for a while is kept, or cannot be: why; may be unset.
         std::function<void(const std::string& error)> kept = {};
-        /// After a reload: a sentence about the changes that a freeze keeps out of the answers, if there are
-        /// any.
+        /// After a reload: the changes that overrides keep out of the answers, if there are any.
         std::function<std::string()> withheld = {};
         /// After each join(): the warnings about the requests; may be unset.
         std::function<void(const Diagnostics&)> requests_reviewed = {};

@@ -145,6 +145,13 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::drill, "drill", warning,
      "A drill is simulating the loss of a datacenter.",
      "None. `fairwayctl drill abort` ends it early.", {{C::drill_started}}, {{C::drill_ended}}},
+    {A::weights_overdue, "weights_overdue", warning,
+     "Weights have expired, and stay because no site with a configured weight is healthy.",
+     "Restore such a site. The weights then end."},
+    {A::weights_conflict, "weights_conflict", warning,
+     "Different weights were set on both sides of a network partition, and one side's were discarded. The alarm"
+     " ends after an hour, or with the next weights.",
+     "Check the weights in `fairwayctl status SERVICE`."},
     {A::self_doubt, "self_doubt", critical,
      "Nearly all probes time out, so this name server may be isolated. Timeouts cause no failover.",
      "Check the network of this name server.", {{C::self_doubt}}, {{C::self_doubt_over}}},

@@ -21,7 +21,7 @@ enum class AlarmId : std::uint8_t {
     no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
     cannot_commit, missing_primary, only_standbys, not_promotable, diverging, approval, preflight, rejoin, unfenced, replication_relaxed,
     // Planned work
-    frozen, hold_window, drill,
+    frozen, hold_window, drill, weights_overdue, weights_conflict,
     // This name server
     self_doubt, references_silent, own_fault, probes_delayed, configuration, configuration_copy, data_file, listen_address,
     kubernetes_joins, store, state_gone, state_set_aside, descriptors, hook_helper, http_host, remote_control, remote_certificate,

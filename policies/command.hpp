@@ -72,6 +72,7 @@ struct Override {
     std::uint64_t step = 0;     ///< steps of the shift that are done; the highest of all nodes counts
     Instant step_since{};       ///< on this node only; zero while the shift does not advance
     std::string paused{};       ///< on this node only: why it does not
+    bool overdue = false;       ///< on this node only: weights that have expired, and stay (L19)
 
     bool steers() const { return kind >= Kind::weight; }
 };

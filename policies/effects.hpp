@@ -22,11 +22,12 @@ struct Effects {
     std::vector<HookRequest> hooks;      ///< run these; each is answered by hook_ended()
     std::vector<StoredService> services; ///< write these records
     std::vector<MemberRecord> members;   ///< write these records (health is a hint: losing one is harmless)
-    NodeMessage message;                 ///< send to the other nodes
-    bool overrides = false;              ///< write all of overrides()
-    bool aliases = false;                ///< write all of aliases()
-    bool names_changed = false;          ///< other names() are to be resolved than before
-    bool members_changed = false;        ///< others are to be looked at than before
+    std::vector<std::string> forgotten_services, forgotten_members; ///< delete the records of these
+    NodeMessage message;                                            ///< send to the other nodes
+    bool overrides = false;                                         ///< write all of overrides()
+    bool aliases = false;                                           ///< write all of aliases()
+    bool names_changed = false;   ///< other names() are to be resolved than before
+    bool members_changed = false; ///< others are to be looked at than before
 
     void append(Effects other);
     bool empty() const;

@@ -174,6 +174,7 @@ void SharedRecords::write_news() {
     for (const SharedDocument& d : ours.documents)
         if (!d.key.starts_with("names/")) put_document(d);
     if (writes.empty()) forget_old_ends(writes);
+    if (writes.empty()) forget_removed_services(writes);
     owes_ = !writes.empty();
     if (writes.empty()) return;
     const bool more = full();
@@ -183,6 +184,17 @@ void SharedRecords::write_news() {
                      if (!a.problem.empty()) not_written(a.problem);
                      else if (more && a.written) follower_.poll_after(100ms);
                  });
+}
+
+/// The records of the primaries stay, as they do on disk.
+void SharedRecords::forget_removed_services(std::vector<SharedStore::Write>& writes) const {
+    const Engine& engine = callbacks_.engine();
+    for (const auto& [key, entry] : follower_.entries())
+        for (const std::string& kind :
+             {latch_key, document_key + "frozen/", document_key + "ends/", document_key + "progress/"})
+            if (writes.size() < most_writes && key.starts_with(kind) &&
+                engine.is_removed_everywhere(key.substr(kind.size())))
+                writes.push_back({key, "", entry.changed});
 }
 
 void SharedRecords::forget_old_ends(std::vector<SharedStore::Write>& writes) const {

@@ -39,6 +39,7 @@ class SharedRecords {
     void try_to_write();
     void check_members();
     void forget_old_ends(std::vector<SharedStore::Write>& writes) const;
+    void forget_removed_services(std::vector<SharedStore::Write>& writes) const;
 
     Loop& loop_;
     SharedStore& store_;

@@ -12,8 +12,8 @@ using parts::Json;
 
 namespace {
 
-/// These words precede the output of a hook (policies/service/runbook/runbook.cpp and rejoin.cpp), or the reply of a
-/// cluster's API server (daemon/kubernetes_clusters.cpp).
+/// These words precede the output of a hook (policies/service/runbook/runbook.cpp and rejoin.cpp), or the
+/// reply of a cluster's API server (daemon/kubernetes_clusters.cpp).
 constexpr std::array<std::string_view, 6> foreign_words{" hook failed: ",
                                                         " hook is not known to have ended: ",
                                                         " hook failed and was not required: ",

@@ -139,6 +139,12 @@ void put_learned(Database& db, const std::vector<LearnedRecord>& changed) {
 }
 
 void put(Database& db, const StateWrite& w, std::int64_t now) {
+    for (const auto& name : w.forgotten_services) {
+        Statement(db, "DELETE FROM services WHERE name=?").bind(1, name).run();
+        Statement(db, "DELETE FROM aside WHERE place='services' AND key=?").bind(1, name).run();
+    }
+    for (const auto& key : w.forgotten_members)
+        Statement(db, "DELETE FROM members WHERE key=?").bind(1, key).run();
     Statement service(db, "INSERT OR REPLACE INTO services(name,record) VALUES(?,?)");
     for (const auto& r : w.services) service.bind(1, r.service).bind(2, to_json(r)).run();
     Statement member(db, "INSERT OR REPLACE INTO members(key,record,written) VALUES(?,?,?)");

@@ -22,6 +22,8 @@ struct StateWrite {
     std::optional<WallTime> alive;
     std::optional<std::uint64_t> token;                ///< policies::Restored::token
     std::optional<std::vector<std::string>> incidents; ///< the open ones as JSON; replaced whole
+    std::vector<std::string> forgotten_services,
+        forgotten_members; ///< deleted, before the others are written
 };
 
 class StateStore {

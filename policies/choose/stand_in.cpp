@@ -32,6 +32,10 @@ StandIn StandIns::of(const Pool& pool, const Pool::Member& member, ClientClassIn
 
 std::optional<EndpointIndex> StandIns::next(Family family, const Pool& pool, const Pool::Member& member,
                                             ClientClassIndex k) {
+    // Clients prefer IPv6, so they would all leave the site that their network is assigned to.
+    const Candidate& own = g_.candidates[member.choice];
+    if (pool.how == Pool::How::stick && family == Family::v6 && own.fit && own.has(Family::v4))
+        return std::nullopt;
     if (pool.how == Pool::How::all) { // one answer with the addresses of all
         const bool any =
             std::ranges::any_of(pool.members, [&](auto& m) { return g_.candidates[m.choice].has(family); });
@@ -45,9 +49,8 @@ std::optional<EndpointIndex> StandIns::next(Family family, const Pool& pool, con
     if (g_.service.endpoints[found.endpoint].backup && !g_.service.endpoints[member.choice].backup)
         return std::nullopt;
     // One that is down is no help: without the family clients take the other.
-    return found.usable && (found.fit || !g_.candidates[member.choice].fit) && !found.cname
-               ? std::optional(found.endpoint)
-               : std::nullopt;
+    return found.usable && (found.fit || !own.fit) && !found.cname ? std::optional(found.endpoint)
+                                                                   : std::nullopt;
 }
 
 std::vector<IpAddress> addresses_with(const Candidate& own, const StandIn& others, const Selecting& g) {

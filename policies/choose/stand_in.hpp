@@ -3,7 +3,7 @@
 // Resolvers keep an empty answer for everybody they serve, whatever network it was meant for (RFC 7871
 // section 7.4): where the site depends on the client, one whose site has no IPv6 would take it from all
 // others. So the next site in that client's order gives it. Where all clients have the same site, or draw
-// one, the family is that site's (L11).
+// one, the family is that site's (L11). So is IPv6 under `sticky`.
 #pragma once
 
 #include "policies/choose/selection.hpp"

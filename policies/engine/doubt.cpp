@@ -7,13 +7,20 @@ namespace fairway::policies {
 
 namespace {
 
+/// A name server that starts without its uplink has seen nothing pass.
+bool is_presumed(const MemberState& m) {
+    return m.presumed_alive && !m.health.last_pass && !m.health.last.about_us() &&
+           m.health.works.verdict == Readiness::undecided;
+}
+
 Witness witness_of(const MemberState& m, MemberSlot slot, bool reference) {
     const Observation& last = m.health.last;
     return {.index = slot,
             .datacenter = m.datacenter.value_or(0),
             .reference = reference,
             .begun = last.begun,
-            .silent = !last.heard()};
+            .silent = !last.heard(),
+            .presumed = !m.health.last_pass && !last.about_us() && m.presumed_alive};
 }
 
 std::string world_text(const World& w) {
@@ -34,7 +41,7 @@ std::vector<Witness> Engine::State::witnesses(Now now) const {
         bool young = (m.health.last_pass && now.mono - *m.health.last_pass <= witness_memory) || m.health.last.about_us();
         // What Prometheus knows of a site is no answer of the site's.
         const bool hearsay = std::holds_alternative<PrometheusCheck>(m.spec.check->kind);
-        if (m.datacenter && young && looked(m) && !hearsay) list.push_back(witness_of(m, slot, false));
+        if (m.datacenter && (young || is_presumed(m)) && looked(m) && !hearsay) list.push_back(witness_of(m, slot, false));
     }
     for (MemberSlot slot : binding->references) // one may be a service's target too: it is a witness twice
         if (looked(members[slot])) list.push_back(witness_of(members[slot], slot, true));

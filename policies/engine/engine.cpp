@@ -33,6 +33,8 @@ void Effects::append(Effects other) {
     move_all(hooks, other.hooks);
     move_all(services, other.services);
     move_all(members, other.members);
+    move_all(forgotten_services, other.forgotten_services);
+    move_all(forgotten_members, other.forgotten_members);
     move_all(latched, other.latched);
     move_all(urgent, other.urgent);
     message.append(std::move(other.message));
@@ -44,6 +46,7 @@ void Effects::append(Effects other) {
 
 bool Effects::empty() const {
     return transitions.empty() && plans.empty() && look.empty() && hooks.empty() && services.empty() &&
+           forgotten_services.empty() && forgotten_members.empty() &&
            members.empty() && message.empty() && !overrides && !aliases && !names_changed && !members_changed;
 }
 
@@ -132,7 +135,8 @@ ServiceContext Engine::State::context(ServiceIndex s, Now now) const {
             votes ? &votes : nullptr,
             &users,
             &tracks,
-            &plans};
+            &plans,
+            former_primaries};
 }
 
 void Engine::State::mark(ServiceIndex s) {
@@ -347,11 +351,12 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
         out.members.push_back(record_of(m, now));
 }
 
-Effects Engine::start(Now now) {
+Effects Engine::start(Now now, bool accepted) {
     State& st = *state_;
     Effects all = st.step(now, [&](Effects& out) {
         RecordSync(st, out, now).join_cluster();
         st.review_freezes(out, now);
+        if (accepted) st.forget_removed(out, now);
         st.mark_all();
     });
     st.publish_all(all); // every plan is new to the world, whatever it is

@@ -38,7 +38,8 @@ class Engine {
     Engine copy() const; ///< to be asked what it would do: it shares nothing that changes with this one
 
     /// The first effects: plans for every service, whatever they are. Call once, before anything else.
-    Effects start(Now now);
+    /// `accepted`: the configuration is the intended one, so the state of what it lacks is deleted.
+    Effects start(Now now, bool accepted = true);
 
     Effects observe(std::span<const Observation> batch, Now now);
     Effects resolved(std::span<const NameObservation> seen, Now now); ///< of names()
@@ -61,11 +62,13 @@ class Engine {
     /// The members of etcd that fail for this node, by endpoint, each with its error.
     Effects etcd_members(const std::map<std::string, std::string>& failing, Now now);
     bool has_other_names(NodeIndex node) const; ///< a datacenter is being renamed, and that node differs
+    /// No node of the cluster has the service any more, so its shared records may be deleted.
+    bool is_removed_everywhere(const std::string& service) const;
     /// Which other node has the switch that the command is about, or would run its hooks (L28).
     std::optional<NodeIndex> in_charge(const Command& command, Now now) const;
     std::vector<std::string> affected_by(const Command& command) const; ///< titles of services
-    /// For the result of a reload: a sentence about the services that a freeze holds, if there are any.
-    std::string withheld() const;
+    /// For the result of a reload: which of its changes a freeze or an override of weights may hide.
+    std::string withheld(Now now) const;
     /// The names under which etcd locks the database that the service's hooks work on (L28).
     std::vector<std::string> locks_of(const std::string& service, Now now) const;
     /// The hook that waits for its lock is still wanted.

@@ -26,14 +26,15 @@ bool is_usable(const AnswerPlan& plan) {
 
 } // namespace
 
-std::string Engine::withheld() const {
+std::string Engine::withheld(Now now) const {
+    const std::string weights = state_->hidden_weights(now);
     const auto is_frozen = [](const ServiceState& s) { return s.frozen.has_value(); };
     const auto first = std::ranges::find_if(state_->services, is_frozen);
-    if (first == state_->services.end()) return {};
+    if (first == state_->services.end()) return weights;
     const auto frozen = static_cast<std::size_t>(std::ranges::count_if(state_->services, is_frozen));
     return "A freeze holds the answers of " +
            (frozen == 1 ? state_->model->services[first->index].title() : counted(frozen, "service")) +
-           ", so changes to them take effect only when it ends.";
+           ", so changes to them take effect only when it ends." + (weights.empty() ? "" : " " + weights);
 }
 
 /// Of several freezes every node names the same one.

@@ -35,9 +35,6 @@ void depend(std::vector<MemberState>& members, const BoundEndpoint& bound, Servi
         if (auto& list = members[slot].services; list.empty() || list.back() != s) list.push_back(s);
 }
 
-/// What a member's key begins with: the kind, and what is looked at (config/check.cpp).
-std::string place_in(const std::string& key) { return key.substr(0, key.find("\" host=\"")); }
-
 /// What a database said of its role last is true of it however it is looked at from now on (L1a): old
 /// knowledge, and never fresh.
 RoleTrack grown_old(const RoleTrack& t) {
@@ -96,6 +93,8 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
 
 } // namespace
 
+std::string place_in(const std::string& key) { return key.substr(0, key.find("\" host=\"")); }
+
 void Engine::State::bind_members(Now now) {
     std::vector<MemberState> old_members = std::exchange(members, {});
     auto bound = std::make_shared<Binding>(bind(*model));
@@ -138,9 +137,12 @@ void Engine::State::bind_members(Now now) {
     told = std::move(tells);
     std::ranges::fill(slot_of, -1);
     for (std::size_t i = 0; i < members.size(); ++i) slot_of[members[i].id] = static_cast<std::int32_t>(i);
-    for (const MemberState& m : old_members)
-        if (slot_of[m.id] < 0 && m.health.works.verdict != Readiness::undecided)
-            outdated.push_back(without_verdict(record_of(m, now)));
+    for (const auto& [key, m] : known) {
+        if (slot_of[m->id] >= 0) continue;
+        absent_members.insert(key);
+        if (m->health.works.verdict != Readiness::undecided)
+            outdated.push_back(without_verdict(record_of(*m, now)));
+    }
     for (ServiceIndex s = 0; s < model->services.size(); ++s)
         for (const BoundEndpoint& e : binding->services[s]) depend(members, e, s);
 
@@ -173,11 +175,14 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
     if (old_model && !same_clients) models->heirs = heirs(*old_model->clients, *model->clients);
     for (ServiceIndex s = 0; s < model->services.size(); ++s) {
         services.push_back(fresh_state(s, *model, now.mono));
-        if (models)
-            if (auto o = predecessor(*old_model, model->services[s]))
-                carry_over(services.back(), old_services[*o], *models, now);
+        if (!models) continue;
+        if (auto o = predecessor(*old_model, model->services[s])) {
+            carry_over(services.back(), old_services[*o], *models, now);
+            absent.erase(model->services[s].title());
+        } else recall(services.back(), now);
     }
     if (models) take_over_names(services, *models, old_services);
+    if (models) note_absent(*old_model, old_services, now);
     dues.clear();
     marked.clear();
     dirty.assign(services.size(), 0);
@@ -214,7 +219,14 @@ void Engine::State::restore(const Restored& restored, Now now) {
     if (age) await_clock(*age, now);
     recall_names(restored);
     std::unordered_map<std::string, const StoredService*> written;
-    for (const StoredService& r : restored.services) written.emplace(r.service, &r);
+    for (const StoredService& r : restored.services) {
+        if (is_only_database(r.fields)) {
+            if (auto claim = claim_in(r.fields)) former_primaries.push_back(std::move(*claim));
+            continue;
+        }
+        written.emplace(r.service, &r);
+        if (!model->find_titled(r.service)) absent.emplace(r.service, Absent{r.fields});
+    }
     for (ServiceState& s : services) {
         s.warm = warm;
         const Service& service = model->services[s.index];
@@ -240,6 +252,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
             before.stateful = false;
             it = known.find(before.key());
         }
+        m.presumed_alive = it == known.end() || !it->second->decided || it->second->up;
         if (it == known.end()) { // the check is another one than before: the database is not
             m.health.address_proved = proved.contains(place_in(m.spec.key()));
             const auto role = roles.find(place_in(m.spec.key()));
@@ -264,8 +277,10 @@ void Engine::State::restore(const Restored& restored, Now now) {
         m.health.excused = r.excused;
         if (r.up) m.health.last_pass = now.mono; // a witness (L4): it passed less than a minute ago
     }
-    for (const MemberRecord& r : restored.members)
+    for (const MemberRecord& r : restored.members) {
+        if (!in_use.contains(&r)) absent_members.insert(r.key);
         if (!warm || (r.decided && !in_use.contains(&r))) outdated.push_back(without_verdict(r));
+    }
     for (MemberSlot slot = 0; slot < votes.polls.size(); ++slot) {
         by_own_eyes(slot);
         // The cluster may have had it up, and then its return would count as flapping. The votes decide anew.

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cmath>
 #include <functional>
 
 namespace fairway::policies {
@@ -213,25 +212,6 @@ std::optional<std::string> faulty(const SetOverride& o, Scope& scope, const Mode
     return std::nullopt;
 }
 
-/// Completes a drain of a share or of an address. `concerned` are the services in its scope.
-CommandResult plan_drain(const SetOverride& set, Override& o, const Model& model,
-                         const std::vector<ServiceIndex>& concerned) {
-    CommandResult result{.accepted = true};
-    if (!o.scope.address.empty()) {
-        o.kind = Override::Kind::address_drain;
-        return concerned.empty() ? refused("no endpoint has the " + o.scope.to_string()) : result;
-    }
-    o.kind = Override::Kind::partial_drain;
-    o.permille = static_cast<std::uint64_t>(std::min(999L, std::lround(set.share * 1000)));
-    const auto whole = static_cast<std::size_t>(std::ranges::count_if(
-        concerned, [&](ServiceIndex s) { return !divides_traffic(model.services[s].policy); }));
-    const std::string why = "the policies active_passive and all cannot divide traffic";
-    if (whole == concerned.size()) return refused("a partial drain would change nothing here: " + why);
-    if (whole > 0)
-        result.details.push_back("It does not affect " + counted(whole, "service") + ": " + why + ".");
-    return result;
-}
-
 /// What a thing under maintenance may do without calling anybody. Whole services, primaries and switches are
 /// not in it: an outage is one whatever caused it.
 bool expected(Change c) {
@@ -275,8 +255,11 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     if (auto wrong = faulty(set, o.scope, *model)) return refused(*wrong);
     CommandResult result{.accepted = true};
     if (set.kind == Override::Kind::weight) result = plan_weights(set, o, now);
-    else if (set.share < 1 || !o.scope.address.empty())
-        result = plan_drain(set, o, *model, in_scope(o.scope));
+    else if (set.share < 1) result = plan_partial_drain(set, o, now);
+    else if (!o.scope.address.empty()) {
+        o.kind = Override::Kind::address_drain;
+        if (in_scope(o.scope).empty()) return refused("no endpoint has the " + o.scope.to_string());
+    }
     if (!result.accepted || set.dry_run) return result;
     std::vector<LostService> losses;
     if (set.kind < Override::Kind::force_up && o.kind != Override::Kind::partial_drain)
@@ -299,6 +282,7 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     std::erase_if(overrides, [&](auto& other) { return other.id == o.id; });
     overrides.push_back(o);
     out.overrides = true;
+    discarded_weights.erase(o.id);
     if (result.message.empty()) result.message = done_to(o);
     result.message += until_text(o, now.wall) + replaced + others_do(o);
     log_override(o, Change::override_set, deed(o, o.scope.to_string(), now.wall), out, now);
@@ -357,6 +341,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
     if (end.dry_run) return result;
     log_override(*it, Change::override_ended, who + " has ended " + override_text(*it) + ".", out, now);
     RecordSync(*this, out, now).share_end(*it, who);
+    discarded_weights.erase(it->id);
     overrides.erase(it);
     out.overrides = true;
     RecordSync(*this, out, now).review_rests();
@@ -370,9 +355,11 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
     // then.
     const auto expired = [&](const Override& o) {
         const bool played = o.kind == Override::Kind::drill && drilling();
-        return o.expires <= now.wall ||
+        return (o.expires <= now.wall && !o.overdue) ||
                (played && drill->report.begun + (drill->report.until - drill->report.since) <= now.mono);
     };
+    for (Override& o : overrides)
+        if (o.kind == Override::Kind::weight) o.overdue = o.expires <= now.wall && must_stay(o, now);
     bool thaws = false;
     for (const Override& o : overrides) {
         if (!expired(o)) continue;

@@ -45,7 +45,9 @@ class RecordSync {
     // ---- shared_overrides.cpp
     static void add_overrides(const State& engine, RecordSet& all);
     void take_overrides(std::span<const Override> theirs, bool whole);
-    bool take_override(const Override& o);
+    bool take_override(const Override& o, bool whole);
+    void discard(const Override& o, const Override::Weights& in_favor_of);
+    bool loses_to_reset(const Override& o) const;
     bool drop_unsure(std::span<const Override> theirs);
     bool frozen_here(ServiceIndex s) const;
     void thaw_for(const Override& o);

@@ -201,6 +201,7 @@ void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now)
     const auto old_services = std::move(services);
     adopt(std::move(next), {}, now, old_services, old.get(), reload);
     RecordSync(*this, out, now).join_cluster();
+    if (reload) forget_removed(out, now);
     out.aliases = !aliases.empty();
     for (const MemberState& m : members) // what is looked at in another way from now on has its old role
         if (m.health.claim.known && m.health.last.begun == Instant{})

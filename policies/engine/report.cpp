@@ -466,6 +466,7 @@ std::vector<Alarm> Engine::alarms(Now now) const {
         r.alarms.push_back(make_alarm(AlarmId::hold_window, window->text(), now.at(window->since)));
     for (const ServiceState& s : st.services) Alarms(r.alarms, s, st.context(s.index, now)).collect();
     st.report_aliases(r);
+    st.report_weights(r, now);
     report_members(st.members, r.alarms, now);
     if (st.votes) {
         st.report_nodes(r, now);

@@ -1,4 +1,4 @@
-// Overrides as shared records (L27). No clock orders them.
+// Overrides as shared records (L27). No clock orders them, except conflicting weights.
 //
 // An override is known by its instance. What has ended is kept for a while, or a node that was away would
 // bring it back.
@@ -22,6 +22,17 @@ std::string instance_of(const Override& o, const std::string& node, Now now) {
     return hash.add(std::to_string(now.mono.time_since_epoch().count())).hex();
 }
 
+/// Of two overrides that were set at once the higher instance counts, in every version. So the instance of
+/// weights begins with their rank: those of a majority come first, and then the later ones.
+constexpr char of_majority = 'y', of_minority = 'x';
+std::string rank_of_weights(bool majority, WallTime set) {
+    const std::string time = std::to_string(std::max<std::int64_t>(set.time_since_epoch().count(), 0));
+    return (majority ? of_majority : of_minority) + std::string(19 - time.size(), '0') + time;
+}
+
+/// Override::ended_by of weights that have lost against others.
+const std::string ended_by_conflict = "a conflicting command";
+
 bool is_shared(const Override& o) { return !o.this_node; }
 bool takes_out(const Override& o) { return o.kind < Override::Kind::force_up; }
 
@@ -39,6 +50,8 @@ void RecordSync::share(Override& o, const SetOverride& set) {
     o.this_node = set.this_node; // it counts if this node joins a cluster later
     if (!votes_) return;
     o.instance = instance_of(o, model_.node.name, now_);
+    if (o.kind == Override::Kind::weight)
+        o.instance.insert(0, rank_of_weights(votes_.hears_most_places(), now_.wall));
     for (const Override& other : overrides_) o.beside.push_back(other.instance);
     if (is_shared(o)) outgoing_.overrides.push_back(o);
 }
@@ -73,7 +86,8 @@ void RecordSync::share_end(const Override& o, const std::optional<std::string>& 
     end.since = now_.wall;
     end.beside.clear();
     for (const Override& other : overrides_)
-        if (who && other.kind == Override::Kind::freeze) end.beside.push_back(other.instance);
+        if (who && who != ended_by_conflict && other.kind == Override::Kind::freeze)
+            end.beside.push_back(other.instance);
     end.expires =
         std::min(end.expires, now_.wall); // a version that does not know of endings lets it go as well
     std::erase_if(engine_.ended, [&](auto& e) { return e.since + endings_kept < now_.wall; });
@@ -89,8 +103,26 @@ void RecordSync::add_overrides(const State& engine, RecordSet& all) {
         if (is_shared(o)) all.overrides.push_back(o);
 }
 
-/// True: what is in force is another.
-bool RecordSync::take_override(const Override& o) {
+/// Ends an override that has lost against one that was set at the same time.
+void RecordSync::discard(const Override& o, const Override::Weights& in_favor_of) {
+    if (o.weights == in_favor_of) return share_end(o);
+    share_end(o, ended_by_conflict);
+    engine_.discarded_weights.insert_or_assign(o.id, State::DiscardedWeights{o, now_});
+}
+
+/// Whether an operator has reset, on this side of a partition, the weights that `o` has replaced on the other
+/// side, and that command ranks higher.
+bool RecordSync::loses_to_reset(const Override& o) const {
+    return o.kind == Override::Kind::weight && std::ranges::any_of(engine_.ended, [&](const Override& end) {
+               const bool by_operator = !end.ended_by.empty() && end.ended_by != ended_by_conflict;
+               const bool majority = votes_.majority_since && *votes_.majority_since <= now_.at(end.since);
+               return end.id == o.id && by_operator && was_set_after(o, end) &&
+                      rank_of_weights(majority, end.since) > o.instance;
+           });
+}
+
+/// True: what is in force is another. `whole`: a node has sent it with all that it has in force.
+bool RecordSync::take_override(const Override& o, bool whole) {
     const auto same = [&](const Override& other) { return other.instance == o.instance; };
     const auto mine = std::ranges::find_if(overrides_, same);
     const auto past = std::ranges::find_if(engine_.ended, same);
@@ -99,10 +131,13 @@ bool RecordSync::take_override(const Override& o) {
                                             ? " has ended on another name server"
                                             : " was ended on another name server by " + o.ended_by;
         const bool recent = mine != overrides_.end() || o.since + endings_kept >= now_.wall;
+        if (past == engine_.ended.end() && o.ended_by == ended_by_conflict)
+            engine_.discarded_weights.insert_or_assign(
+                o.id, State::DiscardedWeights{o, {now_.at(o.since), o.since}});
         if (past == engine_.ended.end() && recent) engine_.ended.push_back(o), out_.overrides = true;
         if (mine == overrides_.end()) return false;
-        if (mine->expires <= now_.wall + expires_alike)
-            return false; // It is reported as expired in a moment.
+        if (mine->expires <= now_.wall + expires_alike && (!mine->overdue || o.ended_by.empty()))
+            return false; // This node decides on its expiry.
         if (o.kind == Override::Kind::drill) {
             engine_.end_drill(out_, "it" + ended_there, Severity::info, now_);
             return true;
@@ -137,21 +172,29 @@ bool RecordSync::take_override(const Override& o) {
         out_.overrides = true;
         return true;
     }
-    if (o.expires <= now_.wall) return false;
+    const auto rival = std::ranges::find(overrides_, o.id, &Override::id);
+    const bool overdue = whole && o.kind == Override::Kind::weight && rival == overrides_.end();
+    if (o.expires <= now_.wall && !overdue) return false;
     if (o.kind == Override::Kind::drill) {
         // Whoever cannot take part ends it for all: something real needs the site, or an eye on it.
         if (engine_.doubt.active || engine_.drilling()) share_end(o);
         else engine_.begin_drill(o, out_, now_);
         return true;
     }
-    const auto rival =
-        std::ranges::find(overrides_, o.id, &Override::id); // both were set at once: one is enough
-    if (rival != overrides_.end()) {
-        if (at_once(o, *rival) ? rival->instance > o.instance : was_set_after(*rival, o)) {
-            share_end(o);
-            return false;
-        }
-        share_end(*rival);
+    if (rival == overrides_.end() && loses_to_reset(o)) {
+        discard(o, {});
+        return false;
+    }
+    if (const auto lost = engine_.discarded_weights.find(o.id);
+        lost != engine_.discarded_weights.end() && o.since > lost->second.when.wall)
+        engine_.discarded_weights.erase(lost);
+    if (rival != overrides_.end()) { // one is enough
+        const bool conflict = at_once(o, *rival);
+        const bool loses = conflict ? rival->instance > o.instance : was_set_after(*rival, o);
+        const Override &loser = loses ? o : *rival, &winner = loses ? *rival : o;
+        if (conflict) discard(loser, winner.weights);
+        else share_end(loser);
+        if (loses) return false;
         overrides_.erase(rival);
     }
     overrides_.push_back(o);
@@ -213,12 +256,13 @@ void RecordSync::take_overrides(std::span<const Override> theirs, bool whole) {
             o.expires = now_.wall_at(now_.mono + until_ended); // a message has at most a year
         o.step_since = {};
         o.paused.clear();
+        o.overdue = false;
         rename(o, engine_.other_names);
         const auto holds = [&] {
             return std::ranges::count(overrides_, o.instance, &Override::instance) > 0;
         };
         const bool held = holds();
-        if (take_override(o)) news = true, engine_.mark(o.scope);
+        if (take_override(o, whole)) news = true, engine_.mark(o.scope);
         if (holds() != held) thaw_for(o);
     }
     if (!news) return;

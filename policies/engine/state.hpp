@@ -76,6 +76,11 @@ struct Engine::State {
     std::vector<ServiceState> services;
     std::vector<Override> overrides;
     std::vector<Override> ended; ///< of a cluster: kept for a while
+    struct DiscardedWeights {
+        Override is;
+        Now when;
+    };
+    std::map<std::string, DiscardedWeights> discarded_weights; ///< by id: they have lost against others (L27)
     bool forgetful = false; ///< what is decided cannot be stored
     PrimaryTracks tracks; ///< bounded by what the configuration probes
     Doubt doubt;
@@ -109,6 +114,19 @@ struct Engine::State {
     void take_over(ModelPtr next, bool reload, Effects& out, Now now);
     void restore(const Restored& restored, Now now);
     void bind_members(Now now); ///< to `model`; what is known keeps its history
+
+    // ---- what the configuration does not have (removed.cpp)
+    struct Absent {
+        Stored record;
+        bool of_objects = true; ///< objects of a cluster may have created the service
+    };
+    std::map<std::string, Absent> absent;       ///< by title: services that may come back
+    std::set<std::string> absent_members;       ///< the keys of records that no member has
+    std::vector<SharedClaim> former_primaries; ///< that removed services have followed
+    bool accepted = false;                      ///< what the configuration lacks is meant to be gone
+    void note_absent(const Model& old_model, const std::vector<ServiceState>& old_services, Now now);
+    void recall(ServiceState& s, Now now); ///< what was kept of a service that is back
+    void forget_removed(Effects& out, Now now);
 
     // ---- the step of every entry (step.cpp)
     /// `body(out)` takes the event in, and marks the services that it concerns.
@@ -265,6 +283,10 @@ struct Engine::State {
     CommandResult plan_weights(const SetOverride& set, Override& o, Now now) const;
     CommandResult judge_weights(const Scope& scope, const Override::Weights& weights, bool force,
                                 Now now) const;
+    CommandResult plan_partial_drain(const SetOverride& set, Override& o, Now now) const;
+    bool must_stay(const Override& weights, Now now) const; ///< their end would be refused, or cannot be judged yet
+    void report_weights(Report& r, Now now) const;
+    std::string hidden_weights(Now now) const; ///< a sentence; empty: no override hides configured weights
     std::string shift_obstacle(const Override& o, Now now) const;
     bool advance_shifts(Effects& out, Now now); ///< true: services have to take a turn
 
@@ -314,6 +336,8 @@ bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIn
 /// Moves all moments of a switch to a wall clock that is so far ahead.
 void shift(Switch& s, WallTime::duration by);
 
+/// What a member's key begins with: the kind, and what is looked at (config/check.cpp).
+std::string place_in(const std::string& key);
 std::string override_text(const Override& o); ///< "the drain of datacenter east"
 void log_override(const Override& o, Change change, std::string reason, Effects& out, Now now,
                   Severity severity = Severity::info);

@@ -1,9 +1,9 @@
 // Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
+#include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
-#include "policies/service/rules.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -50,10 +50,48 @@ void note_abort(ServiceState& s, const ServiceContext& c, const std::string& why
     note_end(s, std::move(end));
 }
 
-/// Where failback leads: a planned switch to it is no departure.
-std::optional<EndpointIndex> preferred_endpoint(const Service& service) {
-    const auto& order = std::get<ActivePassive>(service.policy).order;
-    return order.empty() ? std::nullopt : std::optional(order.front());
+/// The sites that an automatic failback would prefer to `to`, and that no override excludes.
+std::vector<EndpointIndex> failback_targets(const ServiceState& s, const ServiceContext& c,
+                                            EndpointIndex to) {
+    std::vector<EndpointIndex> better;
+    if (c.service.follows_primary() || c.service.failback == Service::Failback::manual) return better;
+    for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order) {
+        if (e == to) break;
+        if (!s.endpoints[e].excluded) better.push_back(e);
+    }
+    return better;
+}
+
+/// When a failback will undo a move to `to`, and the drains that prevent it. Empty: none will.
+std::string failback_notice(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    const auto better = failback_targets(s, c, to);
+    if (better.empty()) return {};
+    const auto healthy = std::ranges::find_if(better, [&](EndpointIndex e) { return s.endpoints[e].fit; });
+    const bool soon = healthy != better.end();
+    const std::string& back = c.datacenter(soon ? *healthy : better.front());
+    std::string text = "The service would fail back to " + back +
+                       (soon ? " at once" : " as soon as that is healthy") +
+                       " (failback: auto). Drain the site that it should leave:";
+    if (c.service.failback == Service::Failback::delayed) {
+        const Duration after = c.service.failback_after;
+        text = "The service will fail back to " + back +
+               (soon ? " " + brief(std::max(after, c.model.rules.switch_at_most_every.value_or(0s))) +
+                           " after the move"
+                     : " once that has been healthy for " + brief(after)) +
+               ". To keep it away:";
+    }
+    for (const EndpointIndex e : better)
+        text += (e == better.front() ? " " : " && ") +
+                ("fairwayctl drain --service " + c.service.name.to_string()) + " --datacenter " +
+                c.datacenter(e) + " --reason failover";
+    return text;
+}
+
+/// Why an operator may not move the service there at all; empty: the site decides.
+std::string immovable(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (!std::holds_alternative<ActivePassive>(c.service.policy))
+        return c.service.title() + " is not active/passive. Drain the site that it should leave";
+    return c.service.failback == Service::Failback::automatic ? failback_notice(s, c, to) : "";
 }
 
 } // namespace
@@ -170,7 +208,8 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     draft.insisted |= accepted.two_primaries;
     draft.approved = accepted.unknown;
     draft.shown_lag = lag_of(s, c, to);
-    const std::string caveat = without_positions(draft, c);
+    std::string caveat = without_positions(draft, c);
+    if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.hook_running = false;
     s.running = std::move(draft);
@@ -192,13 +231,9 @@ CommandResult Engine::State::run(const Failover& f, const std::string& who, Effe
     auto to = model->endpoint_in(model->services[*index], f.to);
     if (!to) return refused(f.service + " has no endpoint in " + f.to);
     const Service& service = model->services[*index];
-    if (!std::holds_alternative<ActivePassive>(service.policy))
-        return refused(f.service + " is not active/passive. Drain the site that it should leave");
+    if (const std::string why = immovable(services[*index], context(*index, now), *to); !why.empty())
+        return refused(why);
     if (!f.accept_claim) {
-        if (!service.follows_primary() && service.failback == Service::Failback::automatic)
-            return refused(
-                f.service +
-                " would fail back automatically (failback: auto). Drain the site that it should leave");
         const Accepted accepted{f.accept_two_primaries, f.accept_unknown};
         return request_switch(*index, SwitchCause::requested_failover, *to, accepted, who, out, now);
     }
@@ -330,13 +365,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     auto to = model->endpoint_in(model->services[*index], m.to);
     if (!to) return refused(m.service + " has no endpoint in " + m.to);
     const Service& service = model->services[*index];
-    if (!std::holds_alternative<ActivePassive>(service.policy))
-        return refused(m.service + " is not active/passive. Drain the site that it should leave");
-    if (!service.follows_primary() && service.failback != Service::Failback::manual &&
-        to != preferred_endpoint(service))
-        return refused(
-            m.service +
-            " would fail back automatically (failback is not manual). Drain the site that it should leave");
+    if (const std::string why = immovable(services[*index], context(*index, now), *to); !why.empty())
+        return refused(why);
     constexpr auto cause = SwitchCause::requested_move;
     if (!m.dry_run) return request_switch(*index, cause, *to, {}, who, out, now);
     if (auto why = cannot_switch(*index, cause, *to, now)) return refused(*why);
@@ -359,6 +389,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
         result.details.push_back(as_sentence(failure));
     if (const auto risk = draft.by_positions ? rpo_guard(s, c, *to) : std::nullopt)
         result.details.push_back("The standby may not catch up in time: " + as_sentence(*risk));
+    if (std::string notice = failback_notice(s, c, *to); !notice.empty())
+        result.details.push_back(std::move(notice));
     return result;
 }
 

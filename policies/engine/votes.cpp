@@ -43,7 +43,15 @@ Readiness agreed(std::span<const Cast> casts, NodeSet passing, bool Cast::*lacks
 }
 
 Shared as_seen(const MemberHealth& h) {
-    return {h.works.verdict, h.meets.verdict, h.keeps_up.verdict, h.whole.verdict, h.works.since};
+    return {h.works.verdict, h.meets.verdict, h.keeps_up.verdict,
+            h.whole.verdict, h.works.since,   h.works.verdict == Readiness::unready && h.passed()};
+}
+
+/// The votes as they will be if the nodes whose probes pass again go on passing.
+std::vector<Cast> after_hold_down(std::vector<Cast> casts) {
+    for (Cast& c : casts)
+        if (c.vote != Vote::none && !c.failing) c.vote = Vote::pass;
+    return casts;
 }
 
 /// What a node had that is no longer listed is left for the others to take over.
@@ -240,6 +248,9 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     if (t.verdict != Readiness::undecided) next.works = t.verdict; // else nobody knows: it stays as it was
     else if (dates_are_doubtful(m) && next.works == Readiness::unready)
         next.works = Readiness::ready; // the first certificate was believed
+    next.recovers =
+        next.works == Readiness::unready && !m.health.last.about_us() &&
+        count(after_hold_down(poll.casts), heard, votes.places, home, true).verdict == Readiness::ready;
     if (t.pass != 0) {
         next.meets = agreed(poll.casts, t.pass, &Cast::unmet);
         next.keeps_up = agreed(poll.casts, t.pass, &Cast::behind);

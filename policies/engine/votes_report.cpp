@@ -4,9 +4,9 @@
 #include "config/counted.hpp"
 #include "policies/alarms.hpp"
 #include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
 
 #include <bit>
 #include <map>

@@ -1,9 +1,14 @@
-// Weights that an operator sets: what is refused, and how a gradual shift advances (L19).
+// Weights and partial drains that an operator sets: what is refused, how a gradual shift advances, and when
+// weights outlast their expiry (L19).
+#include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/steering.hpp"
+#include "policies/service/when.hpp"
 
 #include <algorithm>
+#include <cmath>
+#include <numeric>
 
 namespace fairway::policies {
 
@@ -49,6 +54,66 @@ std::optional<std::string> invalid_weights(const SetOverride& set, const Service
         if (!c.endpoint_in(datacenter)) return name + " has no endpoint in " + datacenter;
     if (set.over >= set.lasts) return "the weights would expire before the shift is complete";
     return std::nullopt;
+}
+
+/// The endpoints as they would be with these weights, if all were healthy and nothing else held them back.
+std::vector<Candidate> all_healthy(const ServiceContext& c, const std::vector<unsigned>& weights) {
+    std::vector<Candidate> list;
+    for (EndpointIndex e = 0; e < weights.size(); ++e) {
+        const Endpoint& endpoint = c.service.endpoints[e];
+        const bool in = named(c.service, e, weights[e]);
+        list.push_back({e, in, in, endpoint.addresses, weights[e], endpoint.cname});
+        list.back().excluded = !in;
+    }
+    return list;
+}
+
+/// Whether any endpoint gets another share of the answers from `a` than from `b`.
+bool divides_otherwise(const ServiceContext& c, const std::vector<Candidate>& a,
+                       const std::vector<Candidate>& b) {
+    std::vector<double> difference(a.size(), 0);
+    for (const auto* list : {&a, &b}) {
+        const AnswerPlan plan = select({c.model, c.service, *list, c.plans}, std::nullopt);
+        const std::vector<double> parts = shares(plan);
+        for (std::size_t i = 0; i < parts.size(); ++i)
+            if (const EndpointIndex e = plan.choices[i].endpoint; e != no_endpoint)
+                difference[e] += list == &a ? parts[i] : -parts[i];
+    }
+    return std::ranges::any_of(difference, [](double d) { return std::abs(d) > 1e-12; });
+}
+
+/// Whether a partial drain of `e` moves any traffic, now or while all endpoints are healthy.
+bool drain_moves_traffic(const ServiceState& s, const ServiceContext& c, EndpointIndex e, double kept) {
+    const auto moves = [&](std::vector<Candidate> whole) {
+        for (Candidate& k : whole) k.part = k.kept = 1;
+        std::vector<Candidate> drained = whole;
+        drained[e].part = drained[e].kept = kept;
+        return divides_otherwise(c, whole, drained);
+    };
+    const auto weights = weights_of(c.model, c.service, c.overrides, c.now.wall);
+    return moves(all_healthy(c, weights)) || (s.served && !none_fit(s) && moves(candidates(s, c)));
+}
+
+/// Why the traffic cannot move in steps between these weights. A shift to the present weights is valid, so
+/// that a command can be repeated.
+std::optional<std::string> invalid_shift(const ServiceContext& c, const std::vector<unsigned>& from,
+                                         const std::vector<unsigned>& to) {
+    const auto uses_backups = [&](const std::vector<unsigned>& weights) {
+        for (EndpointIndex e = 0; e < weights.size(); ++e)
+            if (weights[e] > 0 && !c.service.endpoints[e].backup) return false;
+        return true;
+    };
+    if (uses_backups(from) != uses_backups(to))
+        return "a backup gets traffic only while no other site does, so it cannot be shifted in steps. Omit "
+               "--over";
+    const double before = std::accumulate(from.begin(), from.end(), 0.0);
+    const double after = std::accumulate(to.begin(), to.end(), 0.0);
+    const auto same_part = [&](unsigned a, unsigned b) { return a * after == b * before; };
+    if (std::ranges::equal(from, to, same_part) ||
+        divides_otherwise(c, all_healthy(c, from), all_healthy(c, to)))
+        return std::nullopt;
+    return "the shift would move no traffic, which stays at " + division_text(c, from) +
+           ". To set the weights anyway, omit --over";
 }
 
 } // namespace
@@ -97,9 +162,90 @@ CommandResult Engine::State::plan_weights(const SetOverride& set, Override& o, N
         o.earlier_weights[c.datacenter(e)] = present[e];
     CommandResult result = judge_weights(o.scope, o.weights, set.force, now);
     if (!result.accepted) return result;
+    if (const auto wrong = steps_of(o) > 0
+                               ? invalid_shift(c, present, weights_with(*model, c.service, o.weights))
+                               : std::nullopt)
+        return refused(*wrong);
+    if (set.lasts < until_ended)
+        result.details.push_back("After the expiry the configured weights apply: " +
+                                 division_text(c, weights_with(*model, c.service, {})) + ".");
     result.message = "the traffic of " + o.scope.service + (set.dry_run ? " would go" : " goes") + " from " +
                      division_text(c, present) + " to " + result.message + shift_text(o);
     return result;
+}
+
+CommandResult Engine::State::plan_partial_drain(const SetOverride& set, Override& o, Now now) const {
+    o.kind = Override::Kind::partial_drain;
+    o.permille = static_cast<std::uint64_t>(std::min(999L, std::lround(set.share * 1000)));
+    const std::string undivided = "the policies active_passive and all cannot divide traffic";
+    std::map<std::string, std::vector<std::string>> unchanged; // titles, by the reason
+    bool moves = false;
+    for (const ServiceIndex s : in_scope(o.scope)) {
+        const ServiceContext c = context(s, now);
+        const std::string title = c.service.title();
+        if (!covers(o.scope, place_of(*model, c.service, title, o.scope.datacenter), true)) continue;
+        if (!divides_traffic(c.service.policy)) unchanged[undivided].push_back(title);
+        else if (drain_moves_traffic(services[s], c, *c.endpoint_in(o.scope.datacenter), kept_under(o)))
+            moves = true;
+        else
+            unchanged["no other site shares the traffic of " + o.scope.datacenter +
+                      ", or it has none. A backup takes over only after a full drain"]
+                .push_back(title);
+    }
+    CommandResult result{.accepted = true};
+    if (!moves)
+        result = refused("a partial drain would change nothing here" +
+                         (unchanged.size() == 1 ? ": " + unchanged.begin()->first : ""));
+    if (moves || o.scope.service.empty())
+        for (const auto& [why, titles] : unchanged)
+            result.details.push_back("It does not affect " + counted(titles.size(), "service") + " (" +
+                                     listed(titles) + "): " + why + ".");
+    return result;
+}
+
+bool Engine::State::must_stay(const Override& o, Now now) const {
+    const auto undecided = [&](ServiceIndex s) {
+        return !services[s].served && weighing(*model, model->services[s], overrides, now.wall) == &o;
+    };
+    return std::ranges::any_of(in_scope(o.scope), undecided) ||
+           !judge_weights(o.scope, {}, false, now).accepted;
+}
+
+void Engine::State::report_weights(Report& r, Now now) const {
+    constexpr Duration discarded_shown_for = 1h;
+    for (const Override& o : overrides) {
+        if (!o.overdue || judge_weights(o.scope, {}, false, now).accepted) continue;
+        r.alarms.push_back(make_alarm(AlarmId::weights_overdue,
+                                      "the weights " + weights_text(o.weights) + " expired at " +
+                                          when(o.expires, now.wall) +
+                                          ". They stay until a site with a configured weight is healthy",
+                                      now.at(o.expires), o.scope.service));
+    }
+    for (const auto& [id, lost] : discarded_weights)
+        if (now.mono - lost.when.mono < discarded_shown_for)
+            r.alarms.push_back(make_alarm(
+                AlarmId::weights_conflict,
+                "Conflicting weights were set on name servers that could not reach each other. The weights " +
+                    weights_text(lost.is.weights) + " by " + lost.is.operator_name + " were discarded.",
+                lost.when.mono, lost.is.scope.service));
+}
+
+std::string Engine::State::hidden_weights(Now now) const {
+    std::vector<const Override*> hiding;
+    for (const Service& service : model->services) {
+        const Override* o = weighing(*model, service, overrides, now.wall);
+        if (o && std::ranges::count(hiding, o) == 0 &&
+            weights_with(*model, service, o->weights) != weights_with(*model, service, {}))
+            hiding.push_back(o);
+    }
+    if (hiding.empty()) return {};
+    std::vector<std::string> names;
+    names.reserve(hiding.size());
+    for (const Override* o : hiding)
+        names.push_back(o->scope.service + " (" + weights_text(o->weights) + ")");
+    return "An override hides the configured weights of " + listed(names) +
+           ". To apply them: fairwayctl weight " +
+           (hiding.size() == 1 ? hiding.front()->scope.service : "SERVICE") + " --reset";
 }
 
 /// Why a shift may not advance; empty: it may.
@@ -125,7 +271,8 @@ std::string Engine::State::shift_obstacle(const Override& o, Now now) const {
 bool Engine::State::advance_shifts(Effects& out, Now now) {
     steering_due = Instant::max();
     for (Override& o : overrides) {
-        if (o.steers() && !o.open_ended) steering_due = std::min(steering_due, now.at(o.expires));
+        if (o.steers() && !o.open_ended && !o.overdue)
+            steering_due = std::min(steering_due, now.at(o.expires));
         if (o.kind != Override::Kind::weight || o.step >= steps_of(o)) continue;
         const auto log = [&](const std::string& what, Severity severity) {
             log_override(o, Change::override_set,

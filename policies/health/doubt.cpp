@@ -9,7 +9,10 @@ namespace {
 struct WitnessCount {
     std::size_t heard = 0, silent = 0;
     std::vector<std::uint32_t> unheard;
-    bool dark(bool settle) const { return heard > 0 ? silent * 2 > heard : settle; }
+    bool presumed = false; ///< some may have been dead all along, so one response is enough
+    bool dark(bool settle) const {
+        return heard == 0 ? settle : presumed ? silent == heard : silent * 2 > heard;
+    }
 };
 
 void count(WitnessCount& tally, const Witness& w, Instant since) {
@@ -25,15 +28,17 @@ void count(WitnessCount& tally, const Witness& w, Instant since) {
 
 World judge(std::span<const Witness> witnesses, std::optional<DatacenterIndex> home, Instant since,
             bool settle) {
-    std::map<DatacenterIndex, WitnessCount> foreign;
+    std::map<DatacenterIndex, WitnessCount> foreign, presumed;
     WitnessCount references;
     bool have_references = false;
     for (const Witness& w : witnesses) {
         if (w.reference) {
             have_references = true;
             count(references, w, since);
-        } else if (w.datacenter != home) count(foreign[w.datacenter], w, since);
+        } else if (w.datacenter != home) count((w.presumed ? presumed : foreign)[w.datacenter], w, since);
     }
+    for (auto& [_, tally] : presumed) tally.presumed = true;
+    foreign.merge(presumed);
 
     World world{.counting = foreign.size()};
     auto ask = [&](const WitnessCount& t) {

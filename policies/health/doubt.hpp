@@ -19,6 +19,9 @@ struct Witness {
     bool reference = false;
     Instant begun{}; ///< of the latest result
     bool silent = false;
+    /// It has not passed since the start, and was not down before it. It counts only in a datacenter that has
+    /// no other witness.
+    bool presumed = false;
 };
 
 /// For how long before the silence a target must have passed to be a witness.

@@ -242,6 +242,14 @@ Readiness MemberHealth::requirements() const { return met() == Readiness::ready 
 
 Readiness MemberHealth::ready() const { return verdict() == Readiness::ready ? requirements() : verdict(); }
 
+bool MemberHealth::recovers() const {
+    const auto holds = [](Readiness agreed, const Run& own) {
+        return agreed == Readiness::ready || (own.verdict != Readiness::ready && own.passes > 0);
+    };
+    return (verdict() == Readiness::ready || (shared ? shared->recovers : passed())) && holds(met(), meets) &&
+           holds(kept_up(), keeps_up);
+}
+
 bool MemberHealth::hear_role(const Observation& seen, const Check& check) {
     if (last.facts.role || seen.begun <= claim.begun || !seen.facts.role) return false;
     return track_role(claim, seen, check);

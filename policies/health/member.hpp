@@ -67,7 +67,8 @@ inline Duration believed_for(const CheckTiming& t) { return 2 * t.interval + t.t
 struct Shared {
     Readiness works = Readiness::undecided, meets = Readiness::undecided, keeps_up = Readiness::undecided,
               whole = Readiness::undecided;
-    Instant since{}; ///< of `works`
+    Instant since{};       ///< of `works`
+    bool recovers = false; ///< `works` is down, and the latest probes of the nodes would bring it up
     bool operator==(const Shared&) const = default;
 };
 
@@ -128,6 +129,10 @@ struct MemberHealth {
     Readiness requirements() const; ///< `meets` and `keeps_up` together
     Readiness ready() const;        ///< works and its facts satisfy the check
     bool failing() const { return works.fails > 0 || meets.fails > 0 || keeps_up.fails > 0; }
+
+    bool passed() const { return last.outcome == Outcome::pass || last.outcome == Outcome::degraded; }
+    /// It is ready, or only waits for `rise` and the hold-down.
+    bool recovers() const;
 
     /// Down by evidence about the target itself, which ends its claim to be the primary (L13).
     bool proved_down() const { return verdict() == Readiness::unready && !excused; }

@@ -45,6 +45,7 @@ Readiness verdict_of(const MemberState& m, Measure measure) {
     if (measure == Measure::whole && h.verdict() == Readiness::ready && h.wholeness() == Readiness::unready)
         return Readiness::unready;
     if (measure == Measure::passing && h.works.passes > 0) return Readiness::ready;
+    if (measure == Measure::recovering && h.recovers()) return Readiness::ready;
     unsigned rise = m.spec.check->timing.rise;
     auto up = [&](const Run& run) { return run.verdict == Readiness::ready || run.passes >= rise; };
     bool risen = up(h.works) && up(h.meets) && up(h.keeps_up);

@@ -35,6 +35,7 @@ struct MemberState {
     ProbeSpec spec;
     MemberHealth health;
     std::optional<DatacenterIndex> datacenter; ///< unset: a reference
+    bool presumed_alive = false; ///< it was configured at the start, and was not down before that (L4)
     std::optional<Lag> lag;                    ///< of a standby, reckoned (L16)
     std::optional<double> load;                ///< as it was said last
     Instant load_at{};                         ///< end of the look that said it
@@ -76,6 +77,7 @@ enum class Measure : std::uint8_t {
     passing, ///< its latest result passes, whatever the verdict: neither rise nor hold-down are waited for
     whole,   ///< as `verdict`, and what is degraded does not count as working
     risen,   ///< `rise` passes are enough, the hold-down is not waited for: nothing else is fit (L10)
+    recovering, ///< as `passing`, and its facts satisfy the check; in a cluster by the probes of all nodes
 };
 
 Assessment assess(const Service& s, const Endpoint& e, const BoundEndpoint& bound,

@@ -97,7 +97,7 @@ std::string Side::answer(ServiceIndex s, ClientClassIndex client) const {
     return text;
 }
 
-std::string named(const Kind& k) {
+std::string clients_text(const Kind& k) {
     if (!k.network) return "";
     return k.network->to_string() +
            (k.networks > 1 ? " and " + std::to_string(k.networks - 1) + " more" : "");
@@ -136,7 +136,7 @@ std::vector<AnswerChanges::Line> lines_of(const Found& before, const Found& afte
     std::vector<AnswerChanges::Line> lines;
     for (const auto& [change, kind] : changes)
         lines.push_back({.service = (after.index ? after : before).report()->name,
-                         .clients = all.size() > 1 ? named(kind) : "",
+                         .clients = all.size() > 1 ? clients_text(kind) : "",
                          .before = change.first,
                          .after = change.second,
                          .preferred_before = before.preferred(),

@@ -2,8 +2,8 @@
 #include "config/sentence.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/preview/what_if.hpp"
-#include "policies/service/runbook/gate.hpp"
 #include "policies/service/roles.hpp"
+#include "policies/service/runbook/gate.hpp"
 
 #include <algorithm>
 #include <array>

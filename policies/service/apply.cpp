@@ -1,9 +1,9 @@
 // The one place where the decisions of the stages change the service's state (policies/service/decided.hpp).
 #include "policies/service/decided.hpp"
 #include "policies/service/provisional.hpp"
-#include "policies/service/shared_claim.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
 

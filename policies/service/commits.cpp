@@ -1,6 +1,6 @@
 // The stage that reports a primary which answers and completes no write (L14).
-#include "policies/service/service.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/service.hpp"
 
 namespace fairway::policies {
 

@@ -93,6 +93,8 @@ struct LatchDecision {
     Notes notes;
 };
 LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c);
+/// Whether `from` may have recovered together with `to`, unseen so far. Then its next probes decide (L10).
+bool awaits_recovery(const ServiceContext& c, EndpointIndex from, EndpointIndex to, Notes& notes);
 
 void apply(Turn& t, FollowedSite&& d);
 void apply(Turn& t, PrimaryPresence&& d);

@@ -368,16 +368,40 @@ bool may_be_last_resort(const Turn& t, EndpointIndex e) {
                Readiness::ready;
 }
 
+/// Clients are sent there, and its latest probes pass. The latched site has them even under `on_all_down`.
+static bool keeps_clients(const Turn& t, EndpointIndex e) {
+    const EndpointState& state = t.s.endpoints[e];
+    const bool latched = t.s.active && std::holds_alternative<ActivePassive>(t.c.service.policy);
+    const bool has_clients =
+        latched ? t.s.active == e : state.last_resort_told && std::ranges::count(t.s.last_good, e) > 0;
+    if (!has_clients || state.fit || state.excluded || state.share == 0 || t.c.service.follows_primary())
+        return false;
+    const Endpoint& endpoint = t.c.service.endpoints[e];
+    const Assessment latest = assess(t.c.service, endpoint, t.c.bound[e], t.c.members, Measure::recovering);
+    return both(without_drained(latest, endpoint, state)) == Readiness::ready && !catches_up(t.s, t.c, e);
+}
+
 void use_last_resorts(Turn& t, bool needed) {
+    bool any_usable = false;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
         state.last_resort = needed && may_be_last_resort(t, e);
+        any_usable |= state.fit || state.last_resort;
         if (!state.last_resort) continue;
         state.assessment = risen(t.c, e);
         if (state.fit || std::exchange(state.last_resort_told, true)) continue;
         t.because(e, "no other site is healthy, so " + t.datacenter(e) +
                          " is used at once, without the usual wait after a failure");
         t.say(Change::endpoint_pressed, Severity::warning, t.why).datacenter = t.datacenter(e);
+    }
+    // Delays hold back a return. They are no reason to leave for another site that has recovered sooner.
+    for (EndpointIndex e = 0; any_usable && e < t.s.endpoints.size(); ++e) {
+        EndpointState& state = t.s.endpoints[e];
+        if (state.last_resort || !keeps_clients(t, e)) continue;
+        state.last_resort = true;
+        state.assessment = assess(t.c.service, t.c.service.endpoints[e], t.c.bound[e], t.c.members, Measure::recovering);
+        if (!std::exchange(state.last_resort_told, true))
+            t.because(e, "the checks of " + t.datacenter(e) + " pass again, so the service stays there");
     }
 }
 

@@ -376,6 +376,31 @@ StoredService stored_switch(const ServiceState& s, const Model& model) {
 std::optional<Switch> switch_in(const Stored& from) { return field_in<Switch>(from, "running"); }
 std::optional<Rejoin> rejoin_in(const Stored& from) { return field_in<Rejoin>(from, "rejoin"); }
 
+Stored only_database(const Stored& service) {
+    Stored::Fields kept;
+    for (const char* name : {"service", "followed", "term", "replaced"})
+        if (const Stored* field = service.find(name)) kept.push_back({name, *field});
+    return {std::move(kept)};
+}
+
+bool is_only_database(const Stored& service) { return !service.find("served"); }
+
+std::optional<SharedClaim> claim_in(const Stored& service) {
+    const Stored* followed = service.find("followed");
+    if (!followed || followed->is_null()) return std::nullopt;
+    SharedClaim claim{.service = service.text("service"),
+                      .datacenter = followed->text("datacenter"),
+                      .system = followed->text("system"),
+                      .counted_by = followed->text("counted_by"),
+                      .epoch = field_in<std::uint64_t>(*followed, "epoch")};
+    const Stored* replaced = service.find("replaced");
+    if (const auto* sites = replaced ? std::get_if<Stored::List>(&replaced->value) : nullptr)
+        for (const Stored& site : *sites)
+            if (const Stored* since = site.find("superseded"); since && !since->is_null())
+                claim.superseded.push_back(site.text("datacenter"));
+    return claim;
+}
+
 Stored stored_ends(const std::vector<SwitchEnd>& ends) { return stored_field("ends", ends); }
 
 std::vector<SwitchEnd> ends_in(const Stored& from) {

@@ -9,6 +9,7 @@
 #include "policies/choose/shed.hpp"
 #include "policies/command.hpp"
 #include "policies/health/damping.hpp"
+#include "policies/records.hpp"
 #include "policies/service/follow.hpp"
 #include "policies/service/layout.hpp"
 #include "policies/stored.hpp"
@@ -114,6 +115,11 @@ std::vector<SwitchEnd> ends_in(const Stored& from);
 Stored stored_plan(const AnswerPlan& plan, const Model& model, ServiceIndex s);
 std::optional<AnswerPlan> plan_in(const Stored& from, const Model& model, ServiceIndex s,
                                   const Renamed& names);
+
+/// What remains of a removed service's record: the primary that it followed, and the superseded sites.
+Stored only_database(const Stored& service);
+bool is_only_database(const Stored& service);
+std::optional<SharedClaim> claim_in(const Stored& service); ///< unset: it followed none
 
 /// After a restart. What of it this version does not know, or the configuration no longer has, is left out.
 void restore(ServiceState& s, const Stored& from, const Model& model, Now now, const Renamed& names = {},

@@ -2,11 +2,12 @@
 // L12).
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/unheard.hpp"
 
 #include <algorithm>
@@ -105,6 +106,7 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
         return; // its object has new addresses, and only a failure may lead away from it
     const bool guarded = c.service.failover == Service::Failover::approval || !c.service.hooks.empty();
     if (unjudged && guarded && active.assessment.stateful == Readiness::undecided) return;
+    if (!active.excluded && !unjudged && awaits_recovery(c, *s.active, best, d.notes)) return;
     if (fails && outage_of_active(c, *s.active, active.since).kind != Outage::Kind::none)
         return; // its runbook goes first, and begins in its time (L15)
     if (const auto when = fails ? others_may_return(c) : std::nullopt) return d.notes.due.push_back(*when);
@@ -121,6 +123,33 @@ bool may_be_overtaken(const ServiceState& s, const ServiceContext& c, EndpointIn
 }
 
 } // namespace
+
+bool awaits_recovery(const ServiceContext& c, EndpointIndex from, EndpointIndex to, Notes& notes) {
+    constexpr Duration others_notice_within = 5s;
+    Instant recovered{};
+    each_in_group(c, to, [&](const ServiceContext& its, EndpointIndex there) {
+        its.each_member(there, [&](const MemberState& m) {
+            const Run& works = m.health.works;
+            if (works.passes >= m.spec.check->timing.rise) recovered = std::max(recovered, works.begin);
+        });
+    });
+    bool waits = false;
+    const auto await = [&](const MemberState& m) {
+        const MemberHealth& h = m.health;
+        if (!looked_at(m) || h.ready() != Readiness::unready || h.recovers()) return;
+        if (h.last.begun < recovered) {
+            notes.look.push_back(m.id);
+            waits = true;
+        } else if (const Instant until = h.works.begin + others_notice_within;
+                   c.votes && h.passed() && h.works.verdict == Readiness::unready && c.now.mono < until) {
+            notes.due.push_back(until);
+            waits = true;
+        }
+    };
+    each_in_group(c, from,
+                  [&](const ServiceContext& its, EndpointIndex there) { its.each_member(there, await); });
+    return waits;
+}
 
 std::string how_to_return(const ServiceContext& c) {
     switch (c.service.failback) {

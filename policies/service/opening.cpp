@@ -8,8 +8,8 @@
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/service/roles.hpp"
-#include "policies/service/shared_claim.hpp"
 #include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // The stages that follow the primary: whom the service follows, whether there is a primary at all, and what
 // is wrong with the followed site (L13, L14).
 #include "policies/service/decided.hpp"
-#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
 

@@ -31,7 +31,7 @@ struct EndpointState : LastingEndpoint {
     std::vector<IpAddress> drained{};           ///< of its addresses
     std::string drain_waits{};                  ///< why the drain that its object requests is not in force
     Instant drain_waits_since{};
-    /// It is used before its hold-down is over, because nothing else is fit (L10).
+    /// It is used before its hold-down is over, because nothing else is fit, or because it has the clients (L10).
     bool last_resort = false;
     std::optional<Instant> calm_since; ///< begin of the unbroken run in which it has been ready
     std::optional<Instant> held_until{}; ///< other nodes of the cluster hold it out until then, because it flaps
@@ -159,6 +159,7 @@ struct ServiceContext {
     const DatabaseUsers* users = nullptr; ///< set where `all` is
     const PrimaryTracks* tracks = nullptr; ///< set where `all` is
     PlanCache* plans = nullptr;            ///< set where `all` is
+    std::span<const SharedClaim> former_primaries{}; ///< that removed services have followed
 
     const std::string& datacenter(EndpointIndex e) const { return model.datacenter_of(service, e).name; }
     std::optional<EndpointIndex> endpoint_in(std::string_view datacenter) const {

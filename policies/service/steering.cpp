@@ -12,7 +12,9 @@ namespace {
 constexpr unsigned largest_weight = 1'000'000; // the limit of an endpoint's `weight`
 
 bool steers_here(const Override& o, Override::Kind kind, const Place& place, WallTime now) {
-    return o.kind == kind && o.expires > now && covers(o.scope, place, true);
+    // Weights end only when the engine has removed them, because their expiry may be refused.
+    return o.kind == kind && (o.expires > now || kind == Override::Kind::weight) &&
+           covers(o.scope, place, true);
 }
 
 } // namespace

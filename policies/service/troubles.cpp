@@ -4,9 +4,9 @@
 #include "policies/choose/all_down.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/steering.hpp"
 
 #include <algorithm>

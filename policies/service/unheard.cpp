@@ -30,6 +30,11 @@ std::size_t unheard_above(const Model& model, const Service& service, EndpointIn
     return static_cast<std::size_t>(std::ranges::count_if(model.unheard, preferred));
 }
 
+bool may_be_joined(const Model& model, const Name& service) {
+    return std::ranges::any_of(model.object_sources,
+                               [&](const UnheardSource& source) { return source_may_join(source, service); });
+}
+
 std::size_t endpoints_above(const Service& service, EndpointIndex seat) {
     const auto* p = std::get_if<ActivePassive>(&service.policy);
     if (!p) return 0;

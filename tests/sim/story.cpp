@@ -84,6 +84,8 @@ void Story::start() {
     daemon_->controller->start();
 }
 
+std::string Story::hold_still() { return daemon_->controller->hold_still(); }
+
 Now Story::clock() const { return daemon_->loop.now(); }
 
 void Story::runs(Duration d) {
@@ -139,6 +141,7 @@ void Story::step_clock(Duration by) {
 void Story::reload(std::string_view yaml) {
     model_ = load_story(yaml, &source_);
     bind_joins();
+    std::erase_if(answers_, [&](const auto& of) { return !joined_->find_titled(of.first) && joins_.empty(); });
     if (daemon_) daemon_->controller->reload(joined_); // else it is read at the next start
 }
 

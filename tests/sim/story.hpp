@@ -53,6 +53,7 @@ class Story {
     void reload(std::string_view yaml);
     void learns(const policies::Learned& all); ///< as if measured
     void joins(std::vector<Join> all);         ///< these objects of clusters request services from now on
+    std::string hold_still();                  ///< as for an upgrade; returns why that is refused
     bool running() const { return daemon_ != nullptr; }
 
     // ---- what happens to the world; each returns the moment

@@ -1,8 +1,8 @@
 #include "policies/service/runbook/superseded.hpp"
 
-#include "policies/service/shared_claim.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
+#include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
 
@@ -26,6 +26,19 @@ bool has_rejoined(const MemberState& m, const Followed& followed, Instant since)
     if (f.epoch && followed.epoch && *f.epoch < *followed.epoch) return false;
     const bool compared = m.lag && m.lag->basis == Lag::Basis::positions && m.lag->sampled >= since;
     return compared && (f.receives == true || m.replication.moved > since);
+}
+
+/// The primary that a removed service has followed, if this service has the same database. Without a system
+/// identifier only the name of the service tells.
+std::optional<SharedClaim> former_primary(const ServiceState& s, const ServiceContext& c) {
+    if (s.followed) return std::nullopt;
+    for (const SharedClaim& claim : c.former_primaries) {
+        bool same = claim.system.empty() && claim.service == c.service.title();
+        for (EndpointIndex e = 0; e < c.bound.size() && !claim.system.empty(); ++e)
+            c.each_stateful(e, [&](const MemberState& m) { same |= m.health.claim.system == claim.system; });
+        if (same && c.endpoint_in(claim.datacenter)) return claim;
+    }
+    return std::nullopt;
 }
 
 } // namespace
@@ -75,12 +88,14 @@ bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedCl
 
 void follow_precedent(Turn& t) {
     const auto precedent = precedent_for(t.s, t.c);
-    if (!precedent) return;
-    const SharedClaim claim = shared_claim_of(*precedent->of, t.c.model);
+    const auto known = precedent ? shared_claim_of(*precedent->of, t.c.model) : former_primary(t.s, t.c);
+    if (!known) return;
+    const SharedClaim& claim = *known;
     if (t.c.votes && t.c.votes->claims.contains(claim.service)) return; // a newer record is about to apply
-    t.s.followed = Followed{precedent->primary, claim.epoch, claim.system, claim.counted_by};
+    t.s.followed = Followed{*t.c.endpoint_in(claim.datacenter), claim.epoch, claim.system, claim.counted_by};
     take_supersessions(t.s, t.c, claim);
-    t.why = "the primary database is in " + claim.datacenter + ", where " + claim.service + " follows it";
+    t.why = "the primary database is in " + claim.datacenter + ", where " + claim.service +
+            (precedent ? " follows it" : " last followed it");
     Transition& said = t.say(Change::primary_followed, Severity::info, t.why);
     said.to = said.datacenter = claim.datacenter;
     if (t.c.votes) t.out.message.records.claims.push_back(shared_claim_of(t.s, t.c.model));

@@ -1,15 +1,15 @@
 // The stage that decides when the runbook starts, and where it leads (L12, L15 to L17).
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
-#include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -279,13 +279,14 @@ class Stage {
         if (!std::holds_alternative<ActivePassive>(c_.service.policy) || !s_.active) return;
         const EndpointState& active = s_.endpoints[*s_.active];
         if (active.excluded || awaits_first_address(s_, c_)) return;
-        const bool fails = active.readiness == Readiness::unready && !active.serves_group;
+        const bool fails =
+            active.readiness == Readiness::unready && !active.serves_group && !active.last_resort;
         if (!fails && !group_fails(active)) return;
         const auto to = best_place(s_, c_);
         if (!to || *to == *s_.active || !movable_here(s_.endpoints[*to]) ||
             s_.endpoints[*to].group_verdict != Readiness::ready)
             return;
-        if (left_to_another_node(s_, c_, *to)) return;
+        if (awaits_recovery(c_, *s_.active, *to, d_.notes) || left_to_another_node(s_, c_, *to)) return;
         const bool free = needs_operator(at_start(SwitchCause::site_down, *to)).empty();
         if (free && c_.service.hooks.empty()) return; // the latch moves it
         // Where the runbook touches data, what can come back by itself has the time to do so (L15).

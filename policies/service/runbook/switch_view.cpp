@@ -1,8 +1,8 @@
 #include "policies/service/runbook/switch_view.hpp"
 
 #include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -140,7 +140,7 @@ std::optional<bool> site_stays_down(const ServiceState& s) {
     if (!s.active) return true;
     const EndpointState& active = s.endpoints[*s.active];
     if (group_fails(active)) return true;
-    if (active.serves_group) return false;
+    if (active.serves_group || active.last_resort) return false;
     return active.readiness == Readiness::undecided ? std::nullopt
                                                     : std::optional(active.readiness == Readiness::unready);
 }

@@ -56,13 +56,15 @@ TEST_CASE("L17: an interrupted promote hook runs again while the new primary's a
     for (auto away : {5s, 600s}) {
         CAPTURE(away.count());
         Drill s{sites(2, {{"shop", automatic}})};
-        s.program(Hook::Step::promote).takes = 3s;
+        s.program(Hook::Step::promote).takes = 20s;
         s.runs(1min);
         s.kill("east");
         REQUIRE(s.runs_until([&] { return s.runbook().runs().size() == 2; }, 1min));
-        s.kill_daemon();
         s.database("west").promote();
         s.application("west", saying::status(503));
+        s.runs(10s); // the application is down before the restart, and is known to be down first after it
+        s.kill_daemon();
+        s.world().target(db_west).slow = 1500ms;
         s.runs(away);
         s.start();
         s.runs(2min);

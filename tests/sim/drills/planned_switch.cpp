@@ -158,7 +158,8 @@ TEST_CASE("without a database a planned switch moves the latch, and it stays the
     s.runs(2min);
     auto asked = s.now();
     REQUIRE(s.move("www", "west").accepted);
-    CHECK_FALSE(s.move("back", "west").accepted); // it would return by itself after five minutes
+    CHECK(s.move("back", "west").message.find("will fail back to east 5m after the move") !=
+          std::string::npos);
     s.runs(20s);
     CHECK(s.answers("www") == "east");
     s.runs(20s);

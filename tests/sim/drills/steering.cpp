@@ -80,9 +80,10 @@ TEST_CASE("the clients of a strict branch get no other site, whatever happens to
             return s.answers("www", european_client) == "eu";
         };
         CHECK(stays());
-        REQUIRE(s.command(SetOverride{
-                              .scope = {.datacenter = "eu"}, .reason = "cooling", .lasts = 1h, .share = 0.9})
-                    .accepted);
+        CHECK_FALSE(
+            s.command(
+                 SetOverride{.scope = {.datacenter = "eu"}, .reason = "cooling", .lasts = 1h, .share = 0.9})
+                .accepted);
         CHECK(stays());
         s.application("eu", reporting_weight(0.1));
         CHECK(stays());

@@ -161,7 +161,9 @@ TEST_CASE("L11: a family that a client's site lacks comes from the next site in 
     CHECK(of(planned(m, {Be::fit, Be::braked, Be::out}), 0).addresses == s.endpoints[0].addresses);
 
     m.services[0].policy = Sticky{};
-    for (const Choice& k : planned(m, {Be::fit, Be::fit, Be::fit}).choices) CHECK(k.addresses.size() == 2);
+    for (const Choice& k :
+         planned(m, {Be::fit, Be::fit, Be::fit}).choices) // clients would prefer borrowed IPv6
+        CHECK(k.addresses == s.endpoints[k.endpoint].addresses);
     m.services[0].policy = Weighted{}; // whoever asks draws: the datacenter is chosen first
     CHECK(planned(m, {Be::fit, Be::fit, Be::fit}).choices.at(0).addresses.size() == 1);
 }

@@ -1,0 +1,176 @@
+// What commands about weights, partial drains and moves refuse and announce (L19, L27).
+#include "tests/sim/cluster.hpp"
+
+#include <algorithm>
+
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+using fairway::policies::CommandResult;
+using fairway::policies::EndOverride;
+using fairway::policies::Override;
+using fairway::policies::SetOverride;
+
+const std::string www_name = "www.gtm.example.com";
+const std::string west_is_idle =
+    "east: {addresses: [10.1.0.1], weight: 100}\nwest: {addresses: [10.2.0.1], weight: 0}\n";
+const std::string west_is_backup =
+    "east: {addresses: [10.1.0.1]}\nwest: {addresses: [10.2.0.1], backup: true}\n";
+const std::vector<Stands> node_in_each{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
+
+SetOverride set_weights(unsigned east, unsigned west,
+                        fairway::Duration lasts = fairway::policies::until_ended) {
+    return {.scope = {.service = www_name},
+            .reason = "release",
+            .lasts = lasts,
+            .kind = Override::Kind::weight,
+            .weights = {{"east", east}, {"west", west}}};
+}
+
+bool mentions(const CommandResult& r, const std::string& text) {
+    const auto has = [&](const std::string& line) { return line.find(text) != std::string::npos; };
+    return has(r.message) || std::ranges::any_of(r.details, has);
+}
+
+} // namespace
+
+TEST_CASE(
+    "L19: expired weights stay while the configured ones lead to no healthy site, also after a restart") {
+    Drill s{sites_with(2, {"www", weighted}, west_is_idle)};
+    s.runs(1min);
+    CHECK(mentions(s.command(set_weights(0, 100, 5min)), "the configured weights apply: east 100%, west 0%"));
+    const Moment set = s.application("east", saying::refused());
+    s.runs(10min);
+    CHECK(s.alarm("weights_overdue"));
+    for (const auto away : {2s, 600s}) {
+        s.restart(away);
+        s.runs(1min);
+        CHECK(s.alarm("weights_overdue"));
+    }
+    CHECK_FALSE(s.named("www", "east", set + 1s));
+    s.application_works("east");
+    s.runs(1min);
+    CHECK(s.answers("www") == "east");
+    CHECK(s.report().overrides.empty());
+    CHECK_FALSE(s.alarm("weights_overdue"));
+}
+
+TEST_CASE("L19, L27: expired weights stay on all nodes, reach a new one, and end on all") {
+    ClusterStory s{sites_with(3, {"www", weighted}, west_is_idle), node_in_each};
+    s.runs(1min);
+    REQUIRE(s.command("ns1", set_weights(0, 100, 1min)).accepted);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(2min);
+    s.kill_node("ns3");
+    s.lose_disk("ns3");
+    s.start_node("ns3");
+    s.runs(1min);
+    for (const Stands& n : node_in_each) CHECK(s.answers(n.node, "www") == "west");
+    REQUIRE(s.command("ns2", EndOverride{{.service = www_name}, Override::Kind::weight, true}).accepted);
+    s.runs(5s);
+    for (const Stands& n : node_in_each) CHECK(s.report(n.node).overrides.empty());
+}
+
+TEST_CASE("L27: of conflicting weights those of the majority count, or else the later ones") {
+    for (const bool has_majority : {true, false})
+        for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+            ClusterStory s{sites(3, {{"www", weighted}}), node_in_each, "", seed};
+            s.runs(1min);
+            has_majority ? s.cut_streams_of("ns3") : s.cut_streams();
+            s.runs(20s);
+            REQUIRE(s.command("ns1", set_weights(100, 0)).accepted);
+            s.runs(5s);
+            REQUIRE(s.command("ns3", set_weights(0, 100)).accepted);
+            has_majority ? s.cut_streams_of("ns3", false) : s.mend_streams();
+            s.runs(30s);
+            for (const Stands& n : node_in_each) {
+                CHECK(s.answers(n.node, "www") == (has_majority ? "east+eu" : "eu+west"));
+                CHECK_FALSE(s.alarm(n.node, "weights_conflict").empty());
+            }
+            REQUIRE(s.command("ns2", set_weights(1, 1)).accepted);
+            s.runs(5s);
+            for (const Stands& n : node_in_each) CHECK(s.alarm(n.node, "weights_conflict").empty());
+        }
+}
+
+TEST_CASE("L27: a reset by the majority outlasts weights that a minority has set meanwhile") {
+    ClusterStory s{sites_with(3, {"www", weighted}, west_is_idle), node_in_each};
+    s.runs(1min);
+    REQUIRE(s.command("ns3", set_weights(90, 10)).accepted);
+    s.runs(5s);
+    s.cut_streams_of("ns3");
+    s.runs(20s);
+    REQUIRE(s.command("ns1", EndOverride{{.service = www_name}, Override::Kind::weight}).accepted);
+    s.runs(5s);
+    REQUIRE(s.command("ns3", set_weights(0, 100)).accepted);
+    s.cut_streams_of("ns3", false);
+    s.runs(30s);
+    for (const Stands& n : node_in_each) CHECK(s.answers(n.node, "www") == "east");
+    CHECK_FALSE(s.alarm("ns3", "weights_conflict").empty());
+}
+
+TEST_CASE("L19: a reload names the services whose configured weights an override hides") {
+    Drill s{sites_with(2, {"www", weighted}, west_is_idle)};
+    s.runs(1min);
+    CHECK(s.engine().withheld(s.clock()).empty());
+    REQUIRE(s.command(set_weights(50, 50)).accepted);
+    CHECK(s.engine().withheld(s.clock()).ends_with("fairwayctl weight " + www_name + " --reset"));
+}
+
+TEST_CASE("L19: a partial drain or a shift beside a backup is refused, and other services are drained") {
+    Drill s{sites_with(2, {"www", weighted}, west_is_backup) +
+            "  api.gtm.example.com: {policy: weighted, application: web, endpoints: {east: {addresses: "
+            "[10.1.0.2]}, west: {addresses: [10.2.0.2]}}}\n"};
+    s.runs(1min);
+    CHECK_FALSE(s.command(SetOverride{.scope = {www_name, "east"}, .reason = "heat", .share = 0.3}).accepted);
+    for (SetOverride shift : {set_weights(70, 30), set_weights(0, 100)}) {
+        shift.over = 10min;
+        CHECK_FALSE(s.command(shift).accepted);
+    }
+    const auto all = s.command(SetOverride{.scope = {.datacenter = "east"}, .reason = "heat", .share = 0.3});
+    CHECK(all.accepted);
+    CHECK(mentions(all, www_name));
+    CHECK_FALSE(mentions(all, "api.gtm.example.com"));
+    CHECK(s.endpoint("api", "east").share == doctest::Approx(0.35));
+}
+
+TEST_CASE("L11: sticky borrows no IPv6 address while the client's own site has IPv4") {
+    Drill s{sites_with(2, {"www", "policy: sticky\napplication: web\n"},
+                       "east: {addresses: [10.1.0.1, \"fd00:1::1\"], weight: 95}\n"
+                       "west: {addresses: [10.2.0.1, \"fd00:2::1\"], weight: 5}\n")};
+    s.runs(1min);
+    s.target("[fd00:1::1]:8080", saying::refused());
+    s.runs(1min);
+    CHECK(s.addresses("www", "east") == std::vector<std::string>{"10.1.0.1"});
+}
+
+TEST_CASE("L12: a move that a failback will undo says when, and its drain keeps the service away") {
+    for (const bool planned : {false, true}) {
+        Drill s{sites(2, {{"www", ordered("east, west") + "failback: {after: 2m}\n"}})};
+        s.runs(1min);
+        const CommandResult moved = planned ? s.move("www", "west") : s.failover("www", "west");
+        REQUIRE(moved.accepted);
+        CHECK(mentions(moved, "will fail back to east 2m after the move"));
+        CHECK(mentions(moved, "fairwayctl drain --service " + www_name + " --datacenter east"));
+        s.runs(100s);
+        CHECK(s.answers("www") == "west");
+        if (planned) REQUIRE(s.drain("www", "east").accepted);
+        s.runs(5min);
+        CHECK(s.answers("www") == (planned ? "west" : "east"));
+    }
+}
+
+TEST_CASE("L27: a drill ends on a node that learns of a real failure from the votes of the others") {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        ClusterStory s{sites(3, {{"www", weighted}}, with_references), node_in_each, "", seed};
+        s.net().delay = 150ms;
+        s.runs(1min);
+        REQUIRE(s.lose("ns1", "east").accepted);
+        s.runs(20s);
+        s.target("10.2.0.1:8080", saying::nothing());
+        s.runs(15s);
+        for (const Stands& n : node_in_each) CHECK_FALSE(s.report(n.node).drill->running);
+    }
+}
