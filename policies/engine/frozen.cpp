@@ -27,7 +27,7 @@ bool is_usable(const AnswerPlan& plan) {
 } // namespace
 
 std::string Engine::withheld(Now now) const {
-    const std::string weights = state_->hidden_weights(now);
+    std::string weights = state_->hidden_weights(now);
     const auto is_frozen = [](const ServiceState& s) { return s.frozen.has_value(); };
     const auto first = std::ranges::find_if(state_->services, is_frozen);
     if (first == state_->services.end()) return weights;
