@@ -128,6 +128,7 @@ void Peers::greet(NodeIndex n) {
                 .runbook = runs_hooks()};
     for (const ClusterNode& node : cluster_.nodes) hello.nodes.push_back(node.name);
     peers_[n].told_runbook = hello.runbook;
+    peers_[n].told_checks = hello.checks;
     send(n, hello);
 }
 
@@ -175,6 +176,7 @@ void Peers::take(NodeIndex n, Hello hello) {
         peer.ours.clear();
     }
     peer.hello = std::move(hello);
+    if (peer.told_checks != digest(*names_)) greet(n); // Our checks have changed while the greetings crossed.
     // A later greeting follows a reload. That node has dropped our votes on the checks that it did not have
     // then.
     if (!same_list) send(n, CheckNames{*names_});

@@ -62,6 +62,7 @@ class Peers {
         bool left = false; ///< it said goodbye
         /// Our last greeting said that this node may run the hooks.
         bool told_runbook = false;
+        std::uint64_t told_checks = 0;
         std::string why = "no connection yet";
         Hello hello;
         Names names;                  ///< its list, once it is known

@@ -69,7 +69,10 @@ AnswerPlan all_down(const Model& model, const Service& service, std::span<const 
     switch (service.on_all_down.mode) {
     case Mode::servfail: return {};
     case Mode::nodata: return {.kind = AnswerPlan::Kind::nodata};
-    case Mode::all: return except_confined(everything(candidates), {model, service, candidates, cache});
+    case Mode::all:
+        // An answer can have only one CNAME.
+        if (std::ranges::all_of(candidates, [](const Candidate& c) { return !c.usable || c.cname; })) break;
+        return except_confined(everything(candidates), {model, service, candidates, cache});
     case Mode::fixed:
         if (service.on_all_down.addresses.empty()) return {.kind = AnswerPlan::Kind::nodata}; // of this half
         return except_confined(

@@ -95,13 +95,26 @@ using Aliases = std::map<AliasKey, AliasState>;
 
 /// The state of this endpoint before a reload. An object that takes the place of another one inherits its
 /// addresses, which are answered until one of its own has passed.
-AliasState* state_before(Aliases& before, const AliasKey& key, bool object) {
-    const auto at = before.lower_bound({key.service, key.datacenter, {}});
-    if (at == before.end() || at->first.service != key.service || at->first.datacenter != key.datacenter)
+AliasState* state_before(Aliases& before, const AliasKey& key, bool object, const Model& model) {
+    auto at = before.lower_bound({key.service, key.datacenter, {}});
+    if (at == before.end() || at->first.service != key.service || at->first.datacenter != key.datacenter) {
+        for (at = before.lower_bound({key.service, {}, {}});
+             at != before.end() && at->first.service == key.service; ++at)
+            if (at->first.name == key.name && !model.find_datacenter(at->first.datacenter))
+                return &at->second; // Its datacenter has been renamed.
         return nullptr;
+    }
     if (at->first.name == key.name) return &at->second;
     at->second.weight.reset();
     return object && at->second.alias.object ? &at->second : nullptr;
+}
+
+/// The endpoint of a stored record, also if its datacenter has been renamed since.
+Aliases::iterator alias_of(Aliases& aliases, const AliasRecord& r, const Model& model) {
+    if (model.find_datacenter(r.datacenter)) return aliases.find({r.service, r.datacenter, r.name});
+    auto at = aliases.lower_bound({r.service, {}, {}});
+    while (at != aliases.end() && at->first.service == r.service && at->first.name != r.name) ++at;
+    return at != aliases.end() && at->first.service == r.service ? at : aliases.end();
 }
 
 /// What the host names have that are followed already. They are told again only after their TTL, and many
@@ -163,9 +176,10 @@ void Engine::State::adopt_aliases(const Restored& restored, Now now) {
             if (!endpoint.borrows() || endpoint.vacant) continue;
             AliasKey key{service.title(), configured->datacenter_of(service, e).name, endpoint.source()};
             AliasState a{{.resolved = now.mono, .object = endpoint.object.has_value()}};
-            if (AliasState* known = state_before(before, key, a.alias.object)) {
+            if (AliasState* known = state_before(before, key, a.alias.object, *configured)) {
                 a = std::move(*known);
-                if (!before.contains(key) && service.outlives_objects()) a.recreated = now.mono;
+                if (!before.contains(key) && a.alias.object && service.outlives_objects())
+                    a.recreated = now.mono;
             }
             a.service = s;
             a.endpoint = e;
@@ -173,7 +187,7 @@ void Engine::State::adopt_aliases(const Restored& restored, Now now) {
         }
     }
     for (const AliasRecord& r : restored.aliases)
-        if (auto a = aliases.find({r.service, r.datacenter, r.name}); a != aliases.end()) {
+        if (const auto a = alias_of(aliases, r, *configured); a != aliases.end()) {
             NameObservation known{.name = r.name, .addresses = r.addresses, .v4 = true, .v6 = true};
             known.at = now.mono;
             known.deleted = r.deleted;
@@ -333,7 +347,8 @@ void Engine::State::report_aliases(Report& r) const {
         const bool risky = a.alias.deleted && !a.alias.addresses().empty() && !standby;
         r.alarms.push_back(make_alarm(a.alias.object ? AlarmId::kubernetes : AlarmId::alias,
                                       trouble_text(key, a), a.alias.resolved, key.service, key.datacenter));
-        if (risky) r.alarms.back().severity = Severity::critical;
+        const bool unanswered = s.plan.kind == AnswerPlan::Kind::servfail && a.alias.addresses().empty();
+        if (risky || unanswered) r.alarms.back().severity = Severity::critical;
     }
 }
 

@@ -39,6 +39,9 @@ std::vector<Witness> Engine::State::witnesses(Now now) const {
         const MemberState& m = members[slot];
         // An answer about us proves as well that the server is there (L1a).
         bool young = (m.health.last_pass && now.mono - *m.health.last_pass <= witness_memory) || m.health.last.about_us();
+        // A restart forgets the last pass, and keeps when the target went down.
+        young |= !m.health.last_pass && m.health.proved && m.health.works.verdict == Readiness::unready &&
+                 now.mono - m.health.works.since <= witness_memory;
         // What Prometheus knows of a site is no answer of the site's.
         const bool hearsay = std::holds_alternative<PrometheusCheck>(m.spec.check->kind);
         if (m.datacenter && (young || is_presumed(m)) && looked(m) && !hearsay) list.push_back(witness_of(m, slot, false));

@@ -3,6 +3,7 @@
 #include "policies/engine/record_sync.hpp"
 #include "config/sentence.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/runbook/runner.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -76,7 +77,7 @@ bool is_stranded_by_drill(const MemberState& m, const DrillState& drill, std::sp
     return std::ranges::any_of(m.services, [&](ServiceIndex i) {
         const ServiceState& s = services[i];
         if (s.running) return s.running->waits() && drill.switches.contains(s.running->id);
-        return s.no_primary && s.last_switch && drill.switches.contains(s.last_switch->id);
+        return s.no_primary && s.last_switch && !s.last_switch->done && drill.switches.contains(s.last_switch->id);
     });
 }
 
@@ -246,8 +247,13 @@ void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
     const MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
     const auto moved = drill->truth[seen.member].observe(seen, *m.spec.check, false, {});
     if (moved.works != Moved::down && !moved.judge) return;
-    if (std::ranges::any_of(m.services, [&](ServiceIndex s) { return is_fenced_by_drill(services[s], *drill); }))
-        return;
+    const auto is_fenced = [&](ServiceIndex s) {
+        const auto* other = votes ? switch_elsewhere(services[s], context(s, now)) : nullptr;
+        if (!other) return is_fenced_by_drill(services[s], *drill);
+        return drill->report.with_hooks && other->is.from == m.spec.datacenter && other->is.fence_begun &&
+               !other->is.waits();
+    };
+    if (std::ranges::any_of(m.services, is_fenced)) return;
     end_drill(out, m.spec.target_text() + " has really failed: " + std::string(fairway::to_string(seen.reason)),
               Severity::warning, now);
     drill->affected.clear(); // their recovery will be that of a real failure

@@ -24,6 +24,8 @@ bool is_usable(const AnswerPlan& plan) {
            (plan.kind != AnswerPlan::Kind::pooled || !plan.pools.empty());
 }
 
+bool is_fallback(const Choice& k) { return k.endpoint == no_endpoint && !k.fails(); }
+
 } // namespace
 
 std::string Engine::withheld(Now now) const {
@@ -92,6 +94,10 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
         s.active = choices[0].endpoint; // a place without a move has no record of its own
         s.opening.unsure = false;
     }
+    // A frozen service decides nothing, so the alarm about an outage has to come with its answer.
+    const bool fails = s.frozen->kind == AnswerPlan::Kind::servfail ||
+                       (has_family(c.service) && std::ranges::all_of(choices, is_fallback));
+    if (!std::exchange(s.all_down, fails && !s.all_excluded)) s.all_down_since = now_.mono;
     s.served = true;
     s.keeps_plan = s.thawed = false;
     engine_.update(s, out_, now_);

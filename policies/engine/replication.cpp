@@ -210,7 +210,9 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     const bool role = !want.role || f.role == want.role, quorum = !want.quorum || f.quorum != false;
     // A standby whose replication stands falls behind by an unknown amount, which is within no limit (L1).
     const bool stands = seen.reason == Reason::lag && f.role == Role::standby && !f.lag;
-    const bool keep_up = !want.max_lag || (!stands && (!lag || *lag <= *want.max_lag));
+    // After a restart only a lower bound is known, which does not show that a standby has caught up.
+    const bool still_behind = m.lag && m.lag->at_least && m.health.keeps_up.verdict == Readiness::unready;
+    const bool keep_up = !want.max_lag || (!stands && !still_behind && (!lag || *lag <= *want.max_lag));
     return {.meet = role && quorum, .keep_up = keep_up};
 }
 

@@ -12,6 +12,8 @@
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/unreadable.hpp"
 
+#include <algorithm>
+
 namespace fairway::policies {
 
 namespace {

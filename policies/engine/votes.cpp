@@ -368,6 +368,7 @@ void Engine::State::take_sight(const Observation& seen, Effects& out, Now now) {
     if (seen.member >= slot_of.size() || slot_of[seen.member] < 0) return;
     MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
     const Observation& last = m.health.last;
+    if (played_lost(m)) return;
     if (is_told(*m.spec.check)) {
         const bool reported = std::holds_alternative<PushCheck>(m.spec.check->kind);
         const bool lacking =
@@ -461,6 +462,10 @@ Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
 NodeMessage Engine::full_message(Now now) const {
     const State& st = *state_;
     NodeMessage all{.whole = true, .records = records()};
+    // Times are sent relative to the wall clock, which may have been set since the last step.
+    const auto leap = now.wall_at(Instant{}) - st.wall_at_zero.value_or(now.wall_at(Instant{}));
+    for (Override& o : all.records.overrides)
+        if (std::chrono::abs(leap) >= 1s && !st.before_start(o)) o.since += leap, o.expires += leap;
     for (MemberSlot slot = 0; slot < st.votes.polls.size(); ++slot) {
         const Poll& poll = st.votes.polls[slot];
         const MemberId id = st.members[slot].id;

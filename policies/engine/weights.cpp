@@ -25,6 +25,24 @@ std::string division_text(const ServiceContext& c, const std::vector<unsigned>& 
     return text;
 }
 
+/// Where the answers will not be divided as the weights are, a sentence each.
+std::vector<std::string> other_shares(const ServiceState& s, const ServiceContext& c,
+                                      const std::vector<unsigned>& weights) {
+    std::vector<std::string> lines;
+    std::vector<unsigned> of_family = weights;
+    for (EndpointIndex e = 0; e < weights.size(); ++e) {
+        if (c.service.family && !named(c.service, e, 1)) of_family[e] = 0;
+        if (of_family[e] > 0 && s.endpoints[e].kept < 1)
+            lines.push_back("A partial drain moves " + percent(1 - s.endpoints[e].kept) +
+                            " of the share of " + c.datacenter(e) + " in " + c.service.title() +
+                            " to the others.");
+    }
+    if (of_family != weights)
+        lines.push_back("Not all datacenters have addresses for " + c.service.title() +
+                        ", so it gets these weights: " + division_text(c, of_family) + ".");
+    return lines;
+}
+
 /// Whether the service, or a strict branch of it, would lose its last healthy endpoint.
 bool loses_last_site(const ServiceState& s, const ServiceContext& c, const std::vector<unsigned>& weights) {
     const auto loses = [&](const Policy& policy) {
@@ -136,6 +154,7 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
                 !could_serve(services[s], c, e))
                 result.details.push_back(c.datacenter(e) +
                                          " is unhealthy or drained, and gets its share when it returns.");
+        std::ranges::move(other_shares(services[s], c, weights), std::back_inserter(result.details));
     }
     return result;
 }

@@ -20,6 +20,14 @@ CheckPtr reference_check(bool echo) {
     return echo ? pinging : connecting;
 }
 
+/// Whether a failure of the check can count against the expression.
+bool should_pass(const Expression& e, CheckIndex check, bool negated = false) {
+    if (!e.required) return false;
+    if (e.op == Expression::Op::check) return e.check == check && !negated;
+    const bool below = negated != (e.op == Expression::Op::negate);
+    return std::ranges::any_of(e.operands, [&](const Expression& o) { return should_pass(o, check, below); });
+}
+
 class Binder {
   public:
     explicit Binder(const Model& model) : model_(model) {}
@@ -51,6 +59,7 @@ class Binder {
         std::vector<BoundCheck> bound;
         for (CheckIndex c : checks_of(expression)) {
             BoundCheck b{.check = c, .per_address = application && !e.targets.contains(c)};
+            b.should_pass = should_pass(expression, c);
             for (ProbeSpec& p : probe_specs(model_, s, e, c)) {
                 p.stateful = !application;
                 b.members.push_back(slot(std::move(p)));

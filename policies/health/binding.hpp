@@ -20,6 +20,7 @@ struct BoundCheck {
     CheckIndex check = 0;
     bool per_address = false; ///< members[i] is about addresses[i]; else all are about the endpoint
     std::vector<MemberSlot> members;
+    bool should_pass = true; ///< false: it stands only under `not`, or is not required
 };
 
 struct BoundEndpoint {

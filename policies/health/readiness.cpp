@@ -205,7 +205,7 @@ const MemberState* culprit(std::span<const BoundCheck> tier, std::span<const Mem
     for (const BoundCheck& b : tier)
         for (MemberSlot slot : b.members) {
             const MemberState& m = members[slot];
-            if (m.health.ready() == Readiness::ready) continue;
+            if (m.health.ready() == Readiness::ready || !b.should_pass) continue;
             if (!worst ||
                 (worst->health.ready() == Readiness::undecided && m.health.ready() == Readiness::unready))
                 worst = &m;

@@ -246,8 +246,8 @@ class Grouping {
         for (const EndpointReport& e : r.endpoints) {
             const auto is_answered = [&](const MemberReport* m) {
                 const auto target = SocketAddress::parse(m->target);
-                return m->verdict == Readiness::unready && m->datacenter == e.datacenter && target &&
-                       std::ranges::count(e.addresses, target->ip) > 0;
+                return m->verdict == Readiness::unready && m->datacenter == e.datacenter &&
+                       (e.addresses.empty() || (target && std::ranges::count(e.addresses, target->ip) > 0));
             };
             if (r.failing || e.excluded || !e.in_plan || std::ranges::none_of(s.failing, is_answered))
                 continue;

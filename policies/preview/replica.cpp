@@ -16,6 +16,23 @@ bool is_down(std::span<const WhatIfQuestion::Down> down, const std::string& data
         down, [&](auto& d) { return d.datacenter == datacenter && means(d.service, s.title()); });
 }
 
+/// The replica repeats the last results, so nothing is written in it. A standby that keeps up then reaches
+/// its primary's position. At its own last one it would seem to have stalled.
+Observation caught_up(const MemberReport& standby, std::span<const MemberReport> members) {
+    Observation seen = *standby.last;
+    Facts& facts = seen.facts;
+    if (facts.role != Role::standby || !facts.position || facts.receives == false ||
+        standby.requirements == Readiness::unready)
+        return seen;
+    for (const MemberReport& m : members)
+        if (m.last && m.check == standby.check && m.last->facts.system == facts.system &&
+            m.last->facts.log == facts.log &&
+            std::ranges::find_first_of(m.services, standby.services) != m.services.end())
+            facts.position = std::max({facts.position, m.last->facts.position, m.last->facts.told_position});
+    if (facts.applied) facts.applied = facts.position;
+    return seen;
+}
+
 } // namespace
 
 std::set<MemberSlot> members_down(const Model& model, const Binding& binding,
@@ -75,8 +92,9 @@ void resolve_assumed(Engine& engine, std::span<const std::string> names, Now now
 }
 
 Replica::Replica(const Engine& engine, Now now) : engine_(engine.copy()), now_(now) {
-    for (const MemberReport& m : engine_.report(now).members)
-        if (m.last) seen_.push_back({*m.last, m.datacenter});
+    const Report report = engine_.report(now);
+    for (const MemberReport& m : report.members)
+        if (m.last) seen_.push_back({caught_up(m, report.members), m.datacenter});
 }
 
 void Replica::lose(const std::set<std::string>& datacenters) {

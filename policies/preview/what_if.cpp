@@ -29,12 +29,14 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
     const bool touched = std::ranges::any_of(line.before, [&](auto& s) { return lost.contains(s.first); });
     const bool still = std::ranges::any_of(line.after, [&](auto& s) { return lost.contains(s.first); });
     const auto& r = after.running;
-    if (after.state.starts_with("all down") || line.after.empty()) line.fate = nowhere;
-    else if (r && lost.contains(r->from) && r->step != SwitchStep::awaiting_approval) {
+    // No hook runs in a preview, so `on_no_primary` may apply there to a failover that takes seconds.
+    if (r && lost.contains(r->from) && r->step != SwitchStep::awaiting_approval) {
         line.fate = runbook;
         line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->reason);
-        line.after = {{r->to, 1.0}};
-    } else if (still) {
+        // With `lost_share: spread` the answer has left already.
+        if (still || after.followed || line.after.size() < 2) line.after = {{r->to, 1.0}};
+    } else if (after.state.starts_with("all down") || line.after.empty()) line.fate = nowhere;
+    else if (still) {
         line.fate = held;
         if (r) {
             line.why = as_sentence(r->failure.empty() ? r->reason : r->failure);
@@ -76,8 +78,10 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& af
             WhatIf::ServiceLine& line = lines[index.at(name)];
             const ServiceReport& s = after.services[index.at(name)];
             const auto target = std::ranges::find(s.endpoints, m.datacenter, &EndpointReport::datacenter);
-            if (line.fate != WhatIf::Fate::held || s.state != "held: no primary" ||
-                target == s.endpoints.end() || target->excluded || target->application != Readiness::ready)
+            const bool waits = line.fate != WhatIf::Fate::runbook && s.state != "frozen" && s.followed &&
+                               s.followed->datacenter == after.services[index.at(*promoter)].running->from;
+            if (!waits || target == s.endpoints.end() || target->excluded ||
+                target->application != Readiness::ready)
                 continue;
             line.fate = WhatIf::Fate::runbook;
             line.after = {{m.datacenter, 1.0}};
@@ -86,11 +90,32 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& af
     }
 }
 
+/// Likewise, the other services of a group move when the hooks of its leader have run.
+void follow_groups(std::vector<WhatIf::ServiceLine>& lines, const Model& model, const Report& after) {
+    for (const Group& group : model.groups) {
+        const WhatIf::ServiceLine& leader = lines[group.services.front()];
+        if (leader.fate != WhatIf::Fate::runbook) continue;
+        for (const ServiceIndex s : std::span(group.services).subspan(1)) {
+            const auto can_answer = [&](const EndpointReport& e) {
+                return share_in(leader.after, e.datacenter) > 0 && !e.excluded &&
+                       (e.source.empty() || !e.addresses.empty());
+            };
+            const bool served = std::ranges::any_of(after.services[s].endpoints, can_answer);
+            lines[s].fate = served ? leader.fate : WhatIf::Fate::nowhere;
+            lines[s].after = served ? leader.after : WhatIf::Shares{};
+            lines[s].why = "It moves together with " + leader.name + ".";
+        }
+    }
+}
+
 /// What the engine says after it went on for a while. Its copy is gone when this returns: a large one takes
 /// tens of megabytes.
 Report went_on(const Engine& engine, const WhatIfQuestion& question, const std::set<std::string>& lost,
                Now now) {
-    Replica replica(engine, now);
+    std::optional<Engine> without_drill; // A real failure ends a drill.
+    if (!lost.empty() && engine.in_drill())
+        without_drill.emplace(engine.copy()).command({EndOverride{.kind = Override::Kind::drill}}, now);
+    Replica replica(without_drill ? *without_drill : engine, now);
     replica.take_down(question.down);
     replica.lose(lost);
     return replica.runs();
@@ -230,6 +255,7 @@ WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now) {
             apply_readiness(out.services[s], question, lost);
         }
         follow_promotions(out.services, after);
+        follow_groups(out.services, engine.model(), after);
     }
     const Report present = engine.report(now); // loads are as they are told now: a replica's grow stale
     for (std::size_t s = 0; s < out.services.size(); ++s)

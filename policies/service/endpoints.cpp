@@ -229,7 +229,7 @@ void borrow_ipv4_verdict(const Turn& t, EndpointIndex e, Assessment& own) {
 
 /// A check has failed, and not yet often enough for a verdict.
 bool is_falling(const ServiceContext& c, EndpointIndex e) {
-    return c.any_member(
+    return c.any_needed_member(
         e, [](const MemberState& m) { return m.health.failing() && m.health.ready() != Readiness::unready; });
 }
 
@@ -265,7 +265,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     state.readiness = both(state.assessment);
     const Override* o = ruling_override(t.c, e);
     state.excluded = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
-    bool forced = o && !excludes(o);
+    bool forced = o && !excludes(o) && (endpoint.cname || !endpoint.addresses.empty());
     if (forced) force_up(t, state);
     review_preference(t, e, forced);
     if (state.readiness != Readiness::ready) state.calm_since.reset();
@@ -372,10 +372,15 @@ bool may_be_last_resort(const Turn& t, EndpointIndex e) {
 static bool keeps_clients(const Turn& t, EndpointIndex e) {
     const EndpointState& state = t.s.endpoints[e];
     const bool latched = t.s.active && std::holds_alternative<ActivePassive>(t.c.service.policy);
-    const bool has_clients =
-        latched ? t.s.active == e : state.last_resort_told && std::ranges::count(t.s.last_good, e) > 0;
+    // The nodes of a cluster agree on a latch, but not on which last resort each of them has used first.
+    const bool pressed = !t.c.votes && state.last_resort_told && std::ranges::count(t.s.last_good, e) > 0;
+    const bool has_clients = latched ? t.s.active == e : pressed;
     if (!has_clients || state.fit || state.excluded || state.share == 0 || t.c.service.follows_primary())
         return false;
+    const auto unprobed = [](const MemberState& m) { return m.health.last.begun == Instant{}; };
+    const auto fails = [](const MemberState& m) { return m.health.failing(); };
+    if (state.last_resort_told && t.c.any_needed_member(e, unprobed))
+        return !t.c.any_needed_member(e, fails); // The latest probes were those before a restart (L20).
     const Endpoint& endpoint = t.c.service.endpoints[e];
     const Assessment latest = assess(t.c.service, endpoint, t.c.bound[e], t.c.members, Measure::recovering);
     return both(without_drained(latest, endpoint, state)) == Readiness::ready && !catches_up(t.s, t.c, e);
@@ -395,9 +400,9 @@ void use_last_resorts(Turn& t, bool needed) {
         t.say(Change::endpoint_pressed, Severity::warning, t.why).datacenter = t.datacenter(e);
     }
     // Delays hold back a return. They are no reason to leave for another site that has recovered sooner.
-    for (EndpointIndex e = 0; any_usable && e < t.s.endpoints.size(); ++e) {
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
-        if (state.last_resort || !keeps_clients(t, e)) continue;
+        if (state.last_resort || !(any_usable || state.last_resort_told) || !keeps_clients(t, e)) continue;
         state.last_resort = true;
         state.assessment = assess(t.c.service, t.c.service.endpoints[e], t.c.bound[e], t.c.members, Measure::recovering);
         if (!std::exchange(state.last_resort_told, true))
@@ -433,6 +438,7 @@ std::string unfit_reason(const ServiceState& s, const ServiceContext& c, Endpoin
     if (endpoint.borrows() && endpoint.addresses.empty())
         return (endpoint.alias ? "its name " : "") + endpoint.source() + " has no address yet";
     if (const MemberState* m = culprit(c.bound[e], c.members)) return member_text(*m);
+    if (state.readiness == Readiness::unready && state.drained.empty()) return "a check under `not` passes";
     if (catches_up(s, c, e)) return "it has not replicated the writes of the other sites yet";
     if (state.damping.suppressed) return suppressed_text(c, state);
     if (state.group_verdict != Readiness::ready && state.readiness == Readiness::ready)

@@ -17,6 +17,11 @@ Readiness verdict(const Turn& t, EndpointIndex e) {
     const EndpointState& state = t.s.endpoints[e];
     if (t.c.service.follows_primary()) return state.assessment.application;
     if (state.fit || state.last_resort) return Readiness::ready;
+    // An endpoint without an address never gets a verdict, so the group does not wait for one.
+    const Endpoint& endpoint = t.c.service.endpoints[e];
+    if (endpoint.object && state.before && !state.before->fit) return Readiness::unready; // before a restart
+    if (endpoint.borrows() && endpoint.addresses.empty() && t.s.served && t.s.active && t.s.active != e)
+        return Readiness::unready;
     return state.readiness == Readiness::undecided ? Readiness::undecided : Readiness::unready;
 }
 

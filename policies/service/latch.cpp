@@ -106,11 +106,21 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
         return; // its object has new addresses, and only a failure may lead away from it
     const bool guarded = c.service.failover == Service::Failover::approval || !c.service.hooks.empty();
     if (unjudged && guarded && active.assessment.stateful == Readiness::undecided) return;
+    // A node that has just adopted the others' latch may have yet to resolve the endpoint's name.
+    if (const Instant when = s.active_since + judged_after; unjudged && c.votes && c.now.mono < when &&
+                                                            c.service.endpoints[*s.active].alias &&
+                                                            c.service.endpoints[*s.active].addresses.empty())
+        return d.notes.due.push_back(when);
     if (!active.excluded && !unjudged && awaits_recovery(c, *s.active, best, d.notes)) return;
     if (fails && outage_of_active(c, *s.active, active.since).kind != Outage::Kind::none)
         return; // its runbook goes first, and begins in its time (L15)
-    if (const auto when = fails ? others_may_return(c) : std::nullopt) return d.notes.due.push_back(*when);
-    if (fails && left_to_another_node(s, c, best)) return; // that one tells when it has moved (L27)
+    const bool leaves = fails || (active.group_verdict == Readiness::unready && !active.excluded);
+    // A switch has ended in this turn, as when its target failed. The next turn decides whether another is
+    // needed.
+    if (leaves && s.last_switch && s.last_switch->at == c.now.wall)
+        return d.notes.due.push_back(c.now.mono + 1ms);
+    if (const auto when = leaves ? others_may_return(c) : std::nullopt) return d.notes.due.push_back(*when);
+    if (leaves && left_to_another_node(s, c, best)) return; // that one tells when it has moved (L27)
     d.move = {best, Change::failover,
               c.datacenter(*s.active) + (active.excluded ? " is out of rotation: " : " is unhealthy: ") +
                   unfit_reason(s, c, *s.active)};

@@ -47,12 +47,13 @@ bool is_outranked(const ServiceState& s, const ServiceContext& c, EndpointIndex 
 }
 
 /// One without any address could not be answered anyway, and one that is outranked would not be: they are
-/// waited for only so long.
+/// waited for only so long. The process before a short restart has done that waiting.
 bool is_judged(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const EndpointState& state = s.endpoints[e];
     if (state.excluded || (state.readiness != Readiness::undecided && !state.presumed)) return true;
-    return c.now.mono - s.born >= long_opening &&
-           (!has_answer(c.service.endpoints[e]) || is_outranked(s, c, e));
+    const bool late = c.now.mono - s.born >= long_opening;
+    if (has_answer(c.service.endpoints[e])) return late && is_outranked(s, c, e);
+    return late || (s.warm && s.was_served && std::ranges::count(s.last_good, e) == 0);
 }
 bool is_judged(const Turn& t, EndpointIndex e) { return is_judged(t.s, t.c, e); }
 

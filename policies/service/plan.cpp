@@ -54,8 +54,15 @@ std::vector<Candidate> not_excluded(const ServiceState& s, const ServiceContext&
 /// What a plan can rest on. A half whose family no endpoint has is NODATA, whatever else there is.
 enum class Footing { no_address, excluded, unjudged, nothing_fit, followed, group, policy };
 
+/// Of a half: only endpoints that the policy leaves out have its family.
+bool names_no_address(const Turn& t) {
+    for (EndpointIndex e = 0; t.c.service.family && e < t.s.endpoints.size(); ++e)
+        if (named(t.c.service, e, t.s.endpoints[e].weight)) return false;
+    return t.c.service.family.has_value();
+}
+
 Footing footing(const Turn& t, std::span<const Candidate> list) {
-    if (!has_family(t.c.service)) return Footing::no_address;
+    if (!has_family(t.c.service) || names_no_address(t)) return Footing::no_address;
     if (std::ranges::all_of(t.s.endpoints, &EndpointState::excluded)) return Footing::excluded;
     if (t.led_by_role && t.s.active)
         return t.s.endpoints[*t.s.active].excluded ? Footing::excluded : Footing::group;
@@ -166,6 +173,21 @@ std::vector<Candidate> candidates(const ServiceState& s, const ServiceContext& c
 
 namespace {
 
+/// The endpoint of a primary, a latch or a strict branch may have no address yet. Its clients get SERVFAIL.
+/// In the first second of a process its name is still being resolved, so queries wait (L20).
+AnswerPlan with_an_address(AnswerPlan plan, Turn& t) {
+    const auto is_empty = [&](const Choice& c) {
+        return c.addresses.empty() && c.endpoint != no_endpoint &&
+               t.c.service.endpoints[c.endpoint].borrows();
+    };
+    if (std::ranges::none_of(plan.choices, is_empty)) return plan;
+    for (Choice& choice : plan.choices)
+        if (is_empty(choice)) choice.endpoint = no_endpoint;
+    if (plan.choices.size() > 1) return plan;
+    t.due(t.s.born + 1s);
+    return {.undecided = plan.undecided || t.c.now.mono < t.s.born + 1s};
+}
+
 AnswerPlan plan_on(Footing g, Turn& t, std::vector<Candidate> list) {
     switch (g) {
     case Footing::no_address: return {.kind = AnswerPlan::Kind::nodata};
@@ -184,11 +206,11 @@ AnswerPlan plan_on(Footing g, Turn& t, std::vector<Candidate> list) {
 } // namespace
 
 AnswerPlan make_plan(Turn& t) {
-    if (!t.s.served) return without_released(opening_plan(t), t.s, t.c);
+    if (!t.s.served) return with_an_address(without_released(opening_plan(t), t.s, t.c), t);
     auto list = candidates(t.s, t.c);
     const Footing g = footing(t, list);
     t.s.opening.guesses = g == Footing::unjudged;
-    AnswerPlan plan = without_released(plan_on(g, t, std::move(list)), t.s, t.c);
+    AnswerPlan plan = with_an_address(without_released(plan_on(g, t, std::move(list)), t.s, t.c), t);
     tell_footing(t, g, plan);
     return plan;
 }

@@ -8,7 +8,7 @@ namespace {
 
 /// Something it rests on is not as well as it could be: a look failed or was degraded.
 bool unwell(const ServiceContext& c, EndpointIndex e) {
-    return c.any_member(e, [](const MemberState& m) {
+    return c.any_needed_member(e, [](const MemberState& m) {
         return m.health.failing() || m.health.last.outcome == Outcome::degraded;
     });
 }

@@ -113,8 +113,12 @@ std::optional<RoleFault> missing_primary(const ServiceState& s, const ServiceCon
         return std::nullopt;
     const std::vector<SiteDatabase> databases = databases_in(c, e);
     const auto lacks_primary = [&](const SiteDatabase& d) {
-        return d.needs_primary && has_member_in(d, Role::standby) && !has_member_in(d, Role::primary) &&
-               !replicates_locally(d, c, e);
+        const auto claims = [](const MemberState* m) {
+            return m->health.claim.known == Role::primary && m->health.claim.claims != false &&
+                   !m->health.proved_down();
+        };
+        return d.needs_primary && has_member_in(d, Role::standby) &&
+               std::ranges::none_of(d.members, claims) && !replicates_locally(d, c, e);
     };
     if (std::ranges::none_of(databases,
                              [](const SiteDatabase& d) { return has_member_in(d, Role::primary); }))

@@ -178,6 +178,14 @@ struct ServiceContext {
         each_member(e, [&](const MemberState& m) { any = any || f(m); });
         return any;
     }
+    /// The same of the members that have to pass.
+    template<class F> bool any_needed_member(EndpointIndex e, F f) const {
+        for (const auto* tier : {&bound[e].application, &bound[e].stateful})
+            for (const BoundCheck& b : *tier)
+                for (const MemberSlot slot : b.members)
+                    if (b.should_pass && f(members[slot])) return true;
+        return false;
+    }
 
   private:
     template<class F> void each_of(const std::vector<BoundCheck>& checks, F& f) const {

@@ -176,6 +176,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     expect_sound(s, c);
     Turn t{.s = s, .c = c};
     bool switching = s.running && s.running->while_frozen && s.running->step != SwitchStep::awaiting_approval;
+    s.thawed |= s.frozen && s.frozen->undecided; // A freeze holds the first answer, and not the wait for it.
     t.frozen = s.frozen && (!s.served || (!std::exchange(s.thawed, false) && !switching));
     s.due.reset();
     if (!c.drill) s.drill_held.clear();

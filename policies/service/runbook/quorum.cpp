@@ -23,6 +23,11 @@ template<class F> NodeSet nodes_where(const ServiceContext& c, const MemberState
     return nodes & c.votes->heard;
 }
 
+/// All nodes simulate its loss. Their votes are from before the drill, and say nothing about that.
+bool is_drilled(const ServiceContext& c, const MemberState& m) {
+    return c.drill && c.drill->datacenter == m.spec.datacenter;
+}
+
 /// Of a node that has stopped, only a failure is fresh. A failing probe counts before it becomes a vote:
 /// without a reference a node may never vote on a silence (L22).
 NodeSet voters(const ServiceContext& c, const MemberState& m) {
@@ -53,6 +58,7 @@ template<class F> void each_voted_target(const ServiceContext& c, EndpointIndex 
 } // namespace
 
 NodeSet passing_nodes(const ServiceContext& c, const MemberState& m) {
+    if (is_drilled(c, m)) return 0;
     NodeSet current = c.votes->present();
     for (const Cast& k : casts_of(c, m))
         if (k.failing) current |= k.despite;

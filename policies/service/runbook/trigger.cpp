@@ -133,7 +133,7 @@ std::string not_borne_out(const ServiceContext& c, EndpointIndex e) {
     const Assembly& votes = *c.votes;
     const std::string& site = c.datacenter(e);
     NodeSet pass = 0;
-    bool fails = false;
+    bool fails = c.drill && c.drill->datacenter == site;
     c.each_member(e, [&](const MemberState& m) {
         pass |= passing_nodes(c, m);
         const std::vector<Cast>& casts = votes.polls[&m - c.members.data()].casts;
