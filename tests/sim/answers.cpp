@@ -39,6 +39,7 @@ std::string text(const AnswerPlan& plan, const Service& service, const Model& mo
     std::set<std::string> sites;
     auto add = [&](const Choice& c) {
         for (const auto& address : c.addresses) sites.insert(site_of(address, service, model));
+        if (c.cname) sites.insert(model.datacenter_of(service, c.endpoint).name);
     };
     if (plan.kind == AnswerPlan::Kind::draw)
         for (const auto& c : plan.choices) {
@@ -108,7 +109,8 @@ std::string malformed(const AnswerPlan& plan, const Service& service, const Mode
     if (plan.kind == servfail || plan.kind == nodata) return {};
     if (plan.choices.empty()) return "a plan of no choices";
     for (const auto& c : plan.choices) {
-        if (c.addresses.empty()) return "a choice of no addresses";
+        if (c.addresses.empty() && !c.cname && !c.fails() && !service.family)
+            return "a choice of no addresses";
         if (c.endpoint >= service.endpoints.size() && c.endpoint != no_endpoint)
             return "a choice of an endpoint that is not there";
     }

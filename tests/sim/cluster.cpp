@@ -1,5 +1,6 @@
 #include "tests/sim/cluster.hpp"
 
+#include "config/load/source.hpp"
 #include "daemon/cluster/peers.hpp"
 #include "daemon/cluster/runbook_right.hpp"
 #include "daemon/cluster/shared_records.hpp"
@@ -28,7 +29,7 @@ std::string cluster_text(const std::vector<Stands>& nodes, const std::string& mo
 }
 
 std::string node_text(const Stands& s) {
-    return "node: {name: " + s.node + (s.runbook ? ", runbook: true" : "") + "}\n";
+    return "node: {name: " + s.node + (s.runbook ? ", runbook: true" : "") + s.keys + "}\n";
 }
 
 /// Empty if the model has renamed no datacenter.
@@ -42,6 +43,11 @@ std::optional<Model> with_first_names(const Model& model, const World& world) {
 
 } // namespace
 
+std::string file_of(const Stands& node, const std::string& yaml, const std::vector<Stands>& nodes,
+                    const std::string& more) {
+    return node_text(node) + yaml + (more == no_cluster ? "" : cluster_text(nodes, more));
+}
+
 struct ClusterStory::Node {
     struct Process;
 
@@ -49,7 +55,10 @@ struct ClusterStory::Node {
     NodeIndex machine = 0; ///< its number in the story and in the net
     std::vector<Stands> listed;
     std::string yaml, file; ///< without and with `cluster`
-    ModelPtr model;
+    std::shared_ptr<load::Source> source;
+    ModelPtr configured, model; ///< without and with what it has learned and what has joined
+    Learned learned;
+    std::vector<Join> joins;
     Eye eye;
     Disk disk;
     std::chrono::milliseconds stepped{};
@@ -159,11 +168,16 @@ struct ClusterStory::Node::Process {
         daemon::Outlets out;
         out.publish = [this](auto changed, const Engine& engine, std::uint64_t generation) {
             const std::optional<Model> renamed = with_first_names(engine.model(), *story.world_);
-            for (const ServiceIndex s : changed)
+            for (const ServiceIndex s : changed) {
                 publish(engine.plan(s), engine.model().services[s], renamed ? *renamed : engine.model(),
                         generation);
+                if (story.published) story.published(n.name, engine, s, generation);
+            }
         };
-        out.happened = [this](const auto& what) { n.journal.push_back({story.now(), what}); };
+        out.happened = [this](const auto& what) {
+            n.journal.push_back({story.now(), what});
+            if (story.happened) story.happened(n.name, what.transition);
+        };
         out.votes = [this](NodeMessage m) {
             if (!links) return;
             if (!m.records.empty() && links->cluster.etcd) links->records.changed();
@@ -198,10 +212,10 @@ struct ClusterStory::Node::Process {
 
 ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, const std::string& more,
                            std::uint64_t seed)
-    : random_(seed), more_(more) {
+    : random_(seed), more_(more), clustered_(more != no_cluster) {
     std::ranges::sort(nodes, {}, &Stands::node);
-    yaml_ = yaml + cluster_text(nodes, more);
-    auto outside = std::make_shared<Model>(*load_story(node_text(nodes.front()) + yaml_));
+    yaml_ = file_of(nodes.front(), yaml, nodes, more);
+    auto outside = std::make_shared<Model>(*load_story(yaml_));
     outside->node.datacenter.reset();
     model_ = outside;
     world_ = std::make_unique<World>(time_, model_);
@@ -219,7 +233,7 @@ ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, c
 }
 
 ClusterStory::~ClusterStory() {
-    if (const std::string broken = take_problems(); !broken.empty()) FAIL_CHECK(broken, journal());
+    if (const std::string broken = take_problems(); !broken.empty()) fail_scenario(broken + journal());
     for (auto& n : nodes_) n->process.reset();
 }
 
@@ -244,12 +258,26 @@ void ClusterStory::configure(Node& n, const std::string& yaml, std::vector<Stand
     n.yaml = yaml;
     n.listed = std::move(listed);
     n.file = yaml + (clustered_ ? cluster_text(n.listed, more_) : "");
-    n.model = load_story(node_text(*std::ranges::find(n.listed, n.name, &Stands::node)) + n.file);
-    world_->build(*n.model);
+    n.configured =
+        load_story(node_text(*std::ranges::find(n.listed, n.name, &Stands::node)) + n.file, &n.source);
+    world_->build(*n.configured);
+    bind(n);
+}
+
+void ClusterStory::bind(Node& n) {
+    auto model = std::make_shared<Model>(*n.configured);
+    if (!n.learned.empty()) model->clients = over(*n.configured, *n.configured->clients, n.learned);
+    Diagnostics problems;
+    if (!n.source->rules().all().empty()) n.source->join(*model, n.joins, problems);
+    if (!problems.ok()) problems_ += problems.to_string();
+    std::erase_if(n.answers, [&](const auto& a) { return !model->find_titled(a.first); });
+    n.model = std::move(model);
 }
 
 void ClusterStory::end_process(Node& n) {
     if (n.process && (hooks_end_with_process || !n.powered)) runbook_->interrupt(n.name, random_.chance(0.5));
+    // What it has not stored is lost, so the invariants cannot hold it to its past.
+    if (n.process && (n.process->store.has_unwritten() || !n.disk.failure.empty())) ++n.disks;
     n.process.reset();
 }
 
@@ -262,6 +290,8 @@ std::vector<NodeView> ClusterStory::views() const {
         NodeView& view = all.back();
         view.controller = &*n->process->controller;
         view.clock = n->process->loop.now();
+        view.hears[n->machine] = true;
+        if (!n->process->links) continue;
         view.wrote_to_etcd = n->process->links->shared.written;
         for (std::size_t other = 0; other < nodes_.size(); ++other)
             view.hears[other] =
@@ -288,9 +318,11 @@ void ClusterStory::runs(Duration d) {
     for (auto& n : nodes_) {
         if (n->process || !lives(*n)) continue;
         n->started = n->awake_since = now();
+        if (starts) starts(n->name);
         n->process = std::make_unique<Node::Process>(*this, *n);
     }
     const Moment end = now() + d;
+    if (invariants_ && running().empty()) invariants_->check(views()); // It forgets what was found so far.
     if (!invariants_ || running().empty()) return time_.run_until(end);
     do {
         time_.run_until(std::min(end, now() + ClusterInvariants::every));
@@ -460,6 +492,39 @@ void ClusterStory::step_clock(const std::string& name, Duration by) {
     Node& n = node(name);
     n.stepped += std::chrono::duration_cast<std::chrono::milliseconds>(by);
     if (n.process) n.process->loop.step_clock(by);
+}
+
+void ClusterStory::learns(const std::string& name, Learned all) {
+    Node& n = node(name);
+    n.learned = std::move(all);
+    bind(n);
+    if (n.process) n.process->controller->update(n.model);
+}
+
+void ClusterStory::joins(const std::string& name, std::vector<Join> all) {
+    Node& n = node(name);
+    n.joins = std::move(all);
+    bind(n);
+    if (n.process) n.process->controller->update(n.model);
+}
+
+void ClusterStory::push(const std::string& name, const std::string& check, const std::string& site,
+                        const Facts& facts) {
+    if (auto& p = node(name).process) p->reports.report(check, site, {Outcome::pass, Reason::ok, "", facts});
+}
+
+void ClusterStory::drop_connections(const std::string& target) {
+    for (auto& n : nodes_)
+        if (n->process) n->process->prober.watched_end(world_->target(target));
+}
+
+Eye& ClusterStory::eye(const std::string& name) { return node(name).eye; }
+Disk& ClusterStory::disk(const std::string& name) { return node(name).disk; }
+Now ClusterStory::clock(const std::string& name) const { return node(name).process->loop.now(); }
+
+daemon::Controller* ClusterStory::controller(const std::string& name) const {
+    const auto& p = node(name).process;
+    return p ? &*p->controller : nullptr;
 }
 
 // ---- operators

@@ -25,11 +25,22 @@ namespace fairway::sim {
 struct Stands {
     std::string node, datacenter;
     bool witness = false, runbook = false;
+    std::string keys{}; ///< more of its `node` mapping, each after a comma
 };
+
+/// In place of a line of the cluster's mapping: the configurations have no `cluster`.
+inline const std::string no_cluster = "no cluster";
+
+/// Reports the problems that nobody has taken by the end of a story. The test program defines it.
+void fail_scenario(const std::string& problems);
 
 /// One more line of the cluster's mapping: it has an etcd, with a member in each of the first three places.
 inline const std::string with_etcd =
     "etcd: {endpoints: [\"http://10.1.0.9:2379\", \"http://10.2.0.9:2379\", \"http://10.3.0.9:2379\"]}";
+
+/// The whole configuration of one node. `yaml` and `more` are as in the constructor of ClusterStory.
+std::string file_of(const Stands& node, const std::string& yaml, const std::vector<Stands>& nodes,
+                    const std::string& more);
 
 class ClusterStory {
   public:
@@ -43,6 +54,8 @@ class ClusterStory {
     void without_invariants() { invariants_.reset(); }
     /// Whether invariants 4 and 14 apply. They do not to nodes that have several faults at once.
     void compare_answers(bool on) { invariants_->compares_answers = on; }
+    /// Leaves empty answers and dead sites (invariants 3 and 5) to a judge that knows which keys allow them.
+    void allow_outages() { invariants_->judges_outages = false; }
     /// Takes `cluster:` out of the configurations before the nodes start. A benchmark compares with that.
     void without_cluster();
     Moment now() const { return time_.now(); }
@@ -51,6 +64,13 @@ class ClusterStory {
     /// It is called whenever a node publishes an answer.
     std::function<void(const std::string& node, const std::string& service, const std::string& answer)>
         answered;
+    /// They are called before a node's process starts, for each plan that it publishes, and for each
+    /// transition.
+    std::function<void(const std::string& node)> starts;
+    std::function<void(const std::string& node, const policies::Engine&, ServiceIndex,
+                       std::uint64_t generation)>
+        published;
+    std::function<void(const std::string& node, const policies::Transition&)> happened;
 
     // ---- what happens; each returns the moment
     Moment kill(const std::string& site); ///< all that is in it, name servers included
@@ -91,6 +111,12 @@ class ClusterStory {
     void step_clock(const std::string& node, Duration by);
     void lose_disk(const std::string& node); ///< while it does not run
 
+    /// As in Story. Both outlast a reload and a restart.
+    void learns(const std::string& node, policies::Learned all);
+    void joins(const std::string& node, std::vector<Join> all);
+    void push(const std::string& node, const std::string& check, const std::string& site, const Facts& facts);
+    void drop_connections(const std::string& target); ///< those of all nodes
+
     // ---- operators: on one node
     policies::CommandResult command(const std::string& node, decltype(policies::Command::what) what,
                                     bool while_frozen = false);
@@ -109,6 +135,10 @@ class ClusterStory {
     World& world() { return *world_; }
     Net& net() { return *net_; }
     Runbook& runbook() { return *runbook_; }
+    Eye& eye(const std::string& node);
+    Disk& disk(const std::string& node);
+    daemon::Controller* controller(const std::string& node) const; ///< null: its process does not run
+    Now clock(const std::string& node) const;                      ///< of a node that runs
     SimEtcd& etcd() { return *etcd_; }
     Moment cut_from_etcd(const std::string& node, bool cut = true); ///< this one alone
 
@@ -138,6 +168,7 @@ class ClusterStory {
     Node& node(const std::string& name) const;
     Node& add(const std::string& name, const std::string& yaml, std::vector<Stands> listed);
     void configure(Node& n, const std::string& yaml, std::vector<Stands> listed);
+    void bind(Node& n);
     void end_process(Node& n);
     std::vector<NodeView> views() const;
     const Service& service(const std::string& label) const;

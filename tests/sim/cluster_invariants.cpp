@@ -16,6 +16,23 @@ constexpr Duration right_lasts = 2s;
 /// A hook begins up to 3 s after its reason was judged, and the invariants look once a second.
 constexpr Duration news_arrive = 4s;
 
+/// Each node counts `rise` for a last resort on its own probes (L10). L29 raises its alarm after this time.
+constexpr Duration last_resorts_agree = 10s;
+
+/// A name server without a cluster gives its overrides no instance, and a rename changes their ids.
+std::string instance_of(const Override& o, const World& world) {
+    if (!o.instance.empty()) return o.instance;
+    Scope scope = o.scope;
+    scope.datacenter = world.first_name(scope.datacenter);
+    return std::string(to_string(o.kind)) + " " + scope.to_string();
+}
+
+bool has_endpoint(const NodeView& node, const std::string& title, bool EndpointReport::*which) {
+    const Report report = node.controller->report();
+    const auto service = std::ranges::find(report.services, title, &ServiceReport::name);
+    return service != report.services.end() && std::ranges::any_of(service->endpoints, which);
+}
+
 bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {
     std::set<std::string_view> all, heard;
     for (const ClusterNode& listed : node.controller->engine().model().cluster.nodes) {
@@ -88,7 +105,7 @@ void ClusterInvariants::check_journal(const NodeView& node, Past& past) {
         if (t.change == Change::cut_off) past.cut_off = entry.at;
         if (t.change == Change::cut_off_over || t.change == Change::node_heard) past.cut_off.reset();
         const bool by_silence = t.change == Change::member_down && t.reason.find("timeout") != t.reason.npos;
-        if (past.cut_off && by_silence && !acts)
+        if (past.cut_off && by_silence && !acts && !t.datacenter.empty())
             broken(2, node.name + " is cut off and takes down " + t.subject);
     }
 }
@@ -106,22 +123,25 @@ void ClusterInvariants::check_terms(const NodeView& node, Past& past) {
 
 void ClusterInvariants::commanded(const NodeView& node, std::span<const Override> before) {
     const auto after = node.controller->engine().overrides();
+    const auto instance = [&](const Override& o) { return instance_of(o, world_); };
     for (const Override& o : before)
-        if (!std::ranges::count(after, o.instance, &Override::instance))
-            instances_[o.instance].ends = time_.now();
-    for (const Override& o : after)
-        instances_.try_emplace(o.instance, Instance{o.id, time_.now() + (o.expires - node.clock.wall)});
+        if (!std::ranges::count(after, instance(o), instance)) instances_[instance(o)].ends = time_.now();
+    for (const Override& o : after) {
+        if (o.instance.empty()) instances_.erase(instance(o)), pasts_[node.name].ended.erase(instance(o));
+        instances_.try_emplace(instance(o), Instance{o.id, time_.now() + (o.expires - node.clock.wall)});
+    }
 }
 
 void ClusterInvariants::check_overrides(const NodeView& node, Past& past) {
     std::set<std::string> has;
     for (const Override& o : node.controller->engine().overrides()) {
         if (o.kind == Override::Kind::drill) continue;
-        has.insert(o.instance);
-        if (past.ended.contains(o.instance)) broken(9, o.id + " has returned on " + node.name);
+        const std::string instance = instance_of(o, world_);
+        has.insert(instance);
+        if (past.ended.contains(instance)) broken(9, o.id + " has returned on " + node.name);
         // Of two equal orders one is enough.
         for (const std::string& had : past.overrides)
-            if (had != o.instance && instances_[had].id == o.id) instances_[had].ends = {};
+            if (had != instance && instances_[had].id == o.id) instances_[had].ends = {};
     }
     for (const std::string& instance : std::exchange(past.overrides, has)) {
         if (has.contains(instance)) continue;
@@ -137,9 +157,11 @@ void ClusterInvariants::check_answers(const NodeView& node, Nodes nodes) {
     for (const auto& [title, answers] : node.answers) {
         const Answer& answer = answers.now();
         if (answer.plan.undecided) must_end(3, 2s, node.name + " lets the queries for " + title + " wait");
+        else if (!judges_outages) continue;
         else if (answer.text == "SERVFAIL" || answer.text == "NODATA")
             broken(3, node.name + " answers " + answer.text + " for " + title);
-        if (!any_dead || !engine.overrides().empty() || !hears_most_places(node, nodes)) continue;
+        if (!judges_outages || !any_dead || !engine.overrides().empty() || !hears_most_places(node, nodes))
+            continue;
         const Service& service = engine.model().services[*engine.model().find_titled(title)];
         if (service.stateful || !service.hooks.empty()) continue; // It may wait for a person.
         for (const auto& [name, site] : world_.sites())
@@ -162,7 +184,12 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         if (!service.follows_primary() && prepare != service.hooks.end() &&
             together < 3s + prepare->second.timeout)
             continue;
-        must_end(joins ? 14 : 4, 2s, a.name + " and " + b.name + " answer " + title + " in two ways");
+        // A node that was away does not know in which order the endpoints have failed (L9).
+        if (a.awake_since != b.awake_since && has_endpoint(a, title, &EndpointReport::braked)) continue;
+        const bool pressed = !service.follows_primary() && !has_endpoint(a, title, &EndpointReport::fit);
+        if (pressed && service.on_all_down.mode == OnAllDown::Mode::last_good) continue; // Each has its own.
+        must_end(joins ? 14 : 4, pressed ? last_resorts_agree : 2s,
+                 a.name + " and " + b.name + " answer " + title + " in two ways");
     }
 }
 
@@ -181,10 +208,13 @@ void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& se
     const bool by_itself = !running || running->operator_name.empty();
     if (!by_itself || (request.step != Hook::Step::fence && request.step != Hook::Step::promote)) return;
     const std::string& from = world_.first_name(request.from);
-    if (!world_.database(from).takes_writes()) return;
+    const auto writes_in = [&](const std::string& site) {
+        return std::ranges::any_of(world_.cluster_of(service).servers(),
+                                   [&](const Database& d) { return d.site() == site && d.takes_writes(); });
+    };
+    if (!world_.has_cluster(service) || !writes_in(from)) return;
     // An interrupted promote hook is run again, which changes nothing if its target is the primary by now.
-    if (request.step == Hook::Step::promote && world_.database(world_.first_name(request.to)).takes_writes())
-        return;
+    if (request.step == Hook::Step::promote && writes_in(world_.first_name(request.to))) return;
     for (std::size_t n = 0; n < nodes.size(); ++n)
         if (time_.now() - pasts_[node.name].not_heard[n] > news_arrive && nodes[n].controller &&
             sees_primary_well(nodes[n], world_, from))

@@ -1,7 +1,7 @@
 // What must hold of a cluster at every moment, whatever happens to it. ClusterStory checks it in every story.
 //
 // The numbers are those of "What the simulator checks" in docs/rules.md. Invariant 1 needs a world with a
-// single fault, and 10 to 12 compare two worlds, so cluster/random.cpp has these four.
+// single fault, and 10 to 12 compare two worlds, so tests/sim/swarm has these four.
 #pragma once
 
 #include "tests/sim/story.hpp"
@@ -43,6 +43,7 @@ class ClusterInvariants {
     void commanded(const NodeView& node, std::span<const policies::Override> before);
     /// Nodes that are cut off in different ways or at different times keep different answers.
     bool compares_answers = true;
+    bool judges_outages = true;
     std::string take_problems() { return std::exchange(problems_, {}); }
 
   private:

@@ -67,6 +67,7 @@ class Database {
     std::uint64_t position(Moment when) const;
     bool takes_writes() const;
     bool fenced() const { return fenced_; }
+    Duration lag() const { return lag_; }
     /// How far it wrote as a primary, at its last moment as one; all of that was acknowledged.
     std::uint64_t written() const;
     Duration time_beyond(std::uint64_t position) const; ///< see Writes

@@ -1,5 +1,7 @@
 #include "tests/sim/drill.hpp"
 
+#include "tests/sim/cluster.hpp"
+
 #include <array>
 #include <cstdio>
 #include <cstdlib>
@@ -58,6 +60,8 @@ std::string one(const Named& service, const std::string& endpoints) {
 }
 
 } // namespace
+
+void fail_scenario(const std::string& problems) { FAIL_CHECK(problems); }
 
 Duration a_quiet_day() { return std::getenv("FAIRWAY_LONG") ? 24h : 2h; }
 

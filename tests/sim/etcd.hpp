@@ -32,6 +32,7 @@ class SimEtcd {
     std::set<std::string> crashed; ///< the sites whose member does not run
     /// It has no leader until then: no call is answered, and a write may be carried out all the same.
     Moment elects_until{};
+    void move_to(std::vector<std::string> sites) { sites_ = std::move(sites); } ///< a member in each
     Past backup() const { return now_; }
     void restore(Past past) { now_ = std::move(past), ++history_; }
     std::string value(const std::string& key) const; ///< empty: there is none
@@ -43,7 +44,7 @@ class SimEtcd {
   private:
     friend class SimSharedStore;
     World& world_;
-    const std::vector<std::string> sites_;
+    std::vector<std::string> sites_;
     Random random_;
     Past now_;
     std::uint64_t history_ = 1;

@@ -1,5 +1,7 @@
 #include "tests/sim/hooks.hpp"
 
+#include <algorithm>
+
 namespace fairway::sim {
 
 std::string_view to_string(Hook::Step step) {
@@ -37,7 +39,9 @@ std::string Runbook::collisions() const {
         };
         for (std::size_t k = 0; k < i; ++k) {
             const Run& before = runs_[k];
-            if (before.service != now.service) continue;
+            const bool takes_no_lock =
+                before.step == Hook::Step::preflight || now.step == Hook::Step::preflight;
+            if (before.service != now.service || takes_no_lock) continue;
             if (!before.ended || *before.ended > now.begun)
                 tell("began while " + std::string(to_string(before.step)) + " ran");
             if (now.token <= before.token)

@@ -1,20 +1,22 @@
-# The simulated world, and random faults in it.
+# The simulated world, with one name server or with several.
 sim_lib = static_library('sim_world',
   'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'prober.cpp', 'store.cpp', 'story.cpp', 'teams.cpp', 'timeline.cpp', 'world.cpp',
-  'swarm/data_watch.cpp', 'swarm/faults.cpp', 'swarm/joiners.cpp', 'swarm/life.cpp', 'swarm/settings.cpp', 'swarm/shrink.cpp', 'swarm/watch.cpp',
   dependencies: [controller_dep, push_dep])
-sim_dep = declare_dependency(link_with: sim_lib, dependencies: [controller_dep, push_dep])
+no_doctest = '-DDOCTEST_CONFIG_DISABLE' # cluster.hpp includes it for the scenarios
+sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp',
+  cpp_args: no_doctest, dependencies: [controller_dep, push_dep])
+sim_dep = declare_dependency(link_with: [sim_cluster_lib, sim_lib], dependencies: [controller_dep, push_dep])
 
-# What reports to doctest: a scenario with one name server, or with several.
-sim_cluster_lib = static_library('sim_cluster', 'drill.cpp', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp',
-  dependencies: [sim_dep, doctest_dep])
-sim_cluster_dep = declare_dependency(link_with: sim_cluster_lib, dependencies: sim_dep)
+# What reports to doctest.
+drill_dep = declare_dependency(dependencies: sim_dep,
+  link_whole: static_library('sim_drill', 'drill.cpp', dependencies: [sim_dep, doctest_dep]))
 
-# Schedules of a cluster's maintenance, and their judges.
-sim_schedules_dep = declare_dependency(dependencies: sim_cluster_dep, link_with: static_library('sim_schedules',
-  'schedules/answer_judge.cpp', 'schedules/configuration.cpp', 'schedules/faults.cpp', 'schedules/hook_judge.cpp', 'schedules/ledger.cpp',
-  'schedules/operator.cpp', 'schedules/recovery_judge.cpp', 'schedules/routine.cpp', 'schedules/schedule.cpp', 'schedules/trial.cpp',
-  dependencies: [sim_cluster_dep, doctest_dep]))
+# The generator of random worlds, and their judges.
+swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library('sim_swarm',
+  'swarm/answer_judge.cpp', 'swarm/commands.cpp', 'swarm/exceptions.cpp', 'swarm/hook_judge.cpp', 'swarm/node_faults.cpp',
+  'swarm/outage_judge.cpp', 'swarm/preview_judge.cpp', 'swarm/recovery.cpp', 'swarm/routine.cpp', 'swarm/schedule.cpp', 'swarm/served.cpp',
+  'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
+  cpp_args: no_doctest, dependencies: sim_dep))
 
 # One scenario a file, named by the rule or the situation that it shows.
 scenarios = files(
@@ -36,22 +38,19 @@ scenarios = files(
   'drills/l21_redundancy.cpp', 'drills/latency.cpp', 'drills/load.cpp', 'drills/messages.cpp', 'drills/other_places.cpp', 'drills/planned_switch.cpp',
   'drills/primary_site_dies.cpp', 'drills/readiness.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
   'drills/several_troubles.cpp', 'drills/site_data.cpp', 'drills/read_only_copy.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
+  'drills/features_together.cpp', 'drills/l06_no_address.cpp',
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
   'drills/why.cpp', 'drills/wrong_places.cpp',
-  'cluster/follower.cpp', 'cluster/maintenance.cpp',
-  'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/random.cpp', 'cluster/random_runbook.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
-  'cluster/runbook.cpp', 'cluster/votes.cpp',
-  'swarm/shrink_test.cpp')
-schedule_scenarios = files('cluster/maintenance_judges.cpp', 'cluster/random_maintenance.cpp')
-scenarios += schedule_scenarios
+  'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
+  'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
+  'cluster/runbook.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)
 endif
-test('sim', executable('sim', scenarios, dependencies: [sim_schedules_dep, unit_dep]), args: '-sfe=*shrink*', suite: 'sim', timeout: 1200)
+test('sim', executable('sim', scenarios, dependencies: [drill_dep, unit_dep]), suite: 'sim', timeout: 1200)
 
-# The schedules alone, for optimized builds in which all scenarios would take minutes to compile.
-executable('schedules', schedule_scenarios, dependencies: [sim_schedules_dep, unit_dep], build_by_default: false)
-
-test('swarm', executable('swarm', 'swarm/main.cpp', dependencies: sim_dep), suite: 'sim', timeout: 1200)
+test('swarm', executable('swarm', 'swarm/main.cpp', cpp_args: no_doctest, dependencies: swarm_dep), suite: 'sim', timeout: 1200)
+test('swarm_test', executable('swarm_test', 'swarm/coverage_test.cpp', 'swarm/judges_test.cpp', 'swarm/shrink_test.cpp',
+  cpp_args: '-DFAIRWAY_DOCS="' + meson.project_source_root() / 'docs"', dependencies: [swarm_dep, drill_dep, unit_dep]), suite: 'sim', timeout: 1200)
 
 benchmark('simulated hour', executable('hour', 'hour.cpp', dependencies: sim_dep), suite: 'sim')

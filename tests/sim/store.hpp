@@ -37,6 +37,7 @@ class SimStore : public daemon::StateStore {
   public:
     SimStore(SimLoop& loop, Disk& disk) : loop_(loop), disk_(disk) {}
     void write(daemon::StateWrite write, Done done) override;
+    bool has_unwritten() const { return !waiting_.empty(); }
 
   private:
     void end_first();

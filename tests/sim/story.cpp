@@ -28,8 +28,8 @@ std::string label_of(const Name& name) {
     return text.substr(0, text.find('.'));
 }
 
-/// What is wrong with a command that stands in a text without quotes. It has to be copied, and a shell would
-/// take what follows it for a part of its last word. Empty: nothing.
+} // namespace
+
 std::string no_copy(const std::string& text) {
     for (auto at = text.find("fairwayctl "); at != text.npos; at = text.find("fairwayctl ", at + 1)) {
         if (at > 0 && (text[at - 1] == '`' || text[at - 1] == '(')) continue;
@@ -39,8 +39,6 @@ std::string no_copy(const std::string& text) {
     }
     return {};
 }
-
-} // namespace
 
 // ---- the daemon: the real controller between simulated edges
 

@@ -194,6 +194,10 @@ class Story {
     std::string problems_;
 };
 
+/// What is wrong with a command that stands in a text without quotes. It has to be copied, and a shell would
+/// take what follows it for a part of its last word. Empty: nothing.
+std::string no_copy(const std::string& text);
+
 /// The model of a story's YAML. Throws with every problem if it has one.
 ModelPtr load_story(std::string_view yaml, std::shared_ptr<load::Source>* source = nullptr);
 

@@ -41,11 +41,11 @@ void Teams::put(policies::ClusterObject object) {
 void Teams::review() {
     report();
     const auto before = std::exchange(
-        joins_, policies::choose_joins(joins_, objects_.asking(), story_.engine().aliases(), [](auto&) {
+        joins_, policies::choose_joins(joins_, objects_.asking(), watcher_.aliases(), [](auto&) {
                     return true;
                 }).ranked);
     if (std::ranges::equal(before, joins_, {}, &Join::object, &Join::object)) return;
-    story_.joins(joins_);
+    watcher_.joins(joins_);
     report();
 }
 
@@ -54,7 +54,7 @@ void Teams::report() {
         NameObservation seen{.name = j.object.to_string(), .deleted = true};
         if (const policies::ClusterObject* o = objects_.find(j.object))
             seen = {.name = seen.name, .addresses = o->addresses, .weight = o->weight, .service = o->service};
-        story_.cluster_says(seen);
+        watcher_.report(seen);
     }
 }
 

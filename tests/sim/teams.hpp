@@ -12,7 +12,16 @@ class Teams {
     /// The `kubernetes` and `templates` sections for clusters in `sites`, with a weighted template.
     static std::string yaml(const std::vector<std::string>& sites, const std::string& policy = "weighted");
 
-    explicit Teams(Story& story) : story_(story) {}
+    /// The name server that watches the objects.
+    struct Watcher {
+        std::function<std::vector<policies::AliasRecord>()> aliases;
+        std::function<void(const std::vector<Join>&)> joins;
+        std::function<void(const NameObservation&)> report;
+    };
+    explicit Teams(Watcher watcher) : watcher_(std::move(watcher)) {}
+    explicit Teams(Story& story)
+        : watcher_{[&story] { return story.engine().aliases(); }, [&story](auto& all) { story.joins(all); },
+                   [&story](auto& seen) { story.cluster_says(seen); }} {}
 
     /// The object of `site` requests the service with this first label. A weight of 0 drains it.
     void publish(const std::string& label, const std::string& site, const std::string& address,
@@ -26,7 +35,7 @@ class Teams {
   private:
     void report();
 
-    Story& story_;
+    Watcher watcher_;
     policies::Inventory objects_;
     std::vector<Join> joins_;
 };

@@ -217,15 +217,15 @@ Duration World::see(const Target& target, Moment when, Observation& seen, const 
         return sees({.outcome = Outcome::unknown, .reason = Reason::no_route, .detail = "no route"}, 0s);
     bool at_home = eye.home && target.site == eye.home;
     if (!eye.uplink && !at_home) return sees(saying::nothing(), never);
+    if (target.site && target.site->unreachable_at_once && !(eye.by_lines && at_home))
+        return sees({.outcome = Outcome::fail, .reason = Reason::unreachable, .detail = "no route to host"},
+                    latency(target));
     if (eye.by_lines && eye.home) {
         const bool reached = target.site ? connected(eye.home->name, target.site->name) : eye.home->reachable;
         if (!reached) return sees(saying::nothing(), never);
     }
     if (const auto alone = eye.says.find(target.name); alone != eye.says.end())
         return sees(alone->second, latency(target));
-    if (target.site && target.site->unreachable_at_once)
-        return sees({.outcome = Outcome::fail, .reason = Reason::unreachable, .detail = "no route to host"},
-                    latency(target));
     const bool there =
         target.site ? target.site->alive && (target.site->reachable || (eye.by_lines && at_home)) : true;
     if (!there) return sees(saying::nothing(), never);

@@ -92,6 +92,7 @@ class World {
     const std::string& first_name(const std::string& name) const;
     /// Adds the targets and databases of a later configuration.
     void build(const Model& model);
+    Target& add(const std::string& name, const std::string& site); ///< unless it exists
 
     // ---- what probers see
     Target& aim(const ProbeSpec& spec); ///< stable for the life of the world
@@ -104,7 +105,6 @@ class World {
     bool works(const Target& target, Moment when) const; ///< for a client that is nowhere near us
 
   private:
-    Target& add(const std::string& name, const std::string& site);
     void serve(Target& target, Cluster*& cluster);
 
     const Timeline& time_;

@@ -1,102 +1,98 @@
-// The swarm: small random worlds in which everything goes wrong, watched for what may never happen.
+// Runs random worlds before the judges.
 //
-//     swarm                        the short run of the test suite
-//     FAIRWAY_SWARM_SEEDS=5000     so many worlds instead; FAIRWAY_SWARM_FIRST=n begins at seed n
-//     FAIRWAY_SWARM_JOURNALS=FILE  writes there a line for each world: its seed and a fingerprint of its journal.
-//                                  Two versions that decide alike write the same file.
-//     swarm --seed N [--minutes 31] [--strikes 3,17|none] [--without s1,groups,rules,joins,mending]
-//                                  one world, told in full
+//     swarm                          FAIRWAY_SWARM_SEEDS lone servers and FAIRWAY_CLUSTER_SEEDS clusters,
+//     from
+//                                    the seed FAIRWAY_SWARM_FIRST on
+//     swarm --lone|--cluster SEED [--events 3,5|none] [--without s1,groups,rules,joins]
+//                                    one world, with its configuration, events and journal
 //
-// A world that fails is told as the smallest story that fails in the same way, with the arguments that tell
-// it.
+// For a world that fails it prints the arguments of the smallest one that fails in the same way.
+// FAIRWAY_SWARM_JOURNALS=FILE gets a fingerprint of each journal: versions that decide alike write the same.
 #include "config/fingerprint.hpp"
-#include "tests/sim/swarm/life.hpp"
+#include "tests/sim/swarm/twins.hpp"
 
-#include <algorithm>
-#include <chrono>
-#include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <iostream>
 #include <sstream>
 
 using namespace fairway;
-using namespace fairway::sim;
+using namespace fairway::sim::swarm;
+
+void fairway::sim::fail_scenario(const std::string& problems) {
+    std::cerr << problems;
+    std::abort();
+}
 
 namespace {
+
+/// The cause of many failures is seldom in a later one, and shrinking takes a hundred runs.
+constexpr unsigned most_shrunk = 40;
 
 std::uint64_t number(const char* name, std::uint64_t otherwise) {
     const char* text = std::getenv(name);
     return text ? std::strtoull(text, nullptr, 10) : otherwise;
 }
 
-std::vector<std::string> parts(const std::string& list) {
-    std::vector<std::string> all;
-    std::istringstream text(list);
-    for (std::string part; std::getline(text, part, ',');) all.push_back(part);
-    return all;
-}
-
-Script script_of(int argc, char** argv) {
+Script script_of(std::span<char*> words) {
     Script s;
-    for (int i = 1; i + 1 < argc; i += 2) {
-        const std::string name = argv[i], value = argv[i + 1];
-        if (name == "--seed") s.seed = std::stoull(value);
-        if (name == "--minutes") s.lasts = std::chrono::minutes(std::stoi(value));
-        if (name == "--strikes") {
-            s.strikes.emplace();
-            for (const auto& n : parts(value == "none" ? "" : value))
-                s.strikes->push_back(static_cast<unsigned>(std::stoul(n)));
-        }
-        if (name != "--without") continue;
-        for (const auto& what : parts(value)) {
-            if (what == "groups") s.without.groups = true;
-            else if (what == "rules") s.without.rules = true;
-            else if (what == "joins") s.without.joins = true;
-            else if (what == "mending") s.mended = false;
-            else s.without.services.insert(what);
+    for (std::size_t i = 0; i + 1 < words.size(); i += 2) {
+        const std::string option = words[i];
+        std::istringstream list(words[i + 1]);
+        if (option == "--events") s.events.emplace();
+        for (std::string value; std::getline(list, value, ',');) {
+            if (option == "--lone" || option == "--cluster") s = {std::stoull(value), option == "--cluster"};
+            else if (option == "--without") s.without.insert(value);
+            else if (option != "--events") throw std::invalid_argument("unknown option " + option);
+            else if (value != "none") s.events->push_back(static_cast<unsigned>(std::stoul(value)));
         }
     }
     return s;
 }
 
-int tell(const Script& script) {
-    const Lived out = live(script);
-    std::printf("%s", text(out).c_str());
-    return out.problems.empty() ? 0 : 1;
+int run_one(const Script& script) {
+    const Verdict v = judge(draw(script));
+    std::cout << v.journal << "---- the events\n" << v.story;
+    return v.violation ? 1 : 0;
 }
 
-void tell_failure(const Script& script, const std::string& problems, const char* program) {
-    std::printf("seed %llu:\n%s", static_cast<unsigned long long>(script.seed), problems.c_str());
-    const Script small = shrink(script);
-    std::printf("\nthe smallest story that fails so: %s %s\n%s\n", program, arguments(small).c_str(),
-                text(live(small)).c_str());
+/// Returns how many have failed.
+unsigned run_many(bool cluster, std::uint64_t first, std::uint64_t count, Counts& counts,
+                  std::ostream& journals) {
+    const auto begun = std::chrono::steady_clock::now();
+    unsigned failed = 0;
+    for (Script script{first, cluster}; script.seed < first + count; ++script.seed) {
+        Verdict v = judge(draw(script));
+        for (const auto& [what, n] : v.counts) counts[what] += n;
+        const std::string decisions = v.journal.substr(v.journal.find("\nservices:") + 1);
+        journals << arguments(script) << ' ' << Fnv64().add(decisions).value << '\n';
+        if (script.seed % 10 == 0 && judge(draw(script)).journal != v.journal)
+            v.violation = {"invariant 12", "the same seed gave another journal"};
+        if (!v.violation) continue;
+        const Script small =
+            ++failed <= number("FAIRWAY_SWARM_SHRINK", most_shrunk) ? shrink(script) : script;
+        const Violation found = judge(draw(small)).violation.value_or(*v.violation);
+        std::cout << "swarm " << arguments(small) << ": " << found.judge << ": " << found.text << std::endl;
+    }
+    std::cout << count << (cluster ? " clusters" : " lone servers") << " from seed " << first << " in "
+              << (std::chrono::steady_clock::now() - begun) / 1ms << " ms; " << failed << " failed"
+              << std::endl;
+    return failed;
 }
 
 } // namespace
 
-int main(int argc, char** argv) {
-    if (argc > 2) return tell(script_of(argc, argv));
-    const auto first = number("FAIRWAY_SWARM_FIRST", 1), seeds = number("FAIRWAY_SWARM_SEEDS", 5);
-    const auto begun = std::chrono::steady_clock::now();
-    unsigned failed = 0;
-    const char* journals = std::getenv("FAIRWAY_SWARM_JOURNALS");
-    std::ofstream fingerprints(journals ? journals : "/dev/null");
-    for (auto seed = first; seed < first + seeds; ++seed) {
-        const Script script{.seed = seed};
-        Lived out = live(script);
-        fingerprints << seed << ' ' << std::hex << Fnv64().add(out.journal).value << std::dec << std::endl;
-        const bool same = seed % 10 != 0 || live(script).journal == out.journal;
-        if (!same) out.problems += "the same seed told another journal\n";
-        if (out.problems.empty()) continue;
-        ++failed;
-        if (failed <= 5) tell_failure(script, out.problems, argv[0]); // the cause of many is seldom a sixth
-        else std::printf("seed %llu:\n%s", static_cast<unsigned long long>(seed), out.problems.c_str());
-        std::fflush(stdout);
-    }
-    const auto took = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
-    const auto hours = static_cast<double>(seeds) *
-                       std::chrono::duration<double, std::ratio<3600>>(trouble + recovery).count();
-    std::printf("%llu worlds, %.0f simulated hours in %.1f s; %u failed\n",
-                static_cast<unsigned long long>(seeds), hours, took, failed);
-    return failed ? 1 : 0;
+int main(int argc, char** argv) try {
+    if (argc > 1) return run_one(script_of({argv + 1, argv + argc}));
+    const std::uint64_t first = number("FAIRWAY_SWARM_FIRST", 1);
+    const char* file = std::getenv("FAIRWAY_SWARM_JOURNALS");
+    std::ofstream journals(file ? file : "/dev/null");
+    Counts counts;
+    unsigned failed = run_many(false, first, number("FAIRWAY_SWARM_SEEDS", 20), counts, journals);
+    failed += run_many(true, first, number("FAIRWAY_CLUSTER_SEEDS", 4), counts, journals);
+    for (const auto& [what, n] : counts) std::cout << n << '\t' << what << '\n';
+    return failed > 0 ? 1 : 0;
+} catch (const std::exception& e) {
+    std::cerr << e.what() << '\n';
+    return 2;
 }

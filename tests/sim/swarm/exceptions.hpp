@@ -1,0 +1,28 @@
+// The exceptions to the five outcome judges. Each has the line of the manual that states it.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+namespace fairway::sim::swarm {
+
+// clang-format off
+enum class Excuse {
+    repeated_hook, drill_ends, lag_forgotten,
+    borrowed_family, empty_family, unhealthy_share, adjusted_share, frozen_share, kept_share, least_lag,
+    ordered_move, override_move, group_move, shared_database, drill_move, majority_move,
+    frozen, forced_up, excluded, weightless, strict_branch, follows_primary, approval, hooks_run, brake, group_held,
+    self_doubt, unchecked, probe_error, never_passed, no_address, forced_out,
+};
+// clang-format on
+
+struct Exception {
+    Excuse excuse;
+    std::string_view judge;
+    std::string_view page; ///< in docs/
+    std::string_view quote;
+};
+
+std::span<const Exception> exceptions(); ///< in the order of Excuse
+
+} // namespace fairway::sim::swarm

@@ -1,0 +1,305 @@
+#include "tests/sim/swarm/judges.hpp"
+
+#include <algorithm>
+
+namespace fairway::sim::swarm {
+
+namespace {
+
+/// A hook may begin 3 s after its reason was judged (L28).
+constexpr Duration reason_outlasts = 4s;
+
+bool is_grouped(const Stage& stage, const DrawnService& a, const DrawnService& b) {
+    return &a != &b && a.label < "s2" && b.label < "s2" &&
+           stage.setup.sections.find("together: true") != std::string::npos;
+}
+
+} // namespace
+
+// ---- No needless move
+
+/// On every node, the latest probe of each target of the service in this site has passed.
+bool HookJudge::probes_pass(const std::string& title, std::size_t site) {
+    const DrawnService& s = *stage_.setup.find(title);
+    bool probed = false;
+    for (const auto& [name, server] : stage_.servers) {
+        if (!stage_.story.controller(name)) continue;
+        bool primary = false;
+        for (const auto& m : stage_.engine(server).report(stage_.story.clock(name)).members) {
+            if (std::ranges::count(m.services, title) == 0 || stage_.site_of(m.datacenter) != site) continue;
+            if (m.check == "closed" || m.check == "usage") continue;
+            if (!m.last || m.last->outcome != Outcome::pass || m.last->facts.weight == 0.0) return false;
+            if (m.lag > 10s || (stage_.setup.cluster && m.passes < 2)) return false;
+            primary |= m.last->facts.role == Role::primary && m.check != "shard";
+            probed = true;
+        }
+        if ((s.follows || s.needs_primary) && !primary) return false;
+    }
+    return probed && stage_.truth(s, site).healthy.holds;
+}
+
+void HookJudge::judge_move(const std::string& title, std::size_t from, Server& server,
+                           const std::string& what) {
+    using enum Excuse;
+    if (!stage_.setup.find(title) || !stage_.story.controller(server.name) || from >= stage_.setup.sites)
+        return;
+    ++stage_.counts["No needless move: a failover or a fence begins"];
+    if (!probes_pass(title, from)) return;
+    const Moment now = stage_.now();
+    const std::vector<Subject> all = subjects_of(stage_, server);
+    const auto s = std::ranges::find(all, title, &Subject::title);
+    if (s == all.end()) return;
+    if (now - stage_.history(s->drawn).ordered < 10min && stage_.excused(ordered_move)) return;
+    if (s->excluded(from) && stage_.excused(override_move)) return;
+    if (stage_.drills.within(now, reason_outlasts) && stage_.excused(drill_move)) return;
+    const auto& groups = s->engine.model().groups;
+    if (s->service.group &&
+        &s->engine.model().services[groups[*s->service.group].services.front()] != &s->service)
+        return void(stage_.excused(group_move)); // The move of its leader is judged.
+    for (const Subject& other : all) {
+        if (other.title() == title) continue;
+        const bool grouped = s->service.group && other.service.group;
+        const bool shares = s->drawn.database && other.drawn.database == s->drawn.database;
+        const bool asks = now - stage_.history(other.drawn).ordered < 10min;
+        if (grouped && (asks || !probes_pass(other.title(), from)) && stage_.excused(group_move)) return;
+        if (shares && !probes_pass(other.title(), from) && stage_.excused(shared_database)) return;
+    }
+    for (const auto& [name, other] : stage_.servers) {
+        const auto served = other.served.find(title);
+        const bool has_moved =
+            name != server.name && served != other.served.end() && !served->second.sites[from];
+        if (has_moved && !s->drawn.follows && stage_.excused(majority_move)) return;
+    }
+    stage_.violated("No needless move",
+                    what + " leaves " + site_names[from] + ", whose latest probes all pass");
+}
+
+/// With `failover: approval` no failure moves a service before an operator has given a command (L12).
+void HookJudge::judge_approval(const Subject& s, const std::string& what) {
+    if (s.service.failover != Service::Failover::approval || stage_.state_lost || stage_.setup.has_late())
+        return;
+    if (s.service.group && stage_.setup.services[0].follows) return;
+    for (const auto& [name, other] : stage_.servers)
+        if (const auto its = other.served.find(s.title());
+            its != other.served.end() && its->second.sites != s.served.sites)
+            return; // It adopts the move of another node, which is judged there.
+    const auto is_steered = [&](const DrawnService& d) { return stage_.steered.contains(d.label); };
+    if (is_steered(s.drawn) || (s.service.group && std::ranges::any_of(stage_.setup.services, is_steered)))
+        return;
+    stage_.violated("L12", what + " has no approval");
+}
+
+void HookJudge::happened(Server& server, const policies::Transition& t) {
+    const std::string what = std::string(to_string(t.change)) + " of " + t.service + " on " + server.name;
+    if (t.change == Change::failover && stage_.story.controller(server.name))
+        for (const Subject& s : subjects_of(stage_, server))
+            if (s.title() == t.service) judge_approval(s, what);
+    if (t.change == Change::failover) return judge_move(t.service, stage_.site_of(t.from), server, what);
+    if (t.change != Change::switch_started || !stage_.story.controller(server.name)) return;
+    const policies::Report report = stage_.engine(server).report(stage_.story.clock(server.name));
+    const auto& running = report_of(report, t.service).running;
+    if (running && !running->requested()) judge_move(t.service, stage_.site_of(running->from), server, what);
+}
+
+// ---- hooks
+
+void HookJudge::begun(const Run& run) {
+    const std::string what = std::string(to_string(run.step)) + " " + run.from + ">" + run.to + " of " +
+                             run.id + " on " + run.node;
+    if (run.step == Hook::Step::preflight) return;
+    stage_.note(what + (run.no_loss ? " (planned)" : ""));
+    const DrawnService& s = *stage_.setup.find(run.service);
+    judge_overlap(run, s, what);
+    if (run.step == Hook::Step::fence) judge_fence(run, s, what);
+    const DatabaseHistory& history = stage_.history(s);
+    if (!s.follows || history.risked || history.by_hand > long_ago || stage_.hook_faults.ever()) return;
+    if (run.step == Hook::Step::rejoin) judge_rejoin(run, s, what);
+    else if (run.step != Hook::Step::after_failover && run.step != Hook::Step::unfence)
+        judge_step(run, s, what);
+}
+
+void HookJudge::judge_overlap(const Run& run, const DrawnService& s, const std::string& what) {
+    if (stage_.history(s).risked) return;
+    ++stage_.counts["G3: a hook runs alone"];
+    bool fenced = false;
+    for (const Run& other : stage_.story.runbook().runs()) {
+        const DrawnService& its = *stage_.setup.find(other.service);
+        if (&other == &run || (&its != &s && (!s.database || its.database != s.database))) continue;
+        if (!other.ended && other.step != Hook::Step::preflight)
+            stage_.violated("G3", what + " begins beside " + std::string(to_string(other.step)));
+        fenced |= other.step == Hook::Step::fence && other.ok && other.from == run.from;
+    }
+    const Model& model = stage_.story.model(run.node);
+    const auto index = model.find_titled(run.service);
+    if (run.step == Hook::Step::promote && index && !fenced &&
+        model.services[*index].hooks.at(Hook::Step::fence).required && !stage_.history(s).commanded)
+        stage_.violated("G3", what + " begins without the required fence");
+}
+
+void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::string& what) {
+    const Moment now = stage_.now();
+    const auto repeats = [&](const Run& r) { return &r != &run && r.id == run.id && r.step == run.step; };
+    Server& server = stage_.servers.at(run.node);
+    const std::size_t from = stage_.site_of(run.from);
+    if (from >= stage_.setup.sites || std::ranges::any_of(stage_.story.runbook().runs(), repeats)) return;
+    const Truth& t = stage_.truth(s, from);
+    if (!stage_.setup.cluster || t.healthy.held_for(now, reason_outlasts))
+        judge_move(run.service, from, server, what);
+    if (!s.follows || stage_.history(s).commanded || stage_.drills.within(now, 1min)) return;
+    ++stage_.counts["G5: an automatic fence meets a failed primary"];
+    const Duration known = stage_.setup.rise() + reason_outlasts;
+    const bool seen =
+        t.witnessed.held_for(now, known) || (t.healthy.held_for(now, known) && !stage_.votes_failed);
+    const bool sighted = stage_.setup.cluster || stage_.sees_clearly(server, known);
+    const auto in_use = [&](const DrawnService& other) {
+        if (is_grouped(stage_, s, other))
+            return stage_.truth(other, from).healthy.held_for(now, known) || other.follows;
+        return other.database != s.database || stage_.truth(other, from).application.held_for(now, known);
+    };
+    if (t.primary.held_for(now, known) && seen && sighted &&
+        std::ranges::all_of(stage_.setup.services, in_use))
+        stage_.violated("G5", what + " meets a healthy primary");
+    const Duration hold = stage_.setup.no_primary_hold;
+    if (t.responds.held_for(now, hold + known) && t.first_fault > now - hold + 1s && !stage_.votes_failed &&
+        !server.blind.ever())
+        stage_.violated("L15", what + " begins before no_primary_hold has passed");
+}
+
+void HookJudge::judge_step(const Run& run, const DrawnService& s, const std::string& what) {
+    ++stage_.counts["G8: a hook has a cause"];
+    const Moment now = stage_.now();
+    const auto last = promotions_.find(stage_.database_of(s));
+    if (last != promotions_.end() && last->second.to != run.from &&
+        now - *last->second.ended > 2 * reason_outlasts &&
+        !stage_.servers.at(run.node).blind.within(now, 15s) && !stage_.votes_failed && !stage_.state_lost)
+        return stage_.violated("G8", what + " belongs to a switch that is finished");
+    if (stage_.history(s).ordered > long_ago || stage_.drills.ever()) return;
+    const auto began = [&](const Run& r) {
+        return &r != &run && r.id == run.id && r.step == Hook::Step::fence;
+    };
+    if (std::ranges::any_of(stage_.story.runbook().runs(), began)) return; // From then on it completes (L15).
+    if (run.no_loss) return stage_.violated("G8", what + " is planned, and no operator's order is open");
+    const auto is_well = [&](const DrawnService& other) {
+        const Truth& t = stage_.truth(other, stage_.site_of(run.from));
+        return (other.database != s.database && !is_grouped(stage_, s, other)) ||
+               t.healthy.held_for(now, stage_.setup.rise() + 15s);
+    };
+    if (std::ranges::all_of(stage_.setup.services, is_well) && !stage_.votes_failed)
+        stage_.violated("G8", what + " has no cause");
+}
+
+void HookJudge::judge_rejoin(const Run& run, const DrawnService& s, const std::string& what) {
+    ++stage_.counts["G8: a rejoin is still needed"];
+    Cluster* database = stage_.database_of(s);
+    const auto done = rejoined_.find({database, run.from});
+    const auto last = promotions_.find(database);
+    if (last != promotions_.end() && last->second.to == run.from)
+        stage_.violated("G8", what + " rewinds the primary");
+    else if (done != rejoined_.end() && stage_.now() - done->second > 2 * reason_outlasts &&
+             !stage_.state_lost && !stage_.votes_failed)
+        stage_.violated("G8", what + " repeats one that has succeeded");
+}
+
+void HookJudge::ended(const Run& run) {
+    if (run.step == Hook::Step::preflight) return;
+    if (run.interrupted || !run.ok)
+        stage_.note(std::string(to_string(run.step)) + (run.interrupted ? " is interrupted" : " fails") +
+                    (run.ok ? " after its effect" : ""));
+    const Cluster* database = stage_.database_of(*stage_.setup.find(run.service));
+    const bool promotes = run.step == Hook::Step::promote || run.step == Hook::Step::failback;
+    if (!run.ok || !database) return;
+    if (promotes) promotions_.erase(database), rejoined_.erase({database, run.to});
+    // Nobody may know the result of a hook whose node is lost.
+    stage_.after(300ms, [this, run, database, promotes] {
+        if (run.interrupted || stage_.servers.at(run.node).impaired.within(stage_.now(), 300ms)) return;
+        if (promotes) promotions_[database] = run;
+        if (run.step == Hook::Step::rejoin) rejoined_.try_emplace({database, run.from}, stage_.now());
+    });
+}
+
+void HookJudge::promoted(const Promotion& p) {
+    const DrawnService& s = *stage_.setup.find(p.run.service);
+    const DatabaseHistory& history = stage_.history(s);
+    // The world may restart or promote a database while the hooks run, which nobody can foresee.
+    if (!p.old_primary || history.risked || history.by_hand > long_ago) return;
+    const std::string what = p.run.id + " has lost " + fairway::to_string(p.lost) + " of writes";
+    if (p.run.no_loss) ++stage_.counts["G1: a planned switch loses nothing"];
+    if (p.run.no_loss && p.lost > 0s) stage_.violated("G1", what);
+    const Model& model = stage_.story.model(p.run.node);
+    const auto index = model.find_titled(p.run.service);
+    if (!index || !model.services[*index].hooks.at(Hook::Step::fence).required) return;
+    ++stage_.counts["G3: a promotion follows a fence"];
+    if (p.old_primary_writes)
+        stage_.violated("G3", p.run.to + " is promoted while the old primary accepts writes");
+    if (history.commanded) return;
+    // An isolated primary is G2's exception. So is one whose probes are refused while it writes.
+    if (stage_.isolations.ever() || stage_.probe_errors.ever() || stage_.votes_failed) return;
+    ++stage_.counts["G2: a failover loses little"];
+    const CheckTiming& t = stage_.setup.timing;
+    if (p.lost > 10s + 2 * t.interval + t.timeout + (stage_.hook_faults.ever() ? 16s : 0s))
+        stage_.violated("G2", what);
+    if (stage_.setup.synchronous && p.standby_passed_over &&
+        stage_.changed < p.run.begun - 2 * reason_outlasts)
+        stage_.violated("G2", p.run.id + " has passed over a synchronous standby that had more");
+}
+
+// ---- G6
+
+void HookJudge::site_dies(std::size_t site) {
+    const Setup& setup = stage_.setup;
+    const Moment now = stage_.now();
+    if (now - stage_.disturbed < setup.detection() + 2s || stage_.hook_faults.within(now)) return;
+    for (const DrawnService& s : setup.services) {
+        if (!s.follows || !stage_.truth(s, site).healthy.holds) continue;
+        for (Server* server : stage_.running()) {
+            if (!stage_.engine(*server).model().find_titled(s.name()) || server->blind.within(now)) continue;
+            const policies::Report report = stage_.report(*server);
+            const policies::ServiceReport& r = report_of(report, s.name());
+            if (!r.runs_runbook || !r.automatic_off.empty() || !r.followed || r.running ||
+                stage_.site_of(r.followed->datacenter) != site)
+                continue;
+            // docs/guarantees.md, "Time to resume writes", without the TTL.
+            const Duration limit = setup.detection() + 2 * setup.timing.interval + 3 * setup.hooks_take +
+                                   2 * setup.timing.timeout + 1s;
+            stage_.note(server->name + " reports that automatic failover of " + s.label + " is ready");
+            promises_.push_back({&s, site, now, now + limit});
+            break;
+        }
+    }
+}
+
+void HookJudge::look() {
+    std::erase_if(promises_, [&](const Promise& p) {
+        if (stage_.disturbed > p.loss) return true;
+        if (stage_.now() < p.deadline) return false;
+        ++stage_.counts["G6: writes resume in time"];
+        const Database* primary = stage_.database_of(*p.service)->primary();
+        bool resumed = primary != nullptr;
+        for (const Server* server : stage_.running())
+            if (const auto served = server->served.find(p.service->name());
+                resumed && served != server->served.end() && !server->impaired.within(stage_.now(), 5s))
+                resumed = served->second.only_site() == stage_.site_of(primary->site());
+        if (!resumed) stage_.violated("G6", "writes of " + p.service->label + " have not resumed in time");
+        return true;
+    });
+}
+
+/// Once its site is seen to be healthy, no switch that began automatically is left (L15).
+void HookJudge::audit(Server& server, const policies::Report& report) {
+    const Duration known = stage_.setup.rise() + stage_.setup.timing.hold_down + 10s;
+    if (!stage_.sees_clearly(server, known) || stage_.drills.within(stage_.now(), known) ||
+        stage_.freezes.within(stage_.now(), known))
+        return;
+    for (const policies::ServiceReport& r : report.services) {
+        const DrawnService* s = stage_.setup.find(r.name);
+        if (!s || !s->follows || !r.group.empty() || !r.running || r.running->fence_begun ||
+            r.running->requested())
+            continue;
+        const std::size_t from = stage_.site_of(r.running->from);
+        if (from < stage_.setup.sites && stage_.truth(*s, from).healthy.held_for(stage_.now(), known) &&
+            !stage_.history(*s).commanded && stage_.history(*s).by_hand == long_ago)
+            stage_.violated("L15", "a switch of " + s->label + " is left behind: " + r.running->reason);
+    }
+}
+
+} // namespace fairway::sim::swarm

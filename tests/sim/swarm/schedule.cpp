@@ -1,0 +1,149 @@
+// Each world has a theme, so that rare coincidences, such as a power loss during `unfence`, are common.
+#include "tests/sim/swarm/schedule.hpp"
+
+#include <algorithm>
+
+namespace fairway::sim::swarm {
+
+namespace {
+
+class ScheduleDraw {
+    using enum Kind;
+
+  public:
+    ScheduleDraw(Random random, Schedule& schedule) : r_(random), s_(schedule) {}
+
+    void steady() {
+        s_.steps = 4 + static_cast<unsigned>(r_.below(5));
+        std::vector<bool> taken(s_.steps);
+        for (unsigned step = 0; step < s_.steps; ++step) {
+            if (taken[step]) continue;
+            unsigned end = step + 1 + static_cast<unsigned>(r_.below(3));
+            while (end < s_.steps && taken[end]) ++end;
+            if (end < s_.steps) taken[end] = true;
+            end = std::min(end, s_.steps);
+            const Kind kind =
+                r_.chance(0.45)
+                    ? command()
+                    : one_of(r_, {site_loss, site_loss, site_loss, application, application,
+                                  application_everywhere, address, degraded, agent, database, database,
+                                  replication, name_change, late_address, join, latency_sample});
+            s_.events.push_back({kind, Schedule::begins + step * Schedule::step,
+                                 (end - step) * Schedule::step, r_.next(), std::nullopt, r_.chance(0.4)});
+        }
+    }
+
+    void anything() {
+        const Duration span = one_of<Duration>(r_, {30s, 2min, 5min});
+        const double commands = one_of(r_, {0.1, 0.3, 0.6}), nodes = one_of(r_, {0.0, 0.3, 0.5});
+        for (auto n = 4 + r_.below(12); n > 0; --n) {
+            const Kind kind = r_.chance(commands) ? command()
+                              : !r_.chance(nodes) ? world_fault()
+                              : r_.chance(0.6)    ? node_fault()
+                                                  : work();
+            add(kind, 0s, span).at_primary = r_.chance(0.3);
+        }
+        if (r_.chance(0.08)) add(uplink, 0s, 0s).at = 0s; // the name server boots before its uplink
+    }
+
+    /// For G6: during routine work, or when status has had time to notice a fault of the cluster.
+    void primary_site_dies() {
+        Event& loss = add(site_loss, 25s, 25s);
+        loss.at_primary = true, loss.lasts = r_.between(35s, 60s);
+        if (r_.chance(0.5)) add(work(), 10s, 29s);
+        else if (r_.chance(0.6)) add(node_fault(), 0s, 8s).lasts = 70s;
+        if (r_.chance(0.4)) add(command(), 15s, 25s);
+        if (r_.chance(0.5)) add(r_.chance(0.5) ? work() : node_fault(), 40s, 70s);
+    }
+
+    /// The node returns soon, after another one has taken over, or after the service has moved again.
+    void fault_during_hook() {
+        using enum Hook::Step;
+        const Hook::Step step = one_of(r_, {prepare, fence, fence, promote, promote, rejoin, unfence});
+        const bool planned = step == unfence || r_.chance(0.5);
+        Event& cause =
+            add(planned ? move : one_of(r_, {site_loss, database, site_isolation, application}), 8s, 8s);
+        cause.at_primary = true, cause.lasts = s_.setup.no_primary_hold + r_.between(15s, 40s);
+        add(approve, 25s, 45s).at_primary = true;
+        if (step == unfence) during(fence, standby_stall, 0s, 0s);
+        during(step, r_.chance(0.6) ? node_loss : node_fault(), 0s, s_.setup.hooks_take + 200ms);
+        if (r_.chance(0.25)) during(step, abort, 0s, 20s);
+        if (r_.chance(0.3)) during(step, move, 20s, 50s);
+        if (r_.chance(0.5)) add(work(), 0s, 20s);
+        if (r_.chance(0.2)) add(hook_fault, 0s, 8s);
+    }
+
+    /// For G5 and G8: no site, application or database fails.
+    void routine() {
+        if (r_.chance(0.5)) add(one_of(r_, {exclude, freeze}), 0s, 2s).lasts = 2min;
+        const bool overlapping = r_.chance(0.5);
+        for (int n = 0; n < 4; ++n) {
+            const Duration from = overlapping ? 4s : 4s + n * 100s;
+            Event& e = add(r_.chance(0.4) ? work() : node_fault(), from, from + 15s);
+            e.lasts = std::min<Duration>(e.lasts, 35s);
+        }
+    }
+
+  private:
+    Kind world_fault() {
+        if (r_.chance(0.5))
+            return one_of(r_, {site_loss, site_isolation, application, application, database});
+        return between(application_everywhere, latency_sample);
+    }
+    Kind node_fault() {
+        return r_.chance(0.25) ? node_loss : between(node_loss, s_.setup.cluster ? etcd_fault : link_cut);
+    }
+    Kind work() { return between(restart, s_.setup.cluster ? remove_node : rename); }
+    Kind command() {
+        return r_.chance(0.3) ? one_of(r_, {exclude, weight, move, approve}) : between(exclude, hook_command);
+    }
+    Kind between(Kind first, Kind last) {
+        const auto low = static_cast<std::uint64_t>(first);
+        return static_cast<Kind>(low + r_.below(static_cast<std::uint64_t>(last) - low + 1));
+    }
+
+    Event& add(Kind kind, Duration from, Duration to) {
+        const Duration at = 20s + r_.between(from, to);
+        const Duration lasts = r_.between(500ms, one_of<Duration>(r_, {8s, 40s, 40s, 2min, 4min}));
+        return s_.events.emplace_back(Event{kind, at, lasts, r_.next()});
+    }
+    void during(Hook::Step step, Kind kind, Duration from, Duration to) {
+        Event& e = add(kind, from, to);
+        e.at -= 20s, e.during = step, e.at_primary = true;
+    }
+
+    Random r_;
+    Schedule& s_;
+};
+
+} // namespace
+
+Schedule draw(const Script& script) {
+    Random random = Random(2 * script.seed + (script.cluster ? 1 : 0)).fork();
+    enum class Theme { steady, anything, primary_site_dies, fault_during_hook, routine };
+    using enum Theme;
+    const Theme theme =
+        script.cluster ? one_of(random, {steady, steady, anything, anything, primary_site_dies,
+                                         fault_during_hook, routine})
+                       : one_of(random, {steady, steady, steady, steady, anything, anything, anything,
+                                         anything, anything, primary_site_dies, fault_during_hook, routine});
+    const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook;
+    Schedule s{draw_setup(random.fork(),
+                          {script.cluster, script.cluster && theme == steady, runbook, script.without})};
+    s.seed = random.next();
+    ScheduleDraw events(random.fork(), s);
+    switch (theme) {
+    case steady: events.steady(); break;
+    case anything: events.anything(); break;
+    case primary_site_dies: events.primary_site_dies(); break;
+    case fault_during_hook: events.fault_during_hook(); break;
+    case routine: events.routine(); break;
+    }
+    if (!script.events) return s;
+    std::vector<Event> kept;
+    for (const unsigned number : *script.events) kept.push_back(s.events.at(number));
+    s.events = std::move(kept);
+    return s;
+}
+
+} // namespace fairway::sim::swarm

@@ -1,0 +1,218 @@
+#include "tests/sim/swarm/stage.hpp"
+
+#include <algorithm>
+#include <cstdio>
+
+namespace fairway::sim::swarm {
+
+namespace {
+
+/// A node's votes are wrong or missing for this long after its fault has ended.
+constexpr Duration votes_recover = 20s;
+
+bool passes_plainly(const Target& t) { return !t.says && t.slow == 0s; }
+bool fails_plainly(const Target& t) { return t.says && t.says->outcome == Outcome::fail; }
+
+} // namespace
+
+std::vector<IpAddress> parsed(const std::vector<std::string>& addresses) {
+    std::vector<IpAddress> all;
+    for (const std::string& a : addresses) all.push_back(*IpAddress::parse(a));
+    return all;
+}
+
+Stage::Stage(const Setup& drawn, std::uint64_t seed)
+    : setup(drawn),
+      wanted{.nodes = drawn.nodes},
+      story(setup.yaml(wanted), setup.nodes, setup.cluster_keys(), seed) {
+    story.allow_outages();
+    story.runbook().verifies = story.hooks_end_with_process = true;
+    if (setup.nodes.front().datacenter == "cloud1") story.etcd().move_to({"cloud1", "cloud2", "cloud3"});
+    using enum Hook::Step;
+    for (const Hook::Step step : {prepare, fence, promote, unfence, rejoin, failback})
+        story.runbook().programs[step].takes = setup.hooks_take;
+    for (const Stands& n : setup.nodes) add_server(n.node, wanted);
+    World& world = story.world();
+    for (Cluster& database : world.clusters()) database.synchronous = setup.synchronous;
+    for (const DrawnService& s : setup.services)
+        for (std::size_t site = 0; site < setup.sites; ++site) {
+            const Place& p = s.places[site];
+            for (const auto* names : {&p.targets, &p.agents, &p.servers})
+                for (const std::string& name : *names) world.add(name, site_names[site]);
+            for (const std::string& name : p.inverted)
+                world.add(name, site_names[site]).says = saying::refused();
+            if (p.late || p.source == Place::Source::addresses) continue;
+            if (p.source == Place::Source::object) objects[p.name] = parsed(p.addresses);
+            else world.names[p.name] = {parsed(p.addresses), 5s};
+        }
+    loads.fill(300);
+    refresh();
+}
+
+Server& Stage::add_server(const std::string& name, const Edition& edition) {
+    Server& s = servers.emplace(name, Server{name, edition}).first->second;
+    s.teams.emplace(Teams::Watcher{[this, &s] { return engine(s).aliases(); },
+                                   [this, name](const auto& all) { story.joins(name, all); },
+                                   [this, name](NameObservation seen) {
+                                       seen.v4 = seen.v6 = true;
+                                       seen.at = story.clock(name).mono;
+                                       story.controller(name)->resolved(seen);
+                                   }});
+    return s;
+}
+
+void Stage::hold(Period& period, Duration lasts) {
+    ++period.open;
+    after(lasts, [this, &period] { --period.open, period.ended = now(); });
+}
+
+std::vector<Server*> Stage::running() {
+    std::vector<Server*> all;
+    for (auto& [name, s] : servers)
+        if (!s.retired && story.controller(name) && now() >= s.stalled_until) all.push_back(&s);
+    return all;
+}
+
+void Stage::impair(Server& s, Duration lasts, bool blinds) {
+    hold(s.impaired, lasts);
+    if (blinds) hold(s.blind, lasts);
+}
+
+void Stage::take_down(Server& s, bool orderly, bool power) {
+    ++s.held_down, ++s.impaired.open;
+    state_lost |= story.disk(s.name).hangs || !story.disk(s.name).failure.empty();
+    if (orderly) story.stop_node(s.name);
+    else power ? story.power_off(s.name) : story.kill_node(s.name);
+}
+
+void Stage::bring_up(Server& s) {
+    --s.impaired.open, s.impaired.ended = now();
+    if (--s.held_down == 0) story.start_node(s.name);
+}
+
+bool Stage::sees_clearly(const Server& s, Duration d) const {
+    if (s.impaired.within(now(), d) || now() - s.started <= d || now() - s.reloaded <= d) return false;
+    if (!setup.cluster) return true;
+    const auto impaired = std::ranges::count_if(
+        servers, [&](const auto& other) { return other.second.impaired.within(now(), d); });
+    return impaired + (rollout.within(now(), d) ? 1 : 0) <= 1 && !network.within(now(), d);
+}
+
+void Stage::report_objects(Server& s) {
+    s.has_objects = true;
+    if (!setup.joins) return;
+    for (const DrawnService& service : setup.services)
+        for (const Place& p : service.places) {
+            if (p.source != Place::Source::object) continue;
+            const auto found = objects.find(p.name);
+            story.controller(s.name)->resolved(
+                {.name = p.name,
+                 .addresses = found == objects.end() ? std::vector<IpAddress>() : found->second,
+                 .v4 = true,
+                 .v6 = true,
+                 .at = story.clock(s.name).mono,
+                 .deleted = found == objects.end()});
+        }
+    s.teams->review();
+}
+
+void Stage::report_loads() {
+    for (const Server* s : running())
+        for (std::size_t site = 0; site < setup.sites; ++site)
+            if (story.world().connected(site_names[site], site_names[site]) && !s->impaired.within(now()))
+                story.push(s->name, "usage", s->edition.name_of(site), {.load = loads[site]});
+}
+
+std::size_t Stage::site_of(const std::string& datacenter) {
+    return static_cast<std::size_t>(std::ranges::find(site_names, story.world().first_name(datacenter)) -
+                                    site_names.begin());
+}
+
+Cluster* Stage::database_of(const DrawnService& s) {
+    const Database* first = s.database ? target(s.places[0].servers[0]).database : nullptr;
+    return first ? &first->cluster() : nullptr;
+}
+
+void Stage::refresh() {
+    for (const DrawnService& s : setup.services)
+        for (std::size_t site = 0; site < setup.sites; ++site) refresh(s, site);
+    int faults =
+        (network.within(now(), votes_recover) ? 1 : 0) + (rollout.within(now(), votes_recover) ? 1 : 0);
+    bool blind = network.within(now());
+    for (const auto& [name, s] : servers) {
+        faults += s.impaired.within(now(), votes_recover) ? 1 : 0;
+        blind |= s.blind.within(now());
+    }
+    votes_failed |= setup.cluster && !setup.acts_without_quorum ? faults > 1 || network.open > 1 : blind;
+}
+
+void Stage::refresh(const DrawnService& s, std::size_t site) {
+    World& world = story.world();
+    const Place& p = s.places[site];
+    const auto reached = [&](const std::string& name) {
+        return world.site(name).alive && world.site(name).reachable;
+    };
+    const auto all = [&](const std::vector<std::string>& names, const auto& holds) {
+        return std::ranges::all_of(names, [&](const std::string& name) { return holds(target(name)); });
+    };
+    const auto runs = [](const Target& t) {
+        return t.database && t.database->state() == Database::State::running;
+    };
+    const auto is_fine = [&](const Target& t) {
+        if (!runs(t) || t.says || t.database->read_only) return false;
+        const Database* primary = t.database->cluster().primary();
+        if (t.database->role() == Role::primary) return true;
+        return !s.limits_lag ||
+               (primary && t.database->facts(now()).upstream == primary->address && t.database->lag() < 1s &&
+                reached(primary->site()) && !target(primary->address).says);
+    };
+    const bool up = reached(site_names[site]);
+    const bool named =
+        p.source == Place::Source::addresses || world.names.contains(p.name) || objects.contains(p.name);
+    const Database* primary = nullptr;
+    for (const std::string& name : p.servers)
+        if (const Database* d = target(name).database;
+            d && d->takes_writes() && &d->cluster() == database_of(s))
+            primary = d;
+    const auto receives = [&](const Database& d) {
+        return d.facts(now()).upstream == primary->address && reached(d.site()) && !target(d.address).says &&
+               d.lag() < 1s;
+    };
+    const bool application = up && named && all(p.targets, passes_plainly) && all(p.agents, passes_plainly);
+    const bool needs_primary = s.follows || s.needs_primary;
+    const bool no_database = s.database && all(p.servers, [&](const Target& t) { return !runs(t); });
+    Truth& t = truths_[s.label][site];
+    t.application.set(application, now());
+    t.primary.set(primary != nullptr, now());
+    t.witnessed.set(primary && std::ranges::any_of(primary->cluster().servers(), receives), now());
+    const bool was_up = t.healthy.held_for(now(), setup.rise() + setup.timing.hold_down) || !t.ever_unhealthy;
+    t.healthy.set(application && all(p.servers, is_fine) && (primary || !needs_primary), now());
+    if (was_up && !t.healthy.holds) t.first_fault = now();
+    t.dead.set(!up || all(p.targets, fails_plainly) || (!named && p.source == Place::Source::cname) ||
+                   no_database || (needs_primary && !primary),
+               now());
+    t.responds.set(up && (!all(p.targets, [](const Target& x) { return !passes_plainly(x); }) ||
+                          !all(p.servers, [&](const Target& x) { return !runs(x) || x.says; })),
+                   now());
+    t.ever_unhealthy |= !t.healthy.holds;
+}
+
+void Stage::note(const std::string& what) {
+    char at[32];
+    std::snprintf(at, sizeof at, "%+11.3fs ", seconds(now()));
+    timeline += at + what + "\n";
+}
+
+void Stage::violated(const std::string& judge, const std::string& text) {
+    if (violation) return;
+    violation = {judge, text};
+    note("VIOLATION of " + judge + ": " + text);
+}
+
+bool Stage::excused(Excuse excuse) {
+    const Exception& e = exceptions()[static_cast<std::size_t>(excuse)];
+    ++counts["exception to " + std::string(e.judge) + ": " + std::string(e.quote)];
+    return true;
+}
+
+} // namespace fairway::sim::swarm

@@ -1,0 +1,84 @@
+// Runs one schedule before the judges. At its end every fault is repaired, and Fairway has to recover (G9).
+#pragma once
+
+#include "tests/sim/swarm/judges.hpp"
+
+namespace fairway::sim::swarm {
+
+/// The answers of all nodes and the hooks so far, at the end of a step of a steady world.
+struct Checkpoint {
+    Moment at{};
+    std::string answers, hooks;
+};
+
+class Trial {
+  public:
+    explicit Trial(Schedule drawn);
+    void run();     ///< until the events are over, or a judge has failed
+    void recover(); ///< the operator repairs what is left, until all is as it was (recovery.cpp)
+
+    const Schedule schedule;
+    Stage stage;
+    OutageJudge outages{stage};
+    AnswerJudge answers{stage};
+    HookJudge hooks{stage};
+    PreviewJudge previews{stage};
+    std::vector<Checkpoint> checkpoints;
+    std::vector<policies::Command> commands; ///< all that were given, also as dry runs
+
+    /// After the last event. A site that has flapped is held out for 10 minutes, and a failback may follow.
+    Duration recovers_within = 20min;
+
+    /// Gives a command on this node, after its dry run if it has one (commands.cpp).
+    policies::CommandResult command(Server& server, const std::string& text, Order order,
+                                    bool while_frozen = false);
+    /// Schedules the end of an event.
+    void ends(const Event& e, const std::string& what, std::function<void()> repair);
+    /// Stops the node, and starts it so much later.
+    void restart(Server& server, Duration away, bool orderly, bool power = false);
+    void upgrade(Server& server);
+    void install(Server& server); ///< reloads its edition
+
+  private:
+    void step();
+    void look();
+    void happen(const Event& e, Server* of_hook);
+    void on_published(const std::string& node, const policies::Engine& engine, ServiceIndex index,
+                      std::uint64_t generation);
+    void on_hook(const Run& run);
+    void take_checkpoint();
+    std::string unrecovered();
+    void visit(Duration waited);
+
+    std::vector<Event> awaiting_hook_;
+    std::size_t promotions_ = 0;
+    Moment next_look_{}, next_loads_{};
+    std::map<std::string, Moment> next_audit_; ///< by server
+};
+
+/// An event as it happens. Its details are drawn in the same way for any number of nodes.
+struct Happening {
+    Trial& trial;
+    Stage& stage;
+    const Event& event;
+    Random random;
+    const DrawnService& service;
+    std::size_t site;
+    Server& server; ///< it may be down
+
+    const Place& place() const { return service.places[site]; }
+    const std::string& site_name() const { return site_names[site]; }
+    /// Notes the fault, and repairs it when the event ends.
+    void fault(const std::string& what, std::function<void()> repair) const {
+        stage.note(what);
+        trial.ends(event, what, std::move(repair));
+    }
+};
+
+void give_late_addresses(Stage& stage);
+void strike_world(Happening& h);
+void strike_node(Happening& h);
+void do_routine(Happening& h);
+void give_command(Happening& h);
+
+} // namespace fairway::sim::swarm
