@@ -174,10 +174,10 @@ def _(world):
 
 @story("every path that the server knows is described")
 def _(world):
-    source = {name: (ROOT / "daemon" / name).read_text() for name in ("http/pages.cpp", "json/requests.cpp")}
+    source = {name: (ROOT / name).read_text() for name in ("daemon/http/pages.cpp", "policies/commands.cpp")}
     served = {p for file in (ROOT / "daemon/http").iterdir() for p in re.findall(r'routes\.add\(\s*"(?:[A-Z]+ )?(/[^"*]*)"', file.read_text())}
-    served |= {"/v1/" + p for p in re.findall(r'\{"([a-z-]+)",\s*(?:set|end|[a-z_]+)[<}]', source["json/requests.cpp"])}
-    served |= set(re.findall(r'path == "(/[^"]*)"', source["http/pages.cpp"]))
+    served |= {"/v1/" + p for p in re.findall(r'(?m)^ +\{"([a-z-]+)", "', source["policies/commands.cpp"])}
+    served |= set(re.findall(r'path == "(/[^"]*)"', source["daemon/http/pages.cpp"]))
     check(len(served) > 25, f"paths found in the sources: {sorted(served)}")
     equal(served - set(API["paths"]), set(), "paths that are not described")
     equal({p for p in API["paths"] if "{" not in p} - served, set(), "described paths that are not served")
