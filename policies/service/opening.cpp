@@ -53,7 +53,7 @@ bool is_judged(const ServiceState& s, const ServiceContext& c, EndpointIndex e) 
     if (state.excluded || (state.readiness != Readiness::undecided && !state.presumed)) return true;
     const bool late = c.now.mono - s.born >= long_opening;
     if (has_answer(c.service.endpoints[e])) return late && is_outranked(s, c, e);
-    return late || (s.warm && s.was_served && std::ranges::count(s.last_good, e) == 0);
+    return late || (s.resumes && std::ranges::count(s.last_good, e) == 0);
 }
 bool is_judged(const Turn& t, EndpointIndex e) { return is_judged(t.s, t.c, e); }
 
