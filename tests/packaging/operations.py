@@ -59,8 +59,9 @@ def _(world: World) -> None:
     described = {f"{method.upper()} {path}": operation["summary"] for path in paths for method, operation in paths[path].items()}
     listed = dict(re.findall(r"^\| `([A-Z]+ /\S*)` \|(?: `\S+` \|)? (.*) \|$", API, re.M))
     equal(set(listed.items()) ^ set(described.items()), set(), "routes that differ")
-    table = re.findall(r'\{"([a-z-]+)", \w+, \{([^}]*)\}\}', (ROOT / "policies" / "permissions.cpp").read_text())
-    permissions = {route: permission for permission, routes in table for route in re.findall(r'"([^"]+)"', routes)}
+    commands = re.findall(r'\{"([a-z-]+)", "[a-z -]+", "([a-z-]+)",', (ROOT / "policies" / "commands.cpp").read_text())
+    others = re.findall(r'\{"([a-z-]+)", "([a-z-]+)"\}', (ROOT / "policies" / "permissions.cpp").read_text())
+    permissions = dict(commands + others)
     del permissions["external-dns"]  # not in the table of commands
     equal(dict(re.findall(r"^\| `POST /v1/(\S+)` \| `(\S+)` \|", API, re.M)), permissions, "permissions")
 
