@@ -6,7 +6,7 @@
 #pragma once
 
 #include "policies/answer_plan.hpp"
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <deque>
 #include <map>

@@ -2,8 +2,8 @@
 
 #include "config/sentence.hpp"
 #include "daemon/publisher.hpp"
-#include "policies/alarm_book.hpp"
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/alarm_book.hpp"
+#include "policies/incidents/incidents.hpp"
 
 #include <algorithm>
 #include <array>

@@ -8,7 +8,7 @@
 #include "daemon/log/log.hpp"
 #include "daemon/store/storage.hpp"
 #include "policies/engine/engine.hpp"
-#include "policies/preview/outages.hpp"
+#include "policies/incidents/outages.hpp"
 #include "probes/async/loop.hpp"
 
 namespace fairway::daemon {

@@ -9,7 +9,7 @@
 #include "daemon/log/log.hpp"
 #include "daemon/report/newest_report.hpp"
 #include "daemon/store/storage.hpp"
-#include "policies/preview/incident_tracker.hpp"
+#include "policies/incidents/incident_tracker.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -8,8 +8,8 @@
 #include "daemon/hooks/link.hpp"
 #include "daemon/log/log.hpp"
 #include "daemon/report/newest_report.hpp"
-#include "policies/alarms.hpp"
 #include "policies/clock_evidence.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/zones/keys.hpp"
 #include "probes/async/loop.hpp"
 

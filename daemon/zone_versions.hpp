@@ -11,7 +11,7 @@
 #include "daemon/log/log.hpp"
 #include "daemon/report/newest_report.hpp"
 #include "daemon/secondaries.hpp"
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "probes/async/loop.hpp"
 
 #include <memory>

@@ -98,7 +98,7 @@ enum class Change : std::uint8_t {
     replication_restored, // by the promote hook (L18)
     switch_recorded,      // another name server has ended a switch (L28)
     alarm_raised,
-    alarm_cleared, // where no other transition reports it (policies/alarm_book.hpp)
+    alarm_cleared, // where no other transition reports it (policies/incidents/alarm_book.hpp)
 };
 /// How many there are: the last one counts.
 inline constexpr std::size_t number_of_changes = static_cast<std::size_t>(Change::alarm_cleared) + 1;
@@ -118,7 +118,7 @@ struct Transition {
     bool drill = false; ///< of a drill, not of the world
 };
 
-/// A condition that lasts and that somebody should know of. policies/alarms.hpp lists them.
+/// A condition that lasts and that somebody should know of. policies/incidents/alarms.hpp lists them.
 struct Alarm {
     std::string id; ///< "no_primary", "two_primaries", "self_doubt", ...
     Severity severity = Severity::warning;

@@ -1,7 +1,9 @@
 // The words of the closed lists: what log, metrics, status and manual call them.
-#include "policies/report.hpp"
+#include "policies/command.hpp"
+#include "policies/observation.hpp"
 #include "policies/switch.hpp"
 #include "policies/transition.hpp"
+#include "policies/verdict.hpp"
 #include "policies/votes.hpp"
 
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "daemon/json/parts.hpp"
 #include "daemon/json/value.hpp"
-#include "policies/preview/page_text.hpp"
+#include "policies/incidents/page_text.hpp"
 
 #include <algorithm>
 #include <cctype>

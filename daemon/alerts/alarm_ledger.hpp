@@ -5,7 +5,7 @@
 // unreachable. A value; its owner locks.
 #pragma once
 
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <map>
 #include <span>

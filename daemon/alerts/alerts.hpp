@@ -8,7 +8,7 @@
 #include "daemon/client/client.hpp"
 #include "daemon/log/log.hpp"
 #include "daemon/report/newest_report.hpp"
-#include "policies/preview/incident_tracker.hpp"
+#include "policies/incidents/incident_tracker.hpp"
 
 #include <memory>
 #include <mutex>

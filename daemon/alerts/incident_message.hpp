@@ -2,8 +2,8 @@
 // that imitate them, show its `text` and ignore the other fields.
 #pragma once
 
-#include "policies/preview/incident_tracker.hpp"
-#include "policies/preview/page_text.hpp"
+#include "policies/incidents/incident_tracker.hpp"
+#include "policies/incidents/page_text.hpp"
 
 #include <string>
 

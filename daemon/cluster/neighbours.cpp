@@ -2,7 +2,7 @@
 
 #include "daemon/cluster/runbook_right.hpp"
 
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 
 #include <stdexcept>
 

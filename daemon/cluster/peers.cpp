@@ -3,7 +3,7 @@
 #include "config/counted.hpp"
 #include "config/fingerprint.hpp"
 
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 
 #include <algorithm>
 #include <cstdlib>

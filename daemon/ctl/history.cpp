@@ -2,7 +2,7 @@
 #include "config/load/node.hpp"
 #include "config/title.hpp"
 #include "daemon/ctl/names.hpp"
-#include "policies/preview/moments.hpp"
+#include "policies/incidents/moments.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/base/journal_entry.hpp"
-#include "policies/preview/downtime.hpp"
+#include "policies/incidents/downtime.hpp"
 
 namespace fairway::daemon {
 

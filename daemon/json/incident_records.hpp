@@ -1,7 +1,7 @@
 // Stored incidents as JSON: for the journal and webhooks, and for state.db.
 #pragma once
 
-#include "policies/preview/incident_tracker.hpp"
+#include "policies/incidents/incident_tracker.hpp"
 
 #include <optional>
 #include <string>

@@ -3,7 +3,7 @@
 #include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
 #include "policies/commands.hpp"
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/incidents.hpp"
 #include "policies/service/steering.hpp"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "daemon/log/log.hpp"
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <map>
 #include <optional>

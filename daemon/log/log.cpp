@@ -2,7 +2,7 @@
 
 #include "config/text.hpp"
 #include "daemon/json/parts.hpp"
-#include "policies/alarm_book.hpp"
+#include "policies/incidents/alarm_book.hpp"
 
 #include <spdlog/async.h>
 #include <spdlog/sinks/base_sink.h>

@@ -1,7 +1,7 @@
 // The reference of all alarms, which the runbook links of alerts point to. It has the content of
 // docs/alarms.md.
 #include "daemon/page/status.hpp"
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 
 namespace fairway::daemon::page {
 

@@ -2,7 +2,7 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "daemon/page/status.hpp"
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/incidents.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // The top of the overview: what is wrong, by its cause, with the alarms of each cause folded.
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/incidents.hpp"
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "daemon/page/status.hpp"

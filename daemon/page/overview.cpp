@@ -3,8 +3,8 @@
 #include "daemon/json/state_words.hpp"
 #include "daemon/json/value.hpp"
 #include "daemon/page/status.hpp"
-#include "policies/preview/incidents.hpp"
-#include "policies/preview/moments.hpp"
+#include "policies/incidents/incidents.hpp"
+#include "policies/incidents/moments.hpp"
 #include "policies/service/steering.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "config/sentence.hpp"
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/status.hpp"
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/incidents.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #include "config/counted.hpp"
 #include "daemon/json/evidence.hpp"
 #include "daemon/json/parts.hpp"
-#include "policies/preview/timeline.hpp"
+#include "policies/incidents/timeline.hpp"
 
 #include <algorithm>
 #include <array>

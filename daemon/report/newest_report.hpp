@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/base/control_thread.hpp"
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <array>
 #include <mutex>

@@ -1,9 +1,9 @@
 // Aliases in the engine, and objects of clusters: whose addresses they are, and when the model takes them
 // over.
 #include "config/sentence.hpp"
-#include "policies/alarms.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/health/joins.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/service/objects.hpp"
 
 #include <algorithm>

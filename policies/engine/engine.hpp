@@ -10,7 +10,7 @@
 #include "policies/command.hpp"
 #include "policies/effects.hpp"
 #include "policies/observation.hpp"
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 #include "policies/zones/standing.hpp"
 #include "policies/transition.hpp"
 
@@ -114,7 +114,7 @@ class Engine {
     Effects truth(const Observation& seen, Now now);
     const DrillReport* drill() const; ///< the running one or the last; null if there was none
 
-    ClientView client_view(ServiceIndex s, Now now) const; ///< policies/service_outage.hpp
+    ClientView client_view(ServiceIndex s, Now now) const; ///< policies/incidents/service_outage.hpp
 
     /// For the services of zones with `transfer`. What is not known yet stays as it is in `earlier`.
     StandingDecisions standing_decisions(const StandingDecisions& earlier, Now now) const;

@@ -1,8 +1,8 @@
 // What the engine knows, as plain values: the report and its alarms.
 #include "config/sentence.hpp"
-#include "policies/alarms.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/state.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "config/model.hpp"
-#include "policies/alarms.hpp"
 #include "policies/command.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/observation.hpp"
 
 #include <map>

@@ -1,5 +1,5 @@
 // What has one cause is one incident, and every alarm names it.
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/incidents.hpp"
 
 #include "tests/sim/drill.hpp"
 

@@ -1,7 +1,7 @@
 // A report with one of everything.
 #pragma once
 
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 namespace fairway::policies {
 

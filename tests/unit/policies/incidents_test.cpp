@@ -1,7 +1,7 @@
 // What has one cause is told as one thing, and of each service how it stands.
 #include "config/sentence.hpp"
-#include "policies/preview/incidents.hpp"
-#include "policies/preview/moments.hpp"
+#include "policies/incidents/incidents.hpp"
+#include "policies/incidents/moments.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // Outages as clients saw them, their objectives, the verdict of a drill, and the timeline of a report.
-#include "policies/preview/downtime.hpp"
-#include "policies/preview/outages.hpp"
-#include "policies/preview/timeline.hpp"
+#include "policies/incidents/downtime.hpp"
+#include "policies/incidents/outages.hpp"
+#include "policies/incidents/timeline.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // Who is paged, how often, and with which text.
-#include "policies/alarm_book.hpp"
-#include "policies/preview/incident_tracker.hpp"
-#include "policies/preview/incidents.hpp"
-#include "policies/preview/page_text.hpp"
+#include "policies/incidents/alarm_book.hpp"
+#include "policies/incidents/incident_tracker.hpp"
+#include "policies/incidents/incidents.hpp"
+#include "policies/incidents/page_text.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 #include <algorithm>

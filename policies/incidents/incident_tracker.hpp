@@ -5,7 +5,7 @@
 // that belongs to the control thread, and no decision about traffic reads it.
 #pragma once
 
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <map>
 #include <optional>

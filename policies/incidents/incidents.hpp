@@ -4,7 +4,7 @@
 // what came of it. The alarms stay as they are, and each one names its incident.
 #pragma once
 
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <string>
 

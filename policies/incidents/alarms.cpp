@@ -1,4 +1,4 @@
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 
 #include "config/sentence.hpp"
 

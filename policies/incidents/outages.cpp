@@ -1,4 +1,4 @@
-#include "policies/preview/outages.hpp"
+#include "policies/incidents/outages.hpp"
 
 #include "config/sentence.hpp"
 

@@ -1,7 +1,7 @@
-#include "policies/preview/incidents.hpp"
+#include "policies/incidents/incidents.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/when.hpp"
 

@@ -1,6 +1,6 @@
-#include "policies/preview/incident_tracker.hpp"
+#include "policies/incidents/incident_tracker.hpp"
 
-#include "policies/alarm_book.hpp"
+#include "policies/incidents/alarm_book.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -127,7 +127,7 @@ struct ServiceReport {
     std::vector<std::string> tags{};
     bool has_database = false;      ///< it has a `stateful` check
     bool approval_required = false; ///< it is configured with `failover: approval`
-    // What its alarms say of it (policies/preview/incidents.hpp):
+    // What its alarms say of it (policies/incidents/incidents.hpp):
     bool failing = false;                 ///< its checks show that its clients are failing
     Severity trouble = Severity::info;    ///< of the worst one that is no planned work
     std::string incident{};               ///< that of the worst one; empty: it has no alarm
@@ -163,7 +163,7 @@ struct DrillReport {
     std::vector<std::string> held;                    ///< services that did not move, and why
 };
 
-/// What has one cause, told as one thing (policies/preview/incidents.hpp).
+/// What has one cause, told as one thing (policies/incidents/incidents.hpp).
 struct Incident {
     std::string id; ///< stays the same as long as the cause does: "datacenter-east"
     Severity severity = Severity::info;
@@ -175,7 +175,7 @@ struct Incident {
     std::vector<std::string> services{}; ///< that it touches
     std::vector<std::string> next{};   ///< commands that wait for a person
     bool ending = false;               ///< its cause is gone, and not yet all that came of it
-    std::string uid{};                 ///< of the stored incident (policies/preview/incident_tracker.hpp)
+    std::string uid{};                 ///< of the stored incident (policies/incidents/incident_tracker.hpp)
     /// Equal for causes that may belong together, and on all nodes: "site-east", "alarm-stale_claim".
     std::string group{};
     bool unreachable = false;          ///< its cause is a refused connection or a timeout

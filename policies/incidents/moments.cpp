@@ -1,4 +1,4 @@
-#include "policies/preview/moments.hpp"
+#include "policies/incidents/moments.hpp"
 
 #include "config/counted.hpp"
 

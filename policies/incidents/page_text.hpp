@@ -1,7 +1,7 @@
 // The text of a page. It stands in for all alarms of its incident, so it names what they name.
 #pragma once
 
-#include "policies/report.hpp"
+#include "policies/incidents/report.hpp"
 
 #include <map>
 #include <string>

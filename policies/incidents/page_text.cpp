@@ -1,7 +1,7 @@
-#include "policies/preview/page_text.hpp"
+#include "policies/incidents/page_text.hpp"
 
 #include "config/sentence.hpp"
-#include "policies/alarms.hpp"
+#include "policies/incidents/alarms.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "policies/preview/downtime.hpp"
+#include "policies/incidents/downtime.hpp"
 
 #include "config/counted.hpp"
 #include "config/sentence.hpp"

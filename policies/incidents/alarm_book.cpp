@@ -1,4 +1,4 @@
-#include "policies/alarm_book.hpp"
+#include "policies/incidents/alarm_book.hpp"
 
 #include "config/counted.hpp"
 

@@ -1,4 +1,4 @@
-#include "policies/preview/timeline.hpp"
+#include "policies/incidents/timeline.hpp"
 
 #include <algorithm>
 
