@@ -1,4 +1,4 @@
-# Fairway's pages in a Microsoft Teams channel. Needs Alertmanager 0.28 or later, for msteamsv2_configs.
+# Fairway's pages in a Microsoft Teams channel. Needs Alertmanager 0.28.1 or later: msteamsv2_configs of 0.28.0 does not wrap the text.
 #
 # Write the URL of a Workflows webhook into the file of webhook_url_file. Microsoft has retired the connectors that msteams_configs uses.
 # Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/receivers.md the setup.
