@@ -276,6 +276,7 @@ struct Service {
     enum class Failback { automatic, delayed, manual }; ///< YAML: auto | delayed | manual
     enum class LostShare { spread, next };
     enum class OnNoPrimary { hold, standby, on_all_down };
+    enum class Standby { warm, cold, backup }; ///< `backup` is cold, and its promotion restores a backup
 
     std::string title() const { return Title{name, family}.to_string(); } ///< as it is told and recorded
     std::optional<EndpointIndex> endpoint_in(DatacenterIndex datacenter) const; ///< nullopt: it has none there
@@ -309,6 +310,8 @@ struct Service {
     Duration failback_after = 300s;
     OnNoPrimary on_no_primary = OnNoPrimary::hold;
     Duration no_primary_hold = 60s;
+    Standby standby = Standby::warm;
+    Duration start_timeout = 300s; ///< for the application of a cold standby, from the end of its promotion
     std::map<Hook::Step, Hook> hooks;
     /// Another name server of the zone runs the hooks (`runbook: false` without a cluster). Here they need approval.
     bool hooks_run_elsewhere = false;
@@ -323,6 +326,7 @@ struct Service {
         auto* p = std::get_if<ActivePassive>(&policy);
         return p && p->follow_primary;
     }
+    bool has_cold_standbys() const { return standby != Standby::warm; }
     /// The deletion of an object does not take its endpoint out of rotation.
     bool keeps_deleted() const {
         return guarded || follows_primary() || (stateful && std::holds_alternative<ActivePassive>(policy));

@@ -448,6 +448,10 @@ Controller::Controller(Loop& loop, probes::Prober& prober, StateStore& store, Ho
 Controller::~Controller() = default;
 
 void Controller::start(bool accepted) {
+    state_->hooks.on_progress([weak = std::weak_ptr(state_)](const HookProgress& progress) {
+        if (const auto self = weak.lock())
+            self->carry_out(self->engine.hook_reported(progress, self->loop.now()));
+    });
     state_->assign();
     state_->prober.resolve(state_->engine.names());
     state_->carry_out(state_->engine.start(state_->loop.now(), accepted));

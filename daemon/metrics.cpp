@@ -313,6 +313,10 @@ void endpoints(Page& page, const Report& r) {
         "1 for the current state: fit (eligible), unfit, excluded, braked, suppressed or undecided.");
     Family share(page, gauge, "endpoint_share", "Intended share of the service's answers, from 0 to 1.");
     Family lag(page, gauge, "endpoint_lag_seconds", "Replication lag of the endpoint's database, if known.");
+    Family check_lag(
+        page, gauge, "check_lag_seconds",
+        "Replication lag or backup age that a stateful check reports of the endpoint, if known.");
+    Family max_lag(page, gauge, "check_max_lag_seconds", "The max_lag of that check, if it has one.");
     Family use(page, gauge, "endpoint_use", "Load as a fraction of the capacity, if known.");
     Family limit(page, gauge, "endpoint_limit",
                  "Largest share of any group of clients that the load allows. 1 means no load shedding.");
@@ -321,6 +325,12 @@ void endpoints(Page& page, const Report& r) {
             state.add({{"service", s.name}, {"datacenter", e.datacenter}, {"state", endpoint_state(e)}}, 1);
             share.add({{"service", s.name}, {"datacenter", e.datacenter}}, e.share);
             if (e.lag) lag.add({{"service", s.name}, {"datacenter", e.datacenter}}, seconds(*e.lag));
+            for (const auto& one : e.lags) {
+                const std::vector<ClientMetric::Label> who{
+                    {"service", s.name}, {"datacenter", e.datacenter}, {"check", one.check}};
+                if (one.lag) check_lag.add(who, seconds(*one.lag));
+                if (one.max_lag) max_lag.add(who, seconds(*one.max_lag));
+            }
             if (e.use) use.add({{"service", s.name}, {"datacenter", e.datacenter}}, *e.use);
             if (e.use || e.limit < 1) limit.add({{"service", s.name}, {"datacenter", e.datacenter}}, e.limit);
         }

@@ -106,6 +106,7 @@ struct Failover {
     bool accept_claim = false; ///< follow a claim below the followed epoch or of another system (L13)
     bool accept_two_primaries = false; ///< promote although the old primary may go on taking writes (L18a)
     bool accept_unknown = false;       ///< go on although a site that may hold a primary cannot be looked at
+    bool accept_unhealthy = false;     ///< promote although the application in the target fails
 };
 struct Failback {
     std::string service;
@@ -116,6 +117,7 @@ struct Approve {
     bool dry_run = false;
     bool accept_two_primaries = false, accept_unknown = false; ///< as for Failover
     bool without_cluster = false; ///< the shared records do not answer: a person says that nobody else is at work
+    bool accept_unhealthy = false; ///< as for Failover
 };
 /// A planned switch; `dry_run` tells what it would do and begins nothing.
 struct Move {

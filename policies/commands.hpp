@@ -97,6 +97,7 @@ template<class A> void describe_options(A& a, Is<Failover> auto& c) {
     a.flag("accept_claim", c.accept_claim);
     a.flag("accept_two_primaries", c.accept_two_primaries);
     a.flag("accept_unknown", c.accept_unknown);
+    a.flag("accept_unhealthy", c.accept_unhealthy);
 }
 
 template<class A> void describe_options(A& a, Is<Approve> auto& c) {
@@ -104,6 +105,7 @@ template<class A> void describe_options(A& a, Is<Approve> auto& c) {
     a.flag("dry_run", c.dry_run);
     a.flag("accept_two_primaries", c.accept_two_primaries);
     a.flag("accept_unknown", c.accept_unknown);
+    a.flag("accept_unhealthy", c.accept_unhealthy);
     a.flag("without_cluster", c.without_cluster);
 }
 

@@ -83,6 +83,7 @@ struct Switch {
     bool overtaken = false;              ///< another node has moved the latch while a hook was requested
     std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
     std::vector<std::string> warnings{}; ///< that its hooks have printed
+    std::string progress_text{};         ///< as the running hook has reported it last
 
     bool waits() const { return step == SwitchStep::awaiting_approval; }
     SwitchStep next_step() const { return waits() ? resume : step; }
@@ -125,6 +126,13 @@ struct HookRequest {
     bool first_fence = false;
     bool no_loss = false;    ///< as the switch is
     bool superseded = false; ///< rejoin: Fairway itself has replaced this primary
+};
+
+/// What a hook that still runs reports of its work.
+struct HookProgress {
+    std::string service, switch_id;
+    Hook::Step step{};
+    std::string text;
 };
 
 struct HookResult {

@@ -174,7 +174,19 @@ void judge_ordered(Gathered& g, Binding& b) {
     if (!member(g, 0, b).follows_primary()) most_careful(g, b);
 }
 
+/// A group moves to where all of its services are healthy, which a cold standby never is.
+void refuse_cold_standbys(Gathered& g, Binding& b) {
+    for (std::size_t i = 0; i < g.group.services.size(); ++i) {
+        if (!member(g, i, b).has_cold_standbys()) continue;
+        g.whole = false;
+        b.problems.error(g.places[i], member(g, i, b).name.to_string() +
+                                          " has a cold standby, and cannot be in a group. Services that "
+                                          "follow the same primary move together without one");
+    }
+}
+
 void judge(Gathered& g, Binding& b) {
+    if (g.whole) refuse_cold_standbys(g, b);
     if (g.whole) common_datacenter(g, b);
     if (g.whole) one_kind(g, b);
     if (g.whole && g.group.ordered) judge_ordered(g, b);

@@ -30,9 +30,14 @@ constexpr std::array<HookKey, 8> hook_keys{{{"prepare", Hook::Step::prepare},
 struct ShippedProduct {
     std::string_view name;
     std::string_view variable; ///< names the settings file in the environment of its hooks
+    bool has_failback = true;  ///< false: a failback is an ordinary switchover
 };
-constexpr std::array<ShippedProduct, 3> shipped_products{
-    {{"postgresql", "FAIRWAY_POSTGRESQL"}, {"patroni", "FAIRWAY_PATRONI"}, {"mysql", "FAIRWAY_MYSQL"}}};
+constexpr std::array<ShippedProduct, 5> shipped_products{
+    {{"postgresql", "FAIRWAY_POSTGRESQL"},
+     {"patroni", "FAIRWAY_PATRONI"},
+     {"mysql", "FAIRWAY_MYSQL"},
+     {"rbd", "FAIRWAY_RBD", false},
+     {"postgresql-backup", "FAIRWAY_POSTGRESQL_BACKUP", false}}};
 
 /// The path is relative to the running program, so that an installed tree can be moved. It is one level up
 /// from bin/ and sbin/, and may be two in a build directory.
@@ -97,13 +102,16 @@ std::vector<std::string> read_shipped(const Mapping& m, Service& s) {
     m.choose("use", product,
              {{"postgresql", &shipped_products[0]},
               {"patroni", &shipped_products[1]},
-              {"mysql", &shipped_products[2]}});
+              {"mysql", &shipped_products[2]},
+              {"rbd", &shipped_products[3]},
+              {"postgresql-backup", &shipped_products[4]}});
     if (m.has("sites") && !m.has("use"))
         m.problems().error(m.place_of("sites"),
                            "`sites` belongs to the shipped hooks. Select them with `use`");
     if (!product) return {};
     for (const HookKey& key : hook_keys) {
         if (key.shipped_timeout == Duration{}) continue;
+        if (key.step == Hook::Step::failback && !product->has_failback) continue;
         Node program = *m.get("use");
         program.text = shipped_directory() / product->name / (std::string(key.name) + ".sh");
         Hook& hook = s.hooks[key.step] = {.exec = {program.text}, .timeout = key.shipped_timeout};

@@ -145,6 +145,18 @@ constexpr Key services_keys[] = {
         "With `follow: primary`: how long the primary database, or the application in its datacenter, may be "
         "down before the hooks start a failover and `on_no_primary` applies."}
         .within(0, 86400),
+    {"services.*.standby", mapping, "",
+     "With `follow: primary`: what runs in the datacenters that do not have the primary. A single word sets "
+     "`mode`."},
+    Key{"services.*.standby.mode", word, "warm",
+        "`warm`: the application and a standby database run. `cold`: they may be down until the hooks start "
+        "them, and only the stateful checks with `max_lag` must pass. `backup`: as `cold`, but `promote` "
+        "restores a backup, so every failover needs approval."}
+        .one_of("warm | cold | backup"),
+    Key{"services.*.standby.start_timeout", duration, "300s",
+        "How long the application of a cold standby may take to pass its checks after the `promote` hook has "
+        "ended. Then a critical alarm is raised."}
+        .within(1, 86400),
     {"services.*.database", text, "",
      "A name for the service's database. Services with the same name share one database. Different names "
      "distinguish copies that report the same system identifier."},
@@ -153,8 +165,8 @@ constexpr Key services_keys[] = {
     Key{"services.*.hooks.use", word, "",
         "Selects the shipped hooks of a product: `preflight`, `fence`, `promote`, `unfence`, `rejoin` and "
         "`failback`, with their timeouts. A hook that is listed beside it overrides the settings that it "
-        "names."}
-        .one_of("postgresql | patroni | mysql"),
+        "names. `rbd` and `postgresql-backup` need no `failback`."}
+        .one_of("postgresql | patroni | mysql | rbd | postgresql-backup"),
     {"services.*.hooks.sites", path, "/etc/fairway/PRODUCT.conf",
      "With `use`: the file that describes the database servers to the shipped hooks. Each database needs its "
      "own."},

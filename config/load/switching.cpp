@@ -3,6 +3,7 @@
 #include "config/load/hooks.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace fairway::load {
 namespace {
@@ -96,6 +97,40 @@ void read_no_primary(const Mapping& service, Draft& d) {
         no_effect(service, key, "this service does not follow a primary");
 }
 
+/// Whether a stateful check has `max_lag`. That of a backup need not be required.
+bool limits_lag(const Service& s, const Model& model) {
+    bool limited = false;
+    each_check(*s.stateful, [&](CheckIndex c, bool required) {
+        limited |=
+            (required || s.standby == Service::Standby::backup) && model.checks[c]->requirements.max_lag;
+    });
+    return limited;
+}
+
+void read_standby(const Mapping& service, Draft& d, Binding& b) {
+    using enum Service::Standby;
+    Service& s = d.service;
+    const auto m = service.section("standby", "mode");
+    if (!m) return;
+    m->choose("mode", s.standby, {{"warm", warm}, {"cold", cold}, {"backup", backup}});
+    m->read("start_timeout", s.start_timeout);
+    if (!s.has_cold_standbys()) return no_effect(*m, "start_timeout", "a warm standby runs already");
+    if (!d.notes.usable || !d.checks_usable) return;
+    const Place place = service.place_of("standby");
+    if (!s.follows_primary() || !s.stateful)
+        return b.problems.error(place,
+                                "a cold standby needs `policy: {type: active_passive, follow: primary}`");
+    if (s.on_no_primary == Service::OnNoPrimary::standby)
+        b.problems.error(service.place_of("on_no_primary"),
+                         "`on_no_primary` cannot be standby: a cold standby serves no clients");
+    if (!limits_lag(s, b.model))
+        b.problems.warning(place, "no stateful check has `max_lag`, so nothing verifies the data of a cold "
+                                  "standby. Set it on the check that reports the lag or the backup's age");
+    if (s.standby == backup &&
+        std::exchange(s.failover, Service::Failover::approval) != Service::Failover::approval)
+        no_effect(service, "failover", "a restore always needs approval");
+}
+
 } // namespace
 
 void read_switching(const Mapping& service, Draft& d, Binding& b) {
@@ -103,6 +138,7 @@ void read_switching(const Mapping& service, Draft& d, Binding& b) {
     read_failback(service, d, b);
     read_on_all_down(service, d, b);
     read_no_primary(service, d);
+    read_standby(service, d, b);
     read_hooks(service, d.service, b);
     if (d.notes.usable && !has_order(d.service))
         no_effect(service, "hooks", "only active_passive has a runbook");

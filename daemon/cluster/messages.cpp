@@ -208,6 +208,7 @@ struct FlatCommand {
     Kind kind = Kind::invalid;
     std::string subject{}, to{};
     bool dry_run = false, two_primaries = false, unknown = false, without_cluster = false, force = false;
+    bool unhealthy = false; ///< an older node ignores it, and refuses the command
 };
 
 /// A retry of a rejoin travels as the approval of a switch that cannot exist, which an older node refuses in
@@ -217,11 +218,13 @@ constexpr std::string_view rejoin_of = "rejoin of ";
 FlatCommand flatten(const Command& command) {
     using Kind = FlatCommand::Kind;
     if (const auto* c = std::get_if<Failover>(&command.what))
-        return {Kind::failover, c->service, c->to, false, c->accept_two_primaries, c->accept_unknown};
+        return {Kind::failover,          c->service,        c->to, false,
+                c->accept_two_primaries, c->accept_unknown, false, false,
+                c->accept_unhealthy};
     if (const auto* c = std::get_if<Failback>(&command.what)) return {Kind::failback, c->service};
     if (const auto* c = std::get_if<Approve>(&command.what))
-        return {Kind::approve,     c->switch_id,      {}, c->dry_run, c->accept_two_primaries,
-                c->accept_unknown, c->without_cluster};
+        return {Kind::approve,     c->switch_id,       {},    c->dry_run,         c->accept_two_primaries,
+                c->accept_unknown, c->without_cluster, false, c->accept_unhealthy};
     if (const auto* c = std::get_if<Move>(&command.what)) return {Kind::move, c->service, c->to, c->dry_run};
     if (const auto* c = std::get_if<Abort>(&command.what))
         return {.kind = Kind::abort, .subject = c->service, .force = c->force};
@@ -233,11 +236,11 @@ FlatCommand flatten(const Command& command) {
 decltype(Command::what) unflatten(const FlatCommand& c) {
     using Kind = FlatCommand::Kind;
     switch (c.kind) {
-    case Kind::failover: return Failover{c.subject, c.to, false, c.two_primaries, c.unknown};
+    case Kind::failover: return Failover{c.subject, c.to, false, c.two_primaries, c.unknown, c.unhealthy};
     case Kind::failback: return Failback{c.subject};
     case Kind::approve:
         if (c.subject.starts_with(rejoin_of)) return RetryRejoin{c.subject.substr(rejoin_of.size())};
-        return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster};
+        return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.unhealthy};
     case Kind::move: return Move{c.subject, c.to, c.dry_run};
     default: return Abort{c.subject, c.force};
     }
@@ -246,7 +249,8 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
 template<class A> void transfer(A& a, Is<Order> auto& o) {
     FlatCommand c = flatten(o.command);
     a(o.number), a.enumerator(c.kind, FlatCommand::Kind::abort), a(o.command.operator_name, c.subject, c.to);
-    a.flags(o.command.while_frozen, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.force);
+    a.flags(o.command.while_frozen, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.force,
+            c.unhealthy);
     if constexpr (A::reads) o.command.what = unflatten(c);
 }
 

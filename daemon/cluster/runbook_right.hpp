@@ -54,6 +54,7 @@ class RunbookRight : public HookRunner {
 
     void run(const Hook& hook, const Service& service, const policies::HookRequest& request,
              Done done) override;
+    void on_progress(const Progress& progress) override { runner_.on_progress(progress); }
 
     std::uint64_t token() const { return token_; }
     void hear_of(std::uint64_t token); ///< another node knows it: the next one here is higher

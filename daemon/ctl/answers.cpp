@@ -90,7 +90,8 @@ int post_command(Context& c, const std::string& path, std::initializer_list<cons
     for (const char* field : flags) {
         std::string argument = field;
         std::ranges::replace(argument, '_', '-');
-        fields.emplace_back(field, c.flag(argument));
+        if (c.flag(argument))
+            fields.emplace_back(field, true); // An older daemon refuses what it does not know.
     }
     return show_result(c, c.client.post(path, daemon::json_object(fields)));
 }

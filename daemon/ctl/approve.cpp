@@ -6,14 +6,14 @@ namespace fairway::ctl {
 namespace {
 
 int approve(Context& c, const std::string& id, bool dry_run) {
-    const int result = show_result(
-        c, c.client.post("/v1/approve",
-                         daemon::json_object({{"id", id},
-                                              {"dry_run", dry_run},
-                                              {"accept_two_primaries", c.flag("accept-two-primaries")},
-                                              {"accept_unknown", c.flag("accept-unknown")},
-                                              {"without_cluster", c.flag("without-cluster")},
-                                              {"while_frozen", c.flag("while-frozen")}})));
+    std::vector<daemon::JsonField> fields{{"id", id},
+                                          {"dry_run", dry_run},
+                                          {"accept_two_primaries", c.flag("accept-two-primaries")},
+                                          {"accept_unknown", c.flag("accept-unknown")},
+                                          {"without_cluster", c.flag("without-cluster")},
+                                          {"while_frozen", c.flag("while-frozen")}};
+    if (c.flag("accept-unhealthy")) fields.emplace_back("accept_unhealthy", true); // unknown to an older daemon
+    const int result = show_result(c, c.client.post("/v1/approve", daemon::json_object(fields)));
     const bool waits = result == ok && !dry_run && c.flag("wait");
     return waits ? follow_switch(c, id.substr(0, id.find(':')), "") : result;
 }
@@ -73,6 +73,7 @@ Command approve() {
           "Skip a failed fence and accept the risk of split brain. Writes to the old primary are lost unless "
           "you merge them manually."},
          {flag, "accept-unknown", "Proceed although a datacenter is unreachable and may have another primary."},
+         {flag, "accept-unhealthy", "Promote although the application in the target datacenter fails its checks."},
          {flag, "without-cluster", "Proceed although the cluster's shared records are unavailable. First make sure that no other node "
           "runs this switch."},
          {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},

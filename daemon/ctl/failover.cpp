@@ -8,7 +8,8 @@ namespace {
 int run_failover(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
     const int result = post_command(c, "/v1/failover", {"service", "to"},
-                                    {"accept_claim", "accept_two_primaries", "accept_unknown", "while_frozen"});
+                                    {"accept_claim", "accept_two_primaries", "accept_unknown",
+                                     "accept_unhealthy", "while_frozen"});
     return result == ok && !c.flag("no-wait") ? follow_switch(c, c.text("service"), c.text("to")) : result;
 }
 
@@ -27,6 +28,7 @@ Command failover() {
          {flag, "accept-two-primaries",
           "Accept the risk of split brain. Writes to the old primary are lost unless you merge them manually."},
          {flag, "accept-unknown", "Proceed although a datacenter is unreachable and may have another primary."},
+         {flag, "accept-unhealthy", "Promote although the application in the target datacenter fails its checks."},
          {flag, "no-wait", "Do not wait for the switch to complete."},
          {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},
         run_failover};

@@ -3,9 +3,11 @@
 #include "config/title.hpp"
 #include "daemon/ctl/command.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <thread>
+#include <utility>
 
 namespace fairway::ctl {
 
@@ -15,7 +17,7 @@ using namespace std::chrono_literals;
 
 constexpr auto pause =
     300ms; // three looks a second: a step is shown as it happens, the daemon hardly notices
-constexpr auto longest = 15min; // beyond it a person should look; the switch itself goes on
+constexpr auto longest = 15min; // without progress a person should look; the switch itself goes on
 
 /// A failover that follows a planned switch may have its id, but has another cause.
 std::string identity(const daemon::JsonValue& one) { return one.text("id") + " " + one.text("cause"); }
@@ -27,8 +29,11 @@ int ended(Context& c, const daemon::JsonValue& service, std::string to, const st
     const bool known = !last.is_null() && (own.empty() || identity(last) == own);
     if (to.empty()) to = known ? last.text("to") : service.text("preferred");
     const std::string active = service.text("active");
-    const bool there =
-        active == to && service.at("switch").is_null() && (own.empty() || !known || last.flag("done"));
+    const bool started = std::ranges::none_of(service.at("endpoints").items(), [&](const auto& e) {
+        return e.text("datacenter") == to && e.flag("cold");
+    });
+    const bool there = active == to && started && service.at("switch").is_null() &&
+                       (own.empty() || !known || last.flag("done"));
     if (!c.json)
         c.terminal.line(service.text("name") +
                             (active.empty() ? " has no active datacenter" : " is served from " + active),
@@ -60,9 +65,9 @@ daemon::JsonValue find_service(const daemon::JsonValue& report, const std::strin
 }
 
 int follow_switch(Context& c, const std::string& service, const std::string& to) {
-    std::string shown, seen, own;
+    std::string shown, seen, own, progress;
     std::set<std::string> warnings;
-    const auto until = std::chrono::steady_clock::now() + longest;
+    auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
         daemon::JsonValue report;
         if (const int failed = read_report(c, report)) return failed;
@@ -78,6 +83,11 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         if (step == "awaiting approval") return needs_person(c, running);
         if (step != shown) c.terminal.note(running.text("from") + " -> " + seen + ": " + step);
         shown = step;
+        if (const std::string said = running.text("progress_text");
+            std::exchange(progress, said) != said && !said.empty()) {
+            c.terminal.note("  " + said);
+            until = std::chrono::steady_clock::now() + longest;
+        }
         std::this_thread::sleep_for(pause);
     }
     return complain(

@@ -87,6 +87,19 @@ std::vector<JsonValue> by_urgency(const std::vector<JsonValue>& services) {
     return sorted;
 }
 
+void show_progress(Context& c, const JsonValue& report) {
+    for (const auto& s : report.at("services").items()) {
+        if (!service_asked_for(c, s)) continue;
+        if (const auto w = s.at("switch"); !w.text("progress_text").empty())
+            c.terminal.paragraph(s.text("name") + ", " + w.text("step") + " hook, for " +
+                                     between(w.text("step_since"), report.text("at")) + ": " +
+                                     w.text("progress_text"),
+                                 "", Colour::none);
+        if (const std::string text = s.text("rejoin_progress"); !text.empty())
+            c.terminal.paragraph(s.text("name") + ", rejoin hook: " + text, "", Colour::none);
+    }
+}
+
 void show_no_services(Context& c) {
     c.terminal.message(
         "Add a service under `services:` (see fairway.yaml(5)), then reload: fairwayctl reload");
@@ -143,6 +156,7 @@ void show_brief(Context& c, const JsonValue& report) {
     show_incidents(c, report);
     c.terminal.line("");
     brief_services(c, report);
+    show_progress(c, report);
     show_automatic_failovers(c, report, false);
     show_ignored(c, report);
     show_locating(c, report);

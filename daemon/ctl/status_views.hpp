@@ -26,6 +26,8 @@ void show_automatic_failovers(Context& c, const daemon::JsonValue& report, bool 
 void show_locating(Context& c, const daemon::JsonValue& report);
 /// Lists the Kubernetes objects whose requests are refused.
 void show_ignored(Context& c, const daemon::JsonValue& report);
+/// What the running hooks have reported of their work.
+void show_progress(Context& c, const daemon::JsonValue& report);
 void show_no_services(Context& c);
 void show_drill(Context& c, const daemon::JsonValue& report);
 /// What is wrong, by its cause, with the commands that wait; of what was named, if anything was.

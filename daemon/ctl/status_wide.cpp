@@ -1,6 +1,7 @@
 // Everything that the daemon reports, in tables as wide as they have to be.
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
+#include "config/time.hpp"
 #include "config/title.hpp"
 #include "daemon/ctl/status_views.hpp"
 
@@ -59,7 +60,9 @@ std::string percent(const JsonValue& e, const char* field) {
 
 std::string lag(const JsonValue& e) {
     const auto ms = e.number("lag_ms");
-    return ms ? std::to_string(static_cast<long>(*ms)) + " ms" : "-";
+    if (!ms) return "-";
+    const auto whole = std::chrono::milliseconds(static_cast<long>(*ms));
+    return whole < 10s ? std::to_string(whole.count()) + " ms" : brief(whole);
 }
 
 /// "shop.example.com, east: "; a datacenter that the alarm's own text begins with is not named again.
@@ -123,6 +126,11 @@ void datacenters(Context& c, const JsonValue& report) {
     c.terminal.further_table(rows);
 }
 
+Cell application_cell(const JsonValue& endpoint) {
+    if (endpoint.flag("cold")) return {"cold", Colour::dim};
+    return {endpoint.text("application"), of_verdict(endpoint.text("application"))};
+}
+
 /// Empty for a service without a database. An older daemon does not report which those are.
 Cell stateful_cell(const JsonValue& service, const JsonValue& endpoint) {
     if (!service.at("has_database").is_null() && !service.flag("has_database")) return "";
@@ -135,15 +143,10 @@ void endpoints(Context& c, const JsonValue& report) {
     for (const auto& s : requested_services(c, report))
         for (const auto& e : s.at("endpoints").items())
             if (asked_for(c, s.text("name"), e.text("datacenter")))
-                rows.push_back({s.text("name"),
-                                e.text("datacenter"),
-                                {e.text("application"), of_verdict(e.text("application"))},
-                                stateful_cell(s, e),
-                                or_hyphen(e.text("role")),
-                                lag(e),
+                rows.push_back({s.text("name"), e.text("datacenter"), application_cell(e),
+                                stateful_cell(s, e), or_hyphen(e.text("role")), lag(e),
                                 percent(e, "share") + (e.number("limit").value_or(1) < 1 ? " limited" : ""),
-                                percent(e, "observed_share"),
-                                use_cell(e),
+                                percent(e, "observed_share"), use_cell(e),
                                 or_hyphen(items_of(e.at("addresses"), " ")) +
                                     (e.text("source").empty() ? "" : " (" + e.text("source") + ")"),
                                 e.text("reason")});
@@ -176,7 +179,7 @@ void members(Context& c, const JsonValue& report, bool all) {
     for (const auto& m : targets) {
         const bool well =
             m.text("verdict") == "ready" && m.text("requirements") != "unready" && !m.flag("held");
-        if ((well && !all) || !touches(c, m)) continue;
+        if (((well || m.flag("cold")) && !all) || !touches(c, m)) continue;
         const std::string verdict = m.flag("held") ? "held" : m.text("verdict");
         rows.push_back({m.text("target"),
                         m.text("check"),
@@ -207,6 +210,7 @@ void switches(Context& c, const JsonValue& report) {
             c.terminal.message("To preview it: fairwayctl approve " + w.text("id") + " --dry-run");
     }
     note_omitted(c, omitted, "switching service");
+    show_progress(c, report);
 }
 
 void faults(Context& c, const JsonValue& report) {
@@ -221,7 +225,7 @@ void faults(Context& c, const JsonValue& report) {
         c.terminal.line(s.text("name") + ": The checks in " + f.text("datacenter") + " began to fail " +
                         between(f.text("at"), report.text("at")) + " ago. " +
                         (f.text("lag_ms").empty() ? "The replication lag at that time is unknown."
-                                                  : "The replication lag was " + f.text("lag_ms") + " ms."));
+                                                  : "The replication lag was " + lag(f) + "."));
     }
     note_omitted(c, omitted, "failure");
 }

@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <utility>
 
 namespace fairway::daemon {
 
@@ -109,9 +110,31 @@ void HookChild::drain() {
         if (n == 0) output_.reset();
         if (n <= 0) return;
         tail_.append(buffer.data(), static_cast<std::size_t>(n));
+        take_progress();
         if (tail_.size() > most_output) tail_.erase(0, tail_.size() - most_output);
         if (static_cast<std::size_t>(n) < buffer.size()) return; // let the others have their turn
     }
+}
+
+/// These lines leave the output, so that they displace no error message.
+void HookChild::take_progress() {
+    constexpr std::string_view marker = "FAIRWAY_PROGRESS=";
+    constexpr std::size_t longest = 200; // two lines of a terminal, with the name of the service
+    if (tail_.find(marker) == tail_.npos) return;
+    std::string kept;
+    std::string_view rest = tail_;
+    for (std::size_t end = 0; (end = rest.find('\n')) != rest.npos; rest.remove_prefix(end + 1)) {
+        const std::string_view line = rest.substr(0, end + 1);
+        if (line.starts_with(marker)) progress_ = one_line(line.substr(marker.size(), longest));
+        else kept += line;
+    }
+    tail_ = kept.append(rest);
+}
+
+std::optional<HookEnd> HookChild::progress() {
+    if (Clock::now() < progress_due()) return std::nullopt;
+    next_report_ = Clock::now() + std::chrono::seconds(1);
+    return HookEnd{job_.number, false, std::exchange(progress_, {}), static_cast<std::uint64_t>(pid_)};
 }
 
 void HookChild::overdue() {

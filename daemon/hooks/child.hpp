@@ -20,6 +20,13 @@ class HookChild {
     int output() const { return output_.fd(); } ///< to poll for reading; -1 once closed
     Clock::time_point deadline() const { return deadline_; }
 
+    /// When progress() will return something; the end of time while there is no news.
+    Clock::time_point progress_due() const {
+        return progress_.empty() ? Clock::time_point::max() : next_report_;
+    }
+    /// The newest line `FAIRWAY_PROGRESS=TEXT` since the last call, at most once a second.
+    std::optional<HookEnd> progress();
+
     void feed();
     void drain();
     void overdue(); ///< at its deadline: TERM, then KILL
@@ -29,12 +36,15 @@ class HookChild {
 
   private:
     [[noreturn]] void become(int in, int out) const;
+    void take_progress();
 
     HookJob job_;
     pid_t pid_ = -1;
     Descriptor input_, output_;
     std::size_t fed_ = 0;
     std::string tail_;
+    std::string progress_;
+    Clock::time_point next_report_{};
     Clock::time_point deadline_;
     int terms_ = 0; ///< how often the deadline has passed
     std::string error_;

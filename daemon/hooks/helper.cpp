@@ -49,7 +49,7 @@ class Helping {
         for (const auto& c : children_) {
             if (c.input() >= 0) fds.push_back({c.input(), POLLOUT, 0});
             if (c.output() >= 0) fds.push_back({c.output(), POLLIN, 0});
-            next = std::min(next, c.deadline());
+            next = std::min({next, c.deadline(), c.progress_due()});
         }
         const auto left =
             std::chrono::ceil<std::chrono::milliseconds>(next - HookChild::Clock::now()).count();
@@ -77,10 +77,12 @@ class Helping {
         children_.pop_back();
     }
 
-    static void serve(HookChild& c) {
+    void serve(HookChild& c) {
         if (c.input() >= 0) c.feed();
         if (c.output() >= 0) c.drain();
         if (HookChild::Clock::now() >= c.deadline()) c.overdue();
+        // A daemon that does not read must not keep the helper from its deadlines.
+        if (const auto progress = c.progress()) tell(*progress, MSG_DONTWAIT);
     }
 
     void reap() {
@@ -93,9 +95,9 @@ class Helping {
         }
     }
 
-    void tell(const HookEnd& end) {
+    void tell(const HookEnd& end, int flags = 0) {
         const std::string message = end.pack();
-        if (link_) send(link_.fd(), message.data(), message.size(), MSG_NOSIGNAL);
+        if (link_) send(link_.fd(), message.data(), message.size(), MSG_NOSIGNAL | flags);
     }
 
     /// The daemon is gone: a step that is interrupted is run again with its id (L17), so none may run on

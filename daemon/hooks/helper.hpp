@@ -36,7 +36,8 @@ struct HookEnd {
     std::uint64_t number = 0;
     bool ok = false;
     std::string detail; ///< "exit status 1: could not connect"
-    /// Of one that has only begun: its process group, for whoever outlives the helper. 0: it has ended.
+    /// Of one that still runs: its process group, for whoever outlives the helper. `detail` is then its
+    /// newest progress, if it has reported any. 0: it has ended.
     std::uint64_t group = 0;
 
     std::string pack() const;

@@ -18,6 +18,7 @@ class HookJournal : public HookRunner {
 
     void run(const Hook& hook, const Service& service, const policies::HookRequest& request,
              Done done) override;
+    void on_progress(const Progress& progress) override { runner_.on_progress(progress); }
 
   private:
     Loop& loop_;

@@ -107,8 +107,12 @@ void HookLink::receive() {
         auto said = HookEnd::unpack(std::string_view(message).substr(0, static_cast<std::size_t>(n)));
         if (!said) continue;
         if (said->group == 0) finish(said->number, said->ok, std::move(said->detail));
-        else if (const auto r = running_.find(said->number); r != running_.end())
+        else if (const auto r = running_.find(said->number); r != running_.end()) {
             r->second.group = static_cast<pid_t>(said->group);
+            const policies::HookResult& of = r->second.result;
+            if (progress_ && !said->detail.empty())
+                progress_({of.service, of.switch_id, of.step, said->detail});
+        }
     }
 }
 

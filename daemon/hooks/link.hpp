@@ -31,6 +31,7 @@ class HookLink : public HookRunner {
 
     void run(const Hook& hook, const Service& service, const policies::HookRequest& request,
              Done done) override;
+    void on_progress(const Progress& progress) override { progress_ = progress; }
 
   private:
     /// Beyond the hook's timeout: TERM, two seconds, KILL, and the way back.
@@ -55,6 +56,7 @@ class HookLink : public HookRunner {
     Helper helper_;
     const Anew anew_;
     const Tell tell_;
+    Progress progress_;
     Instant started_;
     Loop::HandlePtr watch_, retry_;
     std::map<std::uint64_t, Running> running_;

@@ -55,6 +55,7 @@ Json json(const EndpointReport& e, Now now) {
             {"braked", e.braked},
             {"suppressed", e.suppressed},
             {"degraded", e.degraded},
+            {"cold", e.cold},
             {"in_plan", e.in_plan},
             {"share", e.share},
             {"observed_share", maybe(e.observed_share)},
@@ -102,6 +103,7 @@ Json shown(const std::optional<Switch>& running) {
             {"failure", s.failure},
             {"no_loss", s.no_loss},
             {"warnings", s.warnings},
+            {"progress_text", s.progress_text},
             {"fence_warning", fence_text(s)}};
 }
 
@@ -180,6 +182,7 @@ Json json(const ServiceReport& s, Now now) {
             {"ttl", s.ttl},
             {"endpoints", std::move(endpoints)},
             {"switch", shown(s.running)},
+            {"rejoin_progress", s.rejoin_progress},
             {"switch_node", s.running_on},
             {"last_switch", last_switch(s.last_switch)},
             {"preflights", preflights(s.preflights, now)},
@@ -239,6 +242,7 @@ Json json(const MemberReport& m, Now now, const std::optional<ClusterReport>& cl
               {"verdict", to_string(m.verdict)},
               {"requirements", to_string(m.requirements)},
               {"held", m.held},
+              {"cold", m.cold},
               {"last", json(m.last, now)},
               {"lag_ms", lag_ms(m.lag)},
               {"passes", m.passes},

@@ -118,6 +118,8 @@ policies::Report for_strangers(const policies::Report& report) {
         for (auto& e : s.endpoints) e.reason = for_strangers(e.reason);
         if (s.running) s.running->failure = for_strangers(s.running->failure);
         if (s.running) s.running->warnings.clear();
+        if (s.running) s.running->progress_text.clear();
+        s.rejoin_progress.clear();
         if (s.running) s.running->reason = for_strangers(s.running->reason);
     }
     return told;

@@ -272,7 +272,7 @@ paths:
       summary: Fail a service over to another datacenter
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, accept_claim: {type: boolean}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, accept_claim: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, accept_unhealthy: {type: boolean}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/failback:
     post:
@@ -288,7 +288,7 @@ paths:
       summary: Approve a pending failover or switchover
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [id], properties: {id: {type: string}, dry_run: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, without_cluster: {type: boolean, description: confirms that the shared records are unreachable and that no other name server runs the hooks}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [id], properties: {id: {type: string}, dry_run: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, accept_unhealthy: {type: boolean}, without_cluster: {type: boolean, description: confirms that the shared records are unreachable and that no other name server runs the hooks}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/switch:
     post:
@@ -608,6 +608,7 @@ components:
         failure: {type: string}
         no_loss: {type: boolean, description: it was requested while the primary was healthy and may lose no write}
         warnings: {type: array, items: {type: string}, description: what its hooks have reported without failing}
+        progress_text: {type: string, description: the newest progress that the running hook has reported}
         fence_warning: {type: string, description: "set if its fence failed, was skipped, or keeps a healthy primary down"}
     Followed:
       type: object
@@ -629,6 +630,7 @@ components:
         endpoints: {type: array, items: {$ref: "#/components/schemas/Endpoint"}}
         switch: {$ref: "#/components/schemas/Switch"}
         switch_node: {type: string, description: the node that runs this switch; empty for this node}
+        rejoin_progress: {type: string, description: the newest progress that a rejoin hook running on this node has reported}
         last_switch:
           type: object
           nullable: true
@@ -681,6 +683,7 @@ components:
         fit: {type: boolean}
         excluded: {type: boolean, description: "by an operator, by weight 0, or named by no branch"}
         braked: {type: boolean, description: "unhealthy, but kept in rotation by the brake"}
+        cold: {type: boolean, description: "a cold standby, or a promoted one whose application has not passed yet"}
         suppressed: {type: boolean, description: out of rotation because it is flapping}
         degraded: {type: boolean, description: ranks behind the healthy endpoints}
         in_plan: {type: boolean}
@@ -710,6 +713,7 @@ components:
         services: {type: array, items: {type: string}, description: the services that use this target}
         verdict: {enum: [ready, unready, undecided]}
         requirements: {enum: [ready, unready, undecided], description: whether its reported facts satisfy the check}
+        cold: {type: boolean, description: "it is in a cold standby, where it may be down"}
         held: {type: boolean, description: "it times out, but is not marked down because this node may be isolated"}
         votes: {type: object, additionalProperties: {enum: [none, pass, refused, silent]}, description: "in a cluster, by node; absent if it passes on all nodes"}
         last:

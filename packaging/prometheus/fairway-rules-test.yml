@@ -199,6 +199,24 @@ tests:
               summary: "shop is served from west, which is not its preferred datacenter."
               description: "If it does not fail back automatically:\nfairwayctl failback shop"
 
+  - name: "each check's lag is compared with its own max_lag"
+    interval: 15s
+    input_series:
+      - {series: 'fairway_endpoint_lag_seconds{instance="ns1", service="daily", datacenter="west"}', values: "7200x40"}
+      - {series: 'fairway_check_lag_seconds{instance="ns1", service="daily", datacenter="west", check="backup"}', values: "7200x40"}
+      - {series: 'fairway_check_max_lag_seconds{instance="ns1", service="daily", datacenter="west", check="backup"}', values: "93600x40"}
+      - {series: 'fairway_check_lag_seconds{instance="ns1", service="daily", datacenter="west", check="db"}', values: "1x40"}
+      - {series: 'fairway_check_max_lag_seconds{instance="ns1", service="daily", datacenter="west", check="db"}', values: "10x40"}
+      - {series: 'fairway_check_lag_seconds{instance="ns1", service="strict", datacenter="west", check="db"}', values: "5x40"}
+      - {series: 'fairway_check_max_lag_seconds{instance="ns1", service="strict", datacenter="west", check="db"}', values: "2x40"}
+      - {series: 'fairway_check_lag_seconds{instance="ns1", service="unlimited", datacenter="west", check="db"}', values: "11x40"}
+    promql_expr_test:
+      - expr: count by (service) (ALERTS{alertname="FairwayStandbyLag", alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{service="strict"}', value: 1}
+          - {labels: '{service="unlimited"}', value: 1}
+
   - name: "the rpo in peacetime: a standby that falls behind"
     interval: 15s
     input_series:

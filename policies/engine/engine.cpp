@@ -414,6 +414,19 @@ Effects Engine::hook_ended(const HookResult& result, Now now) {
     return state_->step(now, [&](Effects& out) { state_->take_hook_result(result, out, now); });
 }
 
+Effects Engine::hook_reported(const HookProgress& progress, Now now) {
+    return state_->step(now, [&](Effects& out) {
+        const auto index = state_->model->find_titled(progress.service);
+        if (!index) return;
+        ServiceState& s = state_->services[*index];
+        if (progress.step == Hook::Step::rejoin) s.rejoin_progress = progress.text;
+        if (!s.hook_running || s.running->id != progress.switch_id || hook_step(s.running->step) != progress.step)
+            return;
+        s.running->progress_text = progress.text;
+        state_->share_switch(*index, out, now);
+    });
+}
+
 Effects Engine::store(bool writes, Now now) {
     return state_->step(now, [&](Effects&) {
         state_->forgetful = !writes;

@@ -45,6 +45,7 @@ class Engine {
     Effects resolved(std::span<const NameObservation> seen, Now now); ///< of names()
     Effects tick(Now now);                                            ///< call at next_due() or later
     Effects hook_ended(const HookResult& result, Now now);
+    Effects hook_reported(const HookProgress& progress, Now now);
     Effects reload(ModelPtr model, Now now); ///< what did not change keeps its history
     /// The same configuration with other joined services or other clients. Unlike reload(), it leaves drills,
     /// timers and the services that it does not concern as they are.

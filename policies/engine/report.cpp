@@ -3,6 +3,7 @@
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/incidents/alarms.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
@@ -35,7 +36,7 @@ std::string state_word(const ServiceState& s, const ServiceContext& c) {
     if (!s.primaries.empty()) return "held: two primaries";
     if (s.no_primary) return "held: no primary";
     if (s.running) return "switching: " + std::string(to_string(s.running->step));
-    if (s.partial_failure) return "partial failure";
+    if (s.partial_failure || has_not_started(s)) return "partial failure";
     if (s.diverging_since) return "diverging";
     return s.awaiting_failback ? "awaiting failback" : "serving";
 }
@@ -70,10 +71,31 @@ std::optional<Duration> shown_lag(const ServiceState& s, const ServiceContext& c
     return lag;
 }
 
+/// Of the checks that a failover depends on, and of all others with `max_lag`.
+std::vector<CheckLag> check_lags(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    std::vector<const MemberState*> counted;
+    site_data(s, c, e).each_counted(
+        [&](const MemberState& m, const SiteDatabase&) { counted.push_back(&m); });
+    std::vector<CheckLag> all;
+    for (const BoundCheck& b : c.bound[e].stateful) {
+        const Check& check = *c.model.checks[b.check];
+        CheckLag one{check.name, {}, check.requirements.max_lag};
+        for (const MemberSlot slot : b.members) {
+            const MemberState& m = c.members[slot];
+            if (b.should_pass ? std::ranges::count(counted, &m) == 0 : !one.max_lag) continue;
+            one.lag = std::max(
+                {one.lag, m.health.last.facts.lag, m.lag ? std::optional(m.lag->time) : std::nullopt});
+        }
+        if (one.lag || one.max_lag) all.push_back(std::move(one));
+    }
+    return all;
+}
+
 /// Why it answers what it answers: while something is held, what holds it and what would end that.
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     std::string held = !s.primaries.empty() ? two_primaries_text(s, c, s.primaries)
                        : s.no_primary       ? no_primary_text(s, c)
+                       : has_not_started(s) ? start_text(s, c)
                                             : "";
     std::string waits = switch_waits_for(s, c);
     if (held.empty() && !waits.empty()) return waits;
@@ -149,6 +171,8 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
         r.use = known->use();
     }
     role_of(r, c.bound[e], c.members);
+    r.cold = state.cold;
+    r.lags = check_lags(s, c, e);
     return r;
 }
 
@@ -162,6 +186,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
                     .ttl = s.plan.ttl,
                     .running = s.running};
     r.last_switch = s.last_switch;
+    if (s.rejoin_running) r.rejoin_progress = s.rejoin_progress;
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->step == SwitchStep::awaiting_approval) r.stake = stake_of(s, c, *s.running);
@@ -224,6 +249,11 @@ class Alarms {
         if (s_.partial_failure)
             add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
                 s_.partial_since, dc(s_.followed->endpoint));
+        if (has_not_started(s_)) {
+            const EndpointIndex e = s_.followed->endpoint;
+            Alarm& a = add(AlarmId::not_started, start_text(s_, c_), *s_.endpoints[e].starting_since, dc(e));
+            if (!is_starting(s_, c_)) a.severity = Severity::critical;
+        }
         if (s_.running && s_.running->step == SwitchStep::awaiting_approval)
             add(AlarmId::approval,
                 waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
@@ -299,12 +329,13 @@ class Alarms {
                 seat(s_, c_) == e || state.superseded ? "" : cannot_be_promoted(s_, c_, e);
             !why.empty())
             add(AlarmId::not_promotable, why, std::max(state.since, s_.born), dc(e));
-        if (state.superseded && state.unfenced)
+        if (state.unfenced && is_replaced(s_, c_, e))
             add(AlarmId::unfenced,
                 "the old primary " + database_address(c_, e) +
                     " was not fenced, and may accept writes. Keep it stopped until it has rejoined",
                 *state.superseded, dc(e));
-        if (state.assessment.lost_v6)
+        lag_of_optional_checks(e);
+        if (state.assessment.lost_v6 && !state.cold)
             add(AlarmId::lost_ipv6,
                 "too few IPv6 addresses in " + dc(e) + " are healthy, so DNS answers none of them",
                 application_lost_since(e), dc(e));
@@ -320,8 +351,25 @@ class Alarms {
         if (auto since = load_unknown_since(s_, c_, e))
             add(AlarmId::load_unknown, dc(e) + " reports no load. Traffic is not rebalanced until it does",
                 *since, dc(e));
-        if (state.readiness == Readiness::unready && !state.excluded)
+        if (state.readiness == Readiness::unready && !state.excluded && !state.starting_since)
             name_freeze(add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e)), e);
+    }
+    /// A required check makes its endpoint unhealthy instead.
+    void lag_of_optional_checks(EndpointIndex e) {
+        for (const BoundCheck& b : c_.bound[e].stateful)
+            for (const MemberSlot slot : b.members) {
+                const MemberState& m = c_.members[slot];
+                const auto& limit = m.spec.check->requirements.max_lag;
+                if (b.should_pass || !limit || m.health.kept_up() != Readiness::unready) continue;
+                const auto lag =
+                    std::max(m.health.last.facts.lag, m.lag ? std::optional(m.lag->time) : std::nullopt);
+                if (lag && lag <= limit) continue; // It only waits out its hold-down.
+                add(AlarmId::lag_exceeded,
+                    "the check " + m.spec.check->name + " reports that the data in " + dc(e) + " are " +
+                        (lag ? brief(*lag) : "too") + " old (max_lag is " + brief(*limit) + ")",
+                    std::max(m.health.keeps_up.since, s_.born), dc(e));
+                return;
+            }
     }
     /// Where only a freeze keeps clients at an unhealthy site, its end is the next step.
     void name_freeze(Alarm& a, EndpointIndex e) const {
@@ -362,7 +410,8 @@ class Alarms {
         Alarm& a = out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
         const bool needs_operator = id == AlarmId::partial_failure || id == AlarmId::cannot_commit ||
                                     id == AlarmId::approval || id == AlarmId::stale_claim ||
-                                    id == AlarmId::another_history || id == AlarmId::missing_primary;
+                                    id == AlarmId::another_history || id == AlarmId::missing_primary ||
+                                    id == AlarmId::not_started;
         const bool about = !needs_operator && !datacenter.empty() && under_maintenance(datacenter);
         if (about || (id == AlarmId::redundancy_lost && only_maintenance_took())) {
             a.severity = Severity::info;
@@ -381,11 +430,14 @@ struct Affected {
     Instant since{};
     std::size_t count = 0;
 
-    Affected(std::span<const MemberState> members, std::optional<Instant> MemberHealth::*condition) {
+    template<class Counts>
+    Affected(std::span<const MemberState> members, std::optional<Instant> MemberHealth::*condition,
+             Counts counts) {
         for (const MemberState& m : members) {
+            if (!(m.health.*condition) || !counts(m)) continue;
             const std::optional<Instant>& its = m.health.*condition;
-            count += its.has_value();
-            if (its && (!first || *its < since)) first = &m, since = *its;
+            ++count;
+            if (!first || *its < since) first = &m, since = *its;
         }
     }
     std::string others() const {
@@ -399,17 +451,33 @@ bool lacks_ipv6_route(const MemberState& m) {
            address->family == Family::v6;
 }
 
-void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Now now) {
+/// Every service that probes it has a cold standby there, and does not expect it to run.
+template<class ContextOf> bool rests(const MemberState& m, ContextOf context_of) {
+    if (!m.datacenter || m.spec.check->requirements.max_lag || m.services.empty()) return false;
+    return std::ranges::all_of(m.services, [&](ServiceIndex index) {
+        const ServiceContext c = context_of(index);
+        const auto e = c.service.has_cold_standbys() ? c.service.endpoint_in(*m.datacenter) : std::nullopt;
+        return e && is_at_rest(c.all[index], c, *e);
+    });
+}
+
+template<class ContextOf>
+void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Now now,
+                    ContextOf context_of) {
     for (const MemberState& m : members) {
         const auto& since = m.health.claim.unreadable;
         const Observation& last = m.health.last;
         if (!since || now.mono - *since < unreadable_patience || last.begun == Instant{}) continue;
-        if (last.outcome == Outcome::unknown && last.about_us())
+        if (last.about_us() && !rests(m, context_of))
             alarms.push_back(make_alarm(AlarmId::unreadable,
                                         m.spec.target_text() + " responds, but " + refusal_text(m), *since,
                                         "", m.spec.datacenter));
     }
-    if (const Affected blind(members, &MemberHealth::unknown_since); blind.first) {
+    const auto awake = [&](const MemberState& m) { return !rests(m, context_of); };
+    const auto local = [&](const MemberState& m) {
+        return m.health.last.reason != Reason::no_data && awake(m);
+    };
+    if (const Affected blind(members, &MemberHealth::unknown_since, local); blind.first) {
         std::string text =
             "Fairway cannot check " + blind.first->spec.target_text() + ", by a fault of this machine: " +
             std::string(fairway::to_string(blind.first->health.last.reason)) + "." + blind.others();
@@ -418,8 +486,14 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
                 " IPv6 addresses without a route are not checked. They are answered while their datacenter "
                 "serves.";
         alarms.push_back(make_alarm(AlarmId::own_fault, text, blind.since));
+    } else if (const Affected empty(members, &MemberHealth::unknown_since, awake); empty.first) {
+        const MemberState& m = *empty.first;
+        const std::string& detail = m.health.last.detail;
+        std::string text = as_sentence("the check " + m.spec.check->name + " of " + m.spec.target_text() +
+                                       " has no result: no_data" + (detail.empty() ? "" : ", " + detail));
+        alarms.push_back(make_alarm(AlarmId::own_fault, text + empty.others(), empty.since));
     }
-    if (const Affected late(members, &MemberHealth::delayed_since); late.first)
+    if (const Affected late(members, &MemberHealth::delayed_since, [](auto&) { return true; }); late.first)
         alarms.push_back(make_alarm(
             AlarmId::probes_delayed,
             "The check " + late.first->spec.check->name + " of " + late.first->spec.target_text() +
@@ -439,7 +513,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (!w.given_up.empty()) add_sentence(stake.known, "the switch is rolled back: " + w.given_up);
     if (!w.given_up.empty())
         add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
-    if (to && w.given_up.empty() && danger.data().empty() && (stake.loss.empty() || danger.fence_again))
+    if (to && w.given_up.empty() && danger.data().empty() &&
+        (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data: only the answer changes.";
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
@@ -467,7 +542,7 @@ std::vector<Alarm> Engine::alarms(Now now) const {
     for (const ServiceState& s : st.services) Alarms(r.alarms, s, st.context(s.index, now)).collect();
     st.report_aliases(r);
     st.report_weights(r, now);
-    report_members(st.members, r.alarms, now);
+    report_members(st.members, r.alarms, now, [&](ServiceIndex s) { return st.context(s, now); });
     if (st.votes) {
         st.report_nodes(r, now);
         st.report_runbook(r);
@@ -513,6 +588,7 @@ Report Engine::report(Now now) const {
     r.loads = load_reports(*st.model, contexts);
     for (const MemberState& m : st.members) {
         r.members.push_back(report_of(m, st.started));
+        r.members.back().cold = rests(m, [&](ServiceIndex s) { return contexts[s]; });
         for (ServiceIndex s : m.services) r.members.back().services.push_back(st.model->services[s].title());
     }
     st.report_votes(r, now);

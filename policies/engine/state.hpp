@@ -299,12 +299,8 @@ struct Engine::State {
     CommandResult run(const Preflight& p, const std::string& who, Effects& out, Now now);
     CommandResult run(const RetryRejoin& r, const std::string& who, Effects& out, Now now);
     std::optional<std::string> cannot_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Now now,
-                                             bool accept_unknown = false);
+                                             Accepted accepted = {});
     Switch drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who, Now now);
-    /// What a person has accepted with the command (L18a).
-    struct Accepted {
-        bool two_primaries = false, unknown = false;
-    };
     CommandResult request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Accepted accepted,
                                  const std::string& who, Effects& out, Now now);
     /// The hook has promoted a database that only speaks about us: so it is primary, as far as anybody knows.

@@ -1,6 +1,7 @@
 // Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -38,6 +39,8 @@ std::string moved_by_another(const ServiceState& s, const ServiceContext& c) {
 /// What a planned switch cannot prove (L16). Empty: it can, or moves no database.
 std::string without_positions(const Switch& w, const ServiceContext& c) {
     if (!w.no_loss || w.by_positions || !c.service.follows_primary()) return {};
+    if (c.service.standby == Service::Standby::backup)
+        return "The hooks have to take a final backup, and restore it in " + w.to + ".";
     return "The checks report no replication positions, so Fairway cannot prove that " + w.to +
            " has caught up. Only max_lag and the hooks protect the last writes.";
 }
@@ -101,14 +104,42 @@ std::string immovable(const ServiceState& s, const ServiceContext& c, EndpointIn
 /// What is not known refuses no person (L18a): a standby that answers, but only about us, may well take over.
 /// Empty: it is known whether it can.
 static std::string standby_unknown(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    const bool well = !s.endpoints[to].excluded && s.endpoints[to].assessment.application == Readiness::ready;
+    if (c.service.has_cold_standbys()) {
+        const MemberState* m = copy_culprit(c, to);
+        return claims_primary(c, to) ? ""
+                                     : "Fairway cannot verify the copy of the data in " + c.datacenter(to) +
+                                           (m ? ": " + unfit_reason(s, c, to) : "");
+    }
     for (const BoundCheck& b : c.bound[to].stateful)
         for (MemberSlot slot : b.members)
             if (const MemberState& m = c.members[slot];
-                well && (m.health.last.about_us() || m.health.last.inconclusive()))
+                m.health.last.about_us() || m.health.last.inconclusive())
                 return "it is not known whether the database in " + c.datacenter(to) +
                        " can take over: " + refusal_text(m);
     return {};
+}
+
+/// Why the primary cannot be moved to `to`, with the options that would allow it. Empty: it can.
+static std::string unfit_to_promote(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
+                                    Accepted accepted) {
+    if (has_standby(s, c, to)) return {};
+    const EndpointState& target = s.endpoints[to];
+    const bool cold = c.service.has_cold_standbys(), standby = !cold && has_standby_database(s, c, to);
+    const bool unhealthy = !cold && application_is_down(target);
+    const bool undecided = !cold && !unhealthy && target.assessment.application != Readiness::ready;
+    const std::string unknown = standby || undecided ? "" : standby_unknown(s, c, to);
+    const std::string refusal = c.datacenter(to) + " cannot take over: " +
+                                (group_fails(target) ? target.group_reason
+                                 : cold              ? "its database reports that it is primary"
+                                 : target.fit        ? "no standby database responds there"
+                                                     : unfit_reason(s, c, to));
+    if (undecided || (!standby && unknown.empty())) return refusal;
+    if ((accepted.unhealthy || !unhealthy) && (accepted.unknown || standby)) return {};
+    std::string text = unhealthy ? as_sentence(refusal) : "";
+    add_sentence(text, unknown);
+    if (!c.service.hooks.contains(Hook::Step::promote)) return text;
+    return text + " To continue anyway: fairwayctl failover " + c.service.title() + " --to " +
+           c.datacenter(to) + (standby ? "" : " --accept-unknown") + (unhealthy ? " --accept-unhealthy" : "");
 }
 
 ServiceIndex Engine::State::leader_of(ServiceIndex s) const {
@@ -124,7 +155,7 @@ std::optional<ServiceIndex> Engine::State::moved_by(const std::string& service) 
 
 /// Why a switch of the service cannot begin; empty: it can.
 std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, SwitchCause cause,
-                                                        EndpointIndex to, Now now, bool accept_unknown) {
+                                                        EndpointIndex to, Now now, Accepted accepted) {
     const ServiceState& s = services[index];
     ServiceContext c = context(index, now);
     const std::string& dc = c.datacenter(to);
@@ -144,25 +175,17 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     const auto seat = policies::seat(s, c);
     if (seat == to) return c.service.title() + " is in " + dc + " already";
     if (s.endpoints[to].excluded) return dc + " is out of rotation: " + unfit_reason(s, c, to);
-    if (s.endpoints[to].group_verdict != Readiness::ready)
+    if (s.endpoints[to].group_verdict != Readiness::ready && !(follow && group_fails(s.endpoints[to])))
         return dc + " cannot take over: " + s.endpoints[to].group_reason;
     // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has
     // failed.
-    if (s.endpoints[to].superseded && (planned || (seat && is_planned(s, c, *seat, cause))))
+    if (is_replaced(s, c, to) && (planned || (seat && is_planned(s, c, *seat, cause))))
         return "the database in " + dc +
                " was replaced as the primary and has not rejoined. Make it a standby of " +
                (seat ? c.datacenter(*seat) : "the primary") + " first";
-    if (follow && !has_standby(s, c, to))
-        if (const std::string unknown = standby_unknown(s, c, to); !unknown.empty()) {
-            if (!accept_unknown)
-                return unknown + ". To continue anyway: fairwayctl failover " + c.service.title() + " --to " +
-                       dc + " --accept-unknown";
-            return std::nullopt;
-        }
-    if (follow ? !has_standby(s, c, to) : !s.endpoints[to].fit && !s.endpoints[to].serves_group)
-        return dc + " cannot take over: " +
-               (follow && s.endpoints[to].fit ? "no standby database responds there"
-                                              : unfit_reason(s, c, to));
+    if (std::string why = follow ? unfit_to_promote(s, c, to, accepted) : ""; !why.empty()) return why;
+    if (!follow && !s.endpoints[to].fit && !s.endpoints[to].serves_group)
+        return dc + " cannot take over: " + unfit_reason(s, c, to);
     if (std::string why = seat && is_planned(s, c, *seat, cause) ? cannot_be_promoted(s, c, to) : "";
         !why.empty())
         return why;
@@ -198,14 +221,17 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
 CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
                                             Accepted accepted, const std::string& who, Effects& out,
                                             Now now) {
-    if (auto why = cannot_switch(index, cause, to, now, accepted.unknown)) return refused(*why);
+    if (auto why = cannot_switch(index, cause, to, now, accepted)) return refused(*why);
     ServiceState& s = services[index];
     ServiceContext c = context(index, now);
     const std::string& dc = c.datacenter(to);
     Switch draft = drafted(index, cause, to, who, now);
     const auto claims = claims_of(s, c);
     // How far behind the standby is belongs to what is not known.
-    if (accepted.unknown) accept_blockers(draft, view_of(draft, s, c, claims), accepted.two_primaries, true);
+    if (accepted.unknown) accept_blockers(draft, view_of(draft, s, c, claims), accepted);
+    else if (accepted.unhealthy) draft.accepted.push_back(Blocker{.id = Blocker::Id::target_unhealthy}.key());
+    // No option of the request accepts a restore, because the age of the backup has not been shown yet.
+    std::erase(draft.accepted, Blocker{.id = Blocker::Id::needs_approval, .subject = "restore"}.key());
     if (accepted.two_primaries) draft.no_loss = draft.by_positions = false;
     draft.insisted |= accepted.two_primaries;
     draft.approved = accepted.unknown;
@@ -236,7 +262,7 @@ CommandResult Engine::State::run(const Failover& f, const std::string& who, Effe
     if (const std::string why = immovable(services[*index], context(*index, now), *to); !why.empty())
         return refused(why);
     if (!f.accept_claim) {
-        const Accepted accepted{f.accept_two_primaries, f.accept_unknown};
+        const Accepted accepted{f.accept_two_primaries, f.accept_unknown, f.accept_unhealthy};
         return request_switch(*index, SwitchCause::requested_failover, *to, accepted, who, out, now);
     }
     if (!service.follows_primary() || !claims_of(services[*index], context(*index, now))[*to].fresh)
@@ -323,7 +349,8 @@ static std::optional<std::string> not_accepted(const Approve& a, const Danger& d
     const bool two = danger.needs(accept_two_primaries) && !a.accept_two_primaries;
     const bool unknown = danger.needs(accept_unknown) && !a.accept_unknown;
     const bool alone = danger.needs(without_cluster) && !a.without_cluster;
-    if (!two && !unknown && !alone) return std::nullopt;
+    const bool unhealthy = danger.needs(accept_unhealthy) && !a.accept_unhealthy;
+    if (!two && !unknown && !alone && !unhealthy) return std::nullopt;
     std::string text = danger.text();
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
     return text + " To continue anyway: fairwayctl approve " + a.switch_id + danger.flags();
@@ -351,7 +378,7 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         s.running->alone =
             danger.needs(Blocker::Flag::without_cluster); // else the records are asked all the same
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
-                                   a.accept_two_primaries, a.accept_unknown);
+                                   {a.accept_two_primaries, a.accept_unknown, a.accept_unhealthy});
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
         out.hooks.insert(out.hooks.end(), step.hooks.begin(), step.hooks.end());
         update(s, out, now);

@@ -20,7 +20,7 @@ std::string gist(const ServiceState& service) {
     return s->id + ' ' + std::string(to_string(s->step)) + ' ' + std::string(to_string(s->resume)) +
            (s->approved ? " approved " : " ") + (s->fence_begun ? "fenced " : "") +
            (s->promotion_begun ? "promoted " : "") + s->to + s->failure + s->instance +
-           (s->trail.empty() ? "" : s->trail.back());
+           (s->trail.empty() ? "" : s->trail.back()) + s->progress_text;
 }
 
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {

@@ -244,6 +244,8 @@ Readiness MemberHealth::ready() const { return verdict() == Readiness::ready ? r
 
 bool MemberHealth::recovers() const {
     const auto holds = [](Readiness agreed, const Run& own) {
+        // A cluster has agreed on no facts of a target that has been down since its start.
+        if (agreed == Readiness::undecided && own.verdict != Readiness::unready) return true;
         return agreed == Readiness::ready || (own.verdict != Readiness::ready && own.passes > 0);
     };
     return (verdict() == Readiness::ready || (shared ? shared->recovers : passed())) && holds(met(), meets) &&

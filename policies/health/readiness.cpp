@@ -64,10 +64,13 @@ Readiness check_verdict(const BoundCheck& b, std::span<const MemberState> member
 Readiness tier(const Expression& e, const std::vector<BoundCheck>& bound,
                std::span<const MemberState> members, std::size_t i, Measure measure) {
     return evaluate(e, [&](CheckIndex check) {
-        for (const BoundCheck& b : bound)
-            if (b.check == check && !b.members.empty())
-                return b.per_address ? verdict_of(members[b.members[i]], measure)
-                                     : check_verdict(b, members, measure);
+        for (const BoundCheck& b : bound) {
+            if (b.check != check || b.members.empty()) continue;
+            if (measure == Measure::cold && !members[b.members.front()].spec.check->requirements.max_lag)
+                return b.should_pass ? Readiness::ready : Readiness::unready;
+            return b.per_address ? verdict_of(members[b.members[i]], measure)
+                                 : check_verdict(b, members, measure);
+        }
         return Readiness::ready; // nothing is looked at: unchecked on purpose
     });
 }
@@ -164,12 +167,12 @@ Assessment assess(const Service& s, const Endpoint& e, const BoundEndpoint& boun
     Assessment a{.healthy = std::vector<bool>(e.addresses.size(), true)};
     if (e.borrows() && e.addresses.empty()) { // its name has not been resolved yet, or its object is gone
         a.application = e.deleted || e.vacant ? Readiness::unready : Readiness::undecided;
-        if (s.stateful && !bound.stateful.empty() && e.vacant)
+        if (s.stateful && !bound.stateful.empty() && (e.vacant || measure == Measure::cold))
             a.stateful = tier(*s.stateful, bound.stateful, members, 0, measure);
         return a;
     }
     if (s.application && !bound.application.empty()) {
-        bool facts = measure == Measure::lenient; // are the stateful tier's
+        bool facts = measure == Measure::lenient || measure == Measure::cold; // are the stateful tier's
         judge_addresses(a, s, e, bound, members, facts ? Measure::verdict : measure);
     }
     if (s.stateful && !bound.stateful.empty())

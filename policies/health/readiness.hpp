@@ -78,6 +78,7 @@ enum class Measure : std::uint8_t {
     whole,   ///< as `verdict`, and what is degraded does not count as working
     risen,   ///< `rise` passes are enough, the hold-down is not waited for: nothing else is fit (L10)
     recovering, ///< as `passing`, and its facts satisfy the check; in a cluster by the probes of all nodes
+    cold,       ///< as `verdict`, and a stateful check without `max_lag` counts as satisfied (L16a)
 };
 
 Assessment assess(const Service& s, const Endpoint& e, const BoundEndpoint& bound,

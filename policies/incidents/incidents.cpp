@@ -32,9 +32,9 @@ constexpr Duration time_to_rejoin = 5min;
 constexpr Duration probe_round = 3s;
 
 /// While one of these is critical, the clients of the service are failing.
-constexpr std::array of_outage{AlarmId::all_down,       AlarmId::all_excluded,    AlarmId::strict_branch_down,
-                               AlarmId::no_primary,     AlarmId::partial_failure, AlarmId::cannot_commit,
-                               AlarmId::missing_primary};
+constexpr std::array of_outage{
+    AlarmId::all_down,        AlarmId::all_excluded,  AlarmId::strict_branch_down, AlarmId::no_primary,
+    AlarmId::partial_failure, AlarmId::cannot_commit, AlarmId::missing_primary,    AlarmId::not_started};
 /// What is wrong with a database itself, and would still be wrong if its datacenter were well.
 constexpr std::array of_database{
     AlarmId::two_primaries, AlarmId::stale_claim, AlarmId::another_history, AlarmId::database_unreadable,
@@ -67,7 +67,7 @@ bool is_gone(const MemberReport& m) {
 
 /// What a third party says of a datacenter is no look at it.
 bool looks_itself(const MemberReport& m) {
-    return !m.datacenter.empty() && m.kind != "push" && m.kind != "prometheus" && m.kind != "exec";
+    return !m.datacenter.empty() && !m.cold && m.kind != "push" && m.kind != "prometheus" && m.kind != "exec";
 }
 
 bool is_one_of(const Alarm& a, std::span<const AlarmId> ids) {
@@ -100,7 +100,7 @@ class Grouping {
             else if (s.state != "serving") s.state_since = s.since;
         }
         for (const MemberReport& m : r.members)
-            if (m.verdict == Readiness::unready || m.requirements == Readiness::unready)
+            if (!m.cold && (m.verdict == Readiness::unready || m.requirements == Readiness::unready))
                 for (const std::string& name : m.services)
                     if (Standing* s = standing(name)) s->failing.push_back(&m);
         find_dead();

@@ -26,6 +26,7 @@ struct MemberReport {
     unsigned passes = 0, fails = 0;
     Instant since{};
     std::vector<Vote> votes{}; ///< in a cluster, by node; empty: all pass it
+    bool cold = false;         ///< it is in a cold standby, where it may be down
 };
 
 /// The name servers that decide together (L22), as this one knows them.
@@ -75,6 +76,12 @@ struct PreflightReport {
     std::vector<std::string> warnings{}; ///< as the hook printed them
 };
 
+/// The lag that one stateful check reports of an endpoint.
+struct CheckLag {
+    std::string check;
+    std::optional<Duration> lag, max_lag;
+};
+
 struct EndpointReport {
     std::string datacenter;
     Readiness application = Readiness::undecided,
@@ -98,6 +105,8 @@ struct EndpointReport {
     /// and their share.
     std::uint64_t answers = 0;
     std::optional<double> observed_share{}; ///< unset: the service was not queried
+    bool cold = false; ///< a cold standby, which is `fit` by its copy alone, or one that has not started yet
+    std::vector<CheckLag> lags{};
 };
 
 struct ServiceReport {
@@ -111,6 +120,7 @@ struct ServiceReport {
     std::vector<EndpointReport> endpoints;
     std::optional<Switch> running;
     std::optional<Stake> stake{}; ///< of `running`, while it waits for approval
+    std::string rejoin_progress{}; ///< as a running rejoin hook has reported it
     std::string running_on{}; ///< the other name server that has it; empty: this one
     std::optional<SwitchEnd> last_switch{};
     std::vector<PreflightReport> preflights{};

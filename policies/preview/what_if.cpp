@@ -81,7 +81,7 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& af
             const bool waits = line.fate != WhatIf::Fate::runbook && s.state != "frozen" && s.followed &&
                                s.followed->datacenter == after.services[index.at(*promoter)].running->from;
             if (!waits || target == s.endpoints.end() || target->excluded ||
-                target->application != Readiness::ready)
+                (target->application != Readiness::ready && !target->cold))
                 continue;
             line.fate = WhatIf::Fate::runbook;
             line.after = {{m.datacenter, 1.0}};

@@ -1,5 +1,6 @@
 // The stage that judges the endpoints: fit, degraded, damped, excluded, and in what words (L1, L5, L7, L10).
 #include "config/sentence.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/service.hpp"
@@ -28,7 +29,10 @@ std::string member_text(const MemberState& m) {
     if (m.health.verdict() == Readiness::ready && m.health.requirements() != Readiness::ready)
         return text + " does not meet its requirements (" + last.facts.to_string() + lag_text(m) + ")";
     if (last.outcome == Outcome::unknown)
-        return text + " has no result, because of a local fault or because it was refused: " +
+        return text +
+               (last.reason == Reason::no_data
+                    ? " has no result: "
+                    : " has no result, because of a local fault or because it was refused: ") +
                std::string(to_string(last.reason)) + (last.detail.empty() ? "" : ", " + last.detail);
     if (last.outcome != Outcome::fail) {
         const Run& works = m.health.works;
@@ -92,10 +96,11 @@ std::string suppressed_text(const ServiceContext& c, const EndpointState& state)
 }
 
 void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
-    const MemberState* m = culprit(t.c.bound[e], t.c.members);
+    const bool cold = is_cold(t.s, t.c, e);
+    const MemberState* m = cold ? copy_culprit(t.c, e) : culprit(t.c.bound[e], t.c.members);
     const bool asked_out = now.excluded || now.share == 0;
     std::string why =
-        t.datacenter(e) + (now.fit     ? " is healthy"
+        t.datacenter(e) + (now.fit     ? cold && t.s.followed ? " is a cold standby" : " is healthy"
                                          : asked_out ? " is out of rotation: " + unfit_reason(t.s, t.c, e)
                                                      : " is unhealthy: " + unfit_reason(t.s, t.c, e));
     if (!now.fit && m) {
@@ -257,12 +262,15 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     EndpointState& state = t.s.endpoints[e];
     bool lenient = t.c.service.consistency == Service::Consistency::eventual && serves(t, e);
     Measure measure = lenient ? Measure::lenient : Measure::verdict;
+    const bool cold = is_cold(t.s, t.c, e);
+    // The checks of a site that was cold have failed on purpose, so no hold-down applies to it (L16a).
+    if (t.c.service.has_cold_standbys()) measure = cold ? Measure::cold : Measure::recovering;
     note_drains(t.c, e, state);
     const bool all_drained = are_last_addresses(state.drained, endpoint, nullptr);
     state.assessment = assess(t.c.service, endpoint, t.c.bound[e], t.c.members, measure);
     if (!all_drained) state.assessment = without_drained(std::move(state.assessment), endpoint, state);
     borrow_ipv4_verdict(t, e, state.assessment);
-    state.readiness = both(state.assessment);
+    state.readiness = cold ? state.assessment.stateful : both(state.assessment);
     const Override* o = ruling_override(t.c, e);
     state.excluded = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
     bool forced = o && !excludes(o) && (endpoint.cname || !endpoint.addresses.empty());
@@ -432,6 +440,10 @@ std::string unfit_reason(const ServiceState& s, const ServiceContext& c, Endpoin
             state.weight == 0 ? weighing(c.model, c.service, c.overrides, c.now.wall) : nullptr)
         return deed(*o, "the service", c.now.wall);
     if (state.excluded) return "the policy gives it no traffic: its weight is 0, or it is not named there";
+    if (s.followed && is_cold(s, c, e)) {
+        const MemberState* m = copy_culprit(c, e);
+        return m ? member_text(*m) : "it is a cold standby, which a switch starts";
+    }
     if (endpoint.vacant) return "no object has joined the service there";
     if (endpoint.deleted && !(state.fit && c.service.keeps_deleted())) return deleted_text(endpoint);
     if (state.share == 0) return "it requests no traffic";

@@ -109,7 +109,7 @@ SiteClaim claim_of(EndpointIndex e, const BoundEndpoint& bound, std::span<const 
 
 bool continues(const SiteClaim& claim, const std::optional<Followed>& followed) {
     if (claim.superseded) return false;
-    if (!followed) return true;
+    if (!followed || claim.restored) return true;
     if (!claim.system.empty() && !followed->system.empty() && claim.system != followed->system) return false;
     const bool other_count = !claim.counted_by.empty() && !followed->counted_by.empty() &&
                              claim.counted_by != followed->counted_by;

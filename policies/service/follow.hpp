@@ -29,7 +29,8 @@ struct SiteClaim {
     bool superseded = false; ///< Fairway has replaced it: no epoch makes its claim a continuation
     bool mute = false;       ///< a member answers now, but tells nothing of its role
     bool was_primary =
-        false; ///< it named this role last, however long ago: epoch and system are of that time
+        false;             ///< it named this role last, however long ago: epoch and system are of that time
+    bool restored = false; ///< Fairway has restored a backup there, which may begin another history (L16a)
     std::optional<std::uint64_t> epoch;
     std::string system, counted_by;
     Instant claimed{}; ///< end of the latest look that said primary

@@ -57,6 +57,7 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("overtaken", s.overtaken);
     a("trail", s.trail);
     a("warnings", s.warnings);
+    a("progress_text", s.progress_text);
 }
 
 template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
@@ -302,6 +303,11 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
             one("unfenced", e.unfenced);
             one("owes_rejoin", e.owes_rejoin);
         });
+    a.each("cold", s.endpoints, where(s.endpoints, [](auto& e) { return e.cold; }), [](auto& one, auto& e) {
+        one("starting_since", e.starting_since);
+        one("start_due", e.start_due);
+        if constexpr (A::reads) e.cold = true;
+    });
     a.each("preflights", s.endpoints,
            where(s.endpoints, [](auto& e) { return e.preflight_ended.has_value(); }), [](auto& one, auto& e) {
                one("ended", e.preflight_ended);

@@ -44,6 +44,9 @@ struct LastingEndpoint {
     bool promoted = false; ///< Fairway has begun to make its database the primary, and does not follow it yet
     bool unfenced = false; ///< it was superseded although its fence had failed
     bool owes_rejoin = false; ///< the rejoin hook is yet to be planned for it, if it is superseded
+    bool cold = false; ///< it is a cold standby, or was one and its application has not passed since (L16a)
+    std::optional<Instant> starting_since;  ///< it is followed, and still `cold`
+    std::optional<Instant> start_due;       ///< the end of `start_timeout`; unset while the promote hook runs
     std::optional<Instant> preflight_ended; ///< with this datacenter as the target
     std::string preflight_failure;
     std::vector<std::string> preflight_warnings;

@@ -7,6 +7,7 @@
 // and of which nothing can be seen, stays.
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/shared_claim.hpp"
@@ -230,6 +231,7 @@ std::optional<EndpointIndex> told_primary(const Turn& t) {
 /// that was answered last, one that has not said what it is, and a standby only where there is nothing else.
 AnswerPlan followers_plan(const Turn& t) {
     const auto list = candidates(t.s, t.c);
+    if (const auto old = answered_during_start(t)) return only(list[*old]);
     if (t.s.followed && !t.s.endpoints[t.s.followed->endpoint].excluded)
         return only(list[t.s.followed->endpoint]);
     auto told = told_primary(t);

@@ -1,5 +1,6 @@
 // The stage that makes the plan: what it rests on, and what each endpoint would answer (L7, L8, L11, L14).
 #include "policies/choose/all_down.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/service.hpp"
 #include "policies/service/steering.hpp"
@@ -74,6 +75,7 @@ Footing footing(const Turn& t, std::span<const Candidate> list) {
     if (!t.s.followed) return Footing::nothing_fit;
     if (t.s.endpoints[t.s.followed->endpoint].excluded) return Footing::excluded;
     bool give_up = t.s.no_primary_critical && t.c.service.on_no_primary == Service::OnNoPrimary::on_all_down;
+    give_up |= t.s.all_down && answered_during_start(t);
     return give_up ? Footing::nothing_fit
                    : Footing::followed; // the followed site stays, whatever is fit (L14)
 }
@@ -128,6 +130,7 @@ std::vector<EndpointIndex> good_before(const Turn& t) {
 }
 
 AnswerPlan followed_plan(const Turn& t, std::span<const Candidate> list) {
+    if (const auto old = answered_during_start(t)) return only(list[*old]);
     bool standby = t.s.no_primary_critical && t.c.service.on_no_primary == Service::OnNoPrimary::standby;
     return standby ? standby_plan(t, list) : only(list[t.s.followed->endpoint]);
 }

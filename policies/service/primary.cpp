@@ -1,5 +1,6 @@
 // The stages that follow the primary: whom the service follows, whether there is a primary at all, and what
 // is wrong with the followed site (L13, L14).
+#include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/trigger.hpp"
@@ -27,6 +28,7 @@ std::vector<SiteClaim> claims_of(const ServiceState& s, const ServiceContext& c)
     for (EndpointIndex e = 0; e < c.bound.size(); ++e) {
         claims.push_back(claim_of(e, c.bound[e], c.members, c.now.mono));
         claims.back().superseded = s.endpoints[e].superseded.has_value();
+        claims.back().restored = s.endpoints[e].promoted && c.service.standby == Service::Standby::backup;
         if (s.running && s.running->fenced && c.datacenter(e) == s.running->from)
             end_fenced(claims.back(), c.now.at(*s.running->fenced));
     }
@@ -162,7 +164,7 @@ void end_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext
 void begin_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext& c) {
     d.no_primary = d.durable = true; // since when is durable: a restart does not begin the hold anew
     std::string risk;
-    if (s.followed)
+    if (s.followed && !is_stopped_by_switchover(s, c)) // The age of a cold copy is no data loss then.
         if (const auto begin = primary_lost(c, s.followed->endpoint)) {
             d.fault = fault_of(s, c, s.followed->endpoint, *begin);
             risk = risk_text(*d.fault);
@@ -214,7 +216,9 @@ namespace {
 void judge_partial_failure(FollowedSiteHealth& d, const ServiceState& s, const ServiceContext& c,
                            const SiteClaim& site) {
     const EndpointIndex e = site.endpoint;
-    d.partial_failure = site.fresh && !s.endpoints[e].excluded && application_fails(c, e);
+    const bool expected =
+        (c.service.has_cold_standbys() && s.endpoints[e].cold) || is_stopped_by_switch(s, c);
+    d.partial_failure = site.fresh && !s.endpoints[e].excluded && !expected && application_fails(c, e);
     if (!d.partial_failure || s.partial_failure) return;
     d.notes.say(c, Change::partial_failure, Severity::critical, partial_failure_text(s, c, e)).datacenter =
         c.datacenter(e);

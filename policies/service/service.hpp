@@ -124,6 +124,7 @@ struct ServiceState : Lasting {
     Instant cannot_commit_since{};
 
     bool rejoin_running = false;              ///< its hook
+    std::string rejoin_progress;              ///< as that hook has reported it last
     Instant rejoin_pause{};                   ///< until when a hook that found the server away is not run again
     std::optional<Instant> objectives_turned; ///< since when it is otherwise than told
 
@@ -356,7 +357,7 @@ std::optional<Instant> primary_lost(const ServiceContext& c, EndpointIndex e);
 /// A fault of `e` that began at `begin`, with the lag of the others at that time.
 FaultRecord fault_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Instant begin);
 std::string risk_text(const FaultRecord& fault); ///< to be appended to the reason
-/// `e` has a standby that answers and a passing application, and is not excluded.
+/// `e` has a standby that answers and a passing application, or a cold standby's copy, and is not excluded.
 bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// Could `e` take the primary over: it has a standby that is no superseded primary.
 bool can_take_over(const ServiceState& s, const ServiceContext& c, EndpointIndex e);

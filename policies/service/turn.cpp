@@ -1,9 +1,11 @@
 // The turn itself: the stages in their order, and what of the result is new to the world.
 #include "config/fingerprint.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 #include <array>
@@ -186,7 +188,10 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     if (!c.service.group) use_last_resorts(t, !c.service.follows_primary() && none_fit(s));
     climb_ramps(t);
     pull_brake(t);
+    const auto primary = seat(s, c);
     bool confirmed = follow_primary(t);
+    if (c.service.has_cold_standbys() && seat(s, c) != primary) assess_endpoints(t); // another site is cold
+    watch_start(t);
     drop_void_switch(t);
     open_service(t, confirmed);
     return t;

@@ -57,6 +57,7 @@ constexpr std::int16_t unknown_topic = 3, listener_not_found = 72;
 constexpr std::size_t most_minima = 100; // topics whose min.insync.replicas is asked for in one look
 constexpr Duration spared_for = 10min;
 constexpr Duration longest_election = 10s;   // it takes some 3 s with Kafka's defaults
+constexpr Duration least_forwarding = 100ms; // allowed from the broker to the controller and back
 constexpr std::int64_t voter_silence = 5000; // ms; a live voter fetches at least twice a second
 
 /// What a broker says of DescribeQuorum that it could not hand on: NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT,
@@ -184,6 +185,9 @@ std::size_t live_voters(const KafkaQuorum& q) {
 /// With KRaft the controllers say who leads them. A broker waits for them for longer than we do.
 Task<std::optional<Finding>> find_controller(KafkaSession& session, Cluster& c, Loop& loop, Instant limit) {
     c.controller.reset(); // until now it was any broker
+    // Silence shows a missing controller only if a response was overdue. If the probe's timeout expires
+    // before that, the broker is too far away, and the result is a timeout.
+    limit = std::max(limit, loop.now().mono + 2 * session.round_trip() + least_forwarding);
     Task<KafkaAnswer> asking = session.ask(KafkaApi::describe_quorum, kafka_quorum());
     Task<std::optional<KafkaAnswer>> limited = with_deadline(loop, limit, std::move(asking));
     const std::optional<KafkaAnswer> a = co_await limited;

@@ -107,6 +107,7 @@ Task<KafkaAnswer> KafkaSession::exchange(std::string token) {
 
 Task<KafkaAnswer> KafkaSession::ask(KafkaApi api, std::string body) {
     const std::int32_t id = ++asked_;
+    const Instant begun = at_.loop().now().mono;
     KafkaAnswer a;
     a.version = version(api);
     Task<Heard> saying = say(*stream_, at_, kafka_request(api, a.version, id, body));
@@ -117,6 +118,7 @@ Task<KafkaAnswer> KafkaSession::ask(KafkaApi api, std::string body) {
             const std::optional<std::string_view> about = kafka_body(api, id, *answer);
             if (!about) co_return ended_with(not_understood("an answer to something else"));
             a.body = *about;
+            round_trip_ = std::min(round_trip_, at_.loop().now().mono - begun);
             co_return a;
         }
         if (reader_.announced() > KafkaReader::longest) {

@@ -28,6 +28,7 @@ class KafkaSession {
     std::int16_t version(KafkaApi api) const { return offer_.version(api).value_or(0); }
     Task<KafkaAnswer> ask(KafkaApi api, std::string body); ///< only once open
     Finding leave(Finding found);                          ///< as conclude()
+    Duration round_trip() const { return round_trip_; }    ///< the shortest so far; only once open
 
   private:
     Task<KafkaAnswer> log_in();
@@ -41,6 +42,7 @@ class KafkaSession {
     KafkaReader reader_;
     KafkaOffer offer_;
     std::int32_t asked_ = 0; ///< questions so far
+    Duration round_trip_ = Duration::max();
 };
 
 /// What an error code says of `about`: "the topic orders".

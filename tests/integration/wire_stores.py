@@ -124,6 +124,7 @@ def kafkas():
     yield broker("no controller, ZooKeeper", {}, "degraded", "no_quorum", "no controller", STALE, controller=None, release="2.1")
     yield broker("no controller, KRaft", {}, "degraded", "no_quorum", "no controller", STALE, controller=None)
     yield broker("no controller answers the broker", {"timeout": "5s"}, "degraded", "no_quorum", "no controller", STALE, silent=(QUORUM,))
+    yield broker("a distant broker", {"timeout": "10s"}, "pass", "ok", "controller 1", delay=2)  # the last answer comes after 8 s
     yield broker("one voter has died", {}, "pass", "ok", "controller 1", "quorum=yes", fetched={2: 60})
     yield broker("a controller that has lost its voters", {}, "degraded", "no_quorum", "voters alive: 1 of 3", STALE, fetched={2: 60, 3: None})
     for error in (6, 7, 8, 13, 41):

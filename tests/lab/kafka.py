@@ -88,7 +88,7 @@ class Kafka:
 
     def __init__(self, address, port=0, release="4.0", brokers=(1, 2, 3), topics=None, controller=1, epoch=7, minimum=2, login=None,
                  mechanisms=("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"), iterations=4096, tls=None, errors=None, silent=(), limit=None,
-                 cluster="sWqwD5OMQ0CTqLPJQEsXcQ", fetched=None):
+                 cluster="sWqwD5OMQ0CTqLPJQEsXcQ", fetched=None, delay=0):
         self.apis, self.release, self.tls, self.cluster = RELEASES[release], release, tls, cluster
         self.brokers, self.controller, self.epoch, self.minimum = brokers, controller, epoch, minimum
         self.topics = {"orders": [Partition(1, (1, 2, 3), (1, 2, 3))]} if topics is None else topics
@@ -97,6 +97,7 @@ class Kafka:
         self.silent = silent        # APIs that are not answered
         self.limit = limit          # octets that are sent of each answer before the connection ends
         self.fetched = fetched or {}  # voter: seconds since it last fetched from the controller, or None for never
+        self.delay = delay          # seconds before each answer
         self.faults, self.asked, self.asked_for_all = [], [], 0
         self.listener = socket.create_server((address, port), backlog=64)
         self.address, self.port = self.listener.getsockname()[:2]
@@ -166,6 +167,7 @@ class Session:
                 request.end()
             answer = struct.pack(">i", number) + (b"\0" if flexible else b"") + answer
             data = struct.pack(">i", len(answer)) + answer
+            time.sleep(self.broker.delay)
             self.stream.sendall(data[:self.broker.limit])
             if self.state == "refused" or self.broker.limit is not None:
                 return

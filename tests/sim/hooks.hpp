@@ -80,6 +80,8 @@ class Runbook {
     void interrupt(const std::string& node, bool takes_effect);
     /// They are called when a program has begun, and when it has ended.
     std::function<void(const Run&)> begun, ended;
+    std::map<std::string, daemon::HookRunner::Progress>
+        progress; ///< by node: receives what its programs report
 
   private:
     struct Job {
@@ -114,6 +116,7 @@ class SimHooks : public daemon::HookRunner {
     explicit SimHooks(Runbook& runbook, Origin origin = {}) : runbook_(runbook), origin_(std::move(origin)) {}
     void run(const Hook& hook, const Service& service, const policies::HookRequest& request,
              Done done) override;
+    void on_progress(const Progress& progress) override { runbook_.progress[origin_.node] = progress; }
     /// It is called for each program that this process has started.
     std::function<void(const Service&, const policies::HookRequest&)> begins;
 

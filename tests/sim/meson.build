@@ -40,6 +40,7 @@ scenarios = files(
   'drills/several_troubles.cpp', 'drills/site_data.cpp', 'drills/read_only_copy.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
   'drills/features_together.cpp', 'drills/l06_no_address.cpp',
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
+  'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
   'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',

@@ -6,13 +6,13 @@ namespace fairway::policies {
 
 std::string Blocker::key() const {
     static constexpr auto words = std::to_array<std::string_view>(
-        {"unfenced",           "old_primary",    "old_primary_unseen", "primary_witnessed",
-         "data_at_risk",       "less_advanced",  "not_caught_up",      "backlog",
-         "not_promotable",     "never_passed",   "unknown_site",       "target_unseen",
-         "reason_unconfirmed", "another_claim",  "without_cluster",    "runs_elsewhere",
-         "not_current",        "needs_approval", "no_runner",          "no_required_fence",
-         "not_storable",       "hold_window",    "outage_unproved",    "cannot_commit",
-         "not_ready",          "hook_runs"});
+        {"unfenced",          "old_primary",        "old_primary_unseen", "primary_witnessed",
+         "data_at_risk",      "less_advanced",      "not_caught_up",      "backlog",
+         "not_promotable",    "target_unhealthy",   "never_passed",       "unknown_site",
+         "target_unseen",     "reason_unconfirmed", "another_claim",      "without_cluster",
+         "runs_elsewhere",    "not_current",        "needs_approval",     "no_runner",
+         "no_required_fence", "not_storable",       "hold_window",        "outage_unproved",
+         "cannot_commit",     "not_ready",          "hook_runs"});
     static_assert(words.size() == static_cast<std::size_t>(Id::hook_runs) + 1);
     return std::string(words[static_cast<std::size_t>(id)]) + (subject.empty() ? "" : " " + subject);
 }

@@ -37,6 +37,8 @@ struct Blocker {
         not_caught_up,
         backlog,
         not_promotable,
+        // Clients could not be served.
+        target_unhealthy,
         // Something is not known.
         never_passed,
         unknown_site,
@@ -58,7 +60,13 @@ struct Blocker {
         hook_runs
     };
     /// The option that an approval needs to override it.
-    enum class Flag : std::uint8_t { none, accept_two_primaries, accept_unknown, without_cluster };
+    enum class Flag : std::uint8_t {
+        none,
+        accept_two_primaries,
+        accept_unknown,
+        accept_unhealthy,
+        without_cluster
+    };
     enum class Hold : std::uint8_t {
         waits,   ///< until it is gone; no approval overrides it
         patient, ///< an operator is asked after `no_primary_hold`
@@ -76,6 +84,13 @@ struct Blocker {
     std::optional<Instant> due{}; ///< when time alone may clear it
 
     std::string key() const; ///< as it is stored in Switch::accepted: "unknown_site eu"
+};
+
+/// The `--accept-*` options of a command (L18a).
+struct Accepted {
+    bool two_primaries = false; ///< the old primary may live on
+    bool unknown = false;   ///< a site that cannot be probed may hold a primary, or be unable to take over
+    bool unhealthy = false; ///< the application in the target fails
 };
 
 using Blockers = std::vector<Blocker>;

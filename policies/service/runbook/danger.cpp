@@ -37,8 +37,8 @@ std::vector<std::string> Danger::data() const {
 
 std::vector<std::string> Danger::unknown() const {
     using enum Blocker::Id;
-    return texts_of(blockers,
-                    {never_passed, old_primary_unseen, unknown_site, without_cluster, runs_elsewhere});
+    return texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
+                               without_cluster, runs_elsewhere});
 }
 
 std::string Danger::text() const {
@@ -62,6 +62,7 @@ std::string Danger::flags() const {
     using enum Blocker::Flag;
     return std::string(needs(accept_two_primaries) ? " --accept-two-primaries" : "") +
            (needs(accept_unknown) ? " --accept-unknown" : "") +
+           (needs(accept_unhealthy) ? " --accept-unhealthy" : "") +
            (needs(without_cluster) ? " --without-cluster" : "");
 }
 

@@ -15,7 +15,7 @@ struct Danger {
 
     std::vector<std::string> two_primaries() const; ///< why promoting would make two
     std::vector<std::string> data() const;          ///< what would be lost, or is not known about it
-    std::vector<std::string> unknown() const;       ///< what else is not known
+    std::vector<std::string> unknown() const;       ///< what else is not known, or fails in the target
 
     /// All of it in this order, joined; empty where there is nothing to fear.
     std::string text() const;

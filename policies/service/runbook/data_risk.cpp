@@ -1,5 +1,6 @@
 // What a switch would cost in data (L16): how far each standby is behind the primary, and whether that is
 // known.
+#include "policies/service/cold.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/when.hpp"
@@ -131,10 +132,13 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m) {
 }
 
 std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (s.endpoints[to].superseded)
+    if (c.service.standby == Service::Standby::backup) return restore_loss(c, to);
+    if (is_replaced(s, c, to))
         return "the database in " + c.datacenter(to) +
                " is a primary that was replaced and has not rejoined. All writes since then would be lost";
     if (s.endpoints[to].group_risk) return s.endpoints[to].group_risk;
+    if (is_cold(s, c, to) && !copy_is_seen(c, to))
+        return "the data loss is unknown, because no check reports on the copy in " + c.datacenter(to);
     if (!reports_lag(c)) return std::nullopt;
     const SiteData data = site_data(s, c, to);
     if (data.databases.empty()) return "no standby database responds in " + c.datacenter(to);

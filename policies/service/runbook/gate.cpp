@@ -1,5 +1,6 @@
 #include "policies/service/runbook/gate.hpp"
 
+#include "policies/service/cold.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
@@ -89,6 +90,7 @@ class Gate {
         if (!text.empty()) add(id, hold, std::move(text));
     }
     bool follows() const { return c_.service.follows_primary(); }
+    bool restores() const { return c_.service.standby == Service::Standby::backup; }
     bool has(Hook::Step step) const { return c_.service.hooks.contains(step); }
 
     // ---- before a switch begins by itself
@@ -97,7 +99,8 @@ class Gate {
         const bool hooks = !c_.service.hooks.empty();
         if (c_.service.failover == Service::Failover::approval)
             add(needs_approval, asks,
-                e_.assumed ? "each failover needs approval (failover: approval)"
+                e_.assumed ? "each failover needs approval (" +
+                                 std::string(restores() ? "standby: backup)" : "failover: approval)")
                            : w_.to + " can take over, but the failover needs approval");
         check_other_runner();
         if (e_.assumed) check_standstill();
@@ -120,6 +123,27 @@ class Gate {
         check_ranking();
         check_first_answer();
         add_if(outage_unproved, asks, e_.unproved);
+        check_target(asks);
+    }
+
+    /// What has to work in the target before its promotion: the application, or a cold standby's copy.
+    void check_target(Blocker::Hold unverified) {
+        if (!to_ || !follows() || w_.promotion_begun) return;
+        const EndpointState& target = s_.endpoints[*to_];
+        if (!c_.service.has_cold_standbys()) {
+            if (application_is_down(target))
+                add(target_unhealthy, asks,
+                    "the application in " + w_.to +
+                        " is down. Clients fail unless it recovers after the promotion",
+                    Flag::accept_unhealthy);
+        } else if (target.superseded && claims_primary(c_, *to_)) {
+            add(another_claim, waits, "the replaced primary in " + w_.to + " runs. Stop it");
+        } else if (copy_verdict(c_, *to_) != Readiness::ready) {
+            add(unknown_site, unverified,
+                "Fairway cannot verify the copy of the data in " + w_.to +
+                    ". It may not be able to take over",
+                Flag::accept_unknown, w_.to);
+        }
     }
 
     /// A primary is not fenced for a standby that cannot take over. After the fence, the promote hook tries
@@ -257,6 +281,7 @@ class Gate {
         check_data();
         check_ranking();
         check_sites();
+        check_target(patient);
         check_claims();
         if (step == GateStep::catch_up) check_catch_up();
     }
@@ -358,7 +383,17 @@ class Gate {
                 heard;
     }
 
+    /// A switchover loses nothing, because its hooks take a final backup.
+    void check_restore() {
+        if (!to_ || w_.no_loss) return;
+        add(needs_approval, asks, "a restore needs approval", Flag::none, "restore");
+        add(data_at_risk, asks, restore_loss(c_, *to_));
+    }
+
     void check_data() {
+        // The lag of a copy means nothing while it is promoted, and a restore may take hours.
+        if (c_.service.has_cold_standbys() && w_.promotion_begun) return;
+        if (restores()) return check_restore();
         // A planned switch proves by positions that nothing is lost. A failover may be approved with a loss.
         // Without a fence hook the primary goes on writing until an operator stops it.
         const bool by_hand = w_.next_step() == SwitchStep::promote && !w_.fence_begun;
@@ -407,6 +442,7 @@ class Gate {
             const std::string& site = c_.datacenter(k.endpoint);
             const bool target = k.endpoint == to_;
             if (k.endpoint == from_ || k.databases == 0) continue;
+            if (target && c_.service.has_cold_standbys()) continue; // its database need not run
             if (target && k.mute)
                 add(unknown_site, patient,
                     "Fairway cannot read the database in " + site + ". It may not be able to take over",
@@ -474,6 +510,7 @@ class Gate {
             else standby |= m.health.last.facts.role == Role::standby || !reports_of(m.spec.check->kind).role;
         });
         if (standby && unread.empty() && !target_down(c_, *to_)) return;
+        if (c_.service.has_cold_standbys() && unread.empty() && has_standby(s_, c_, *to_)) return;
         add(target_unseen, target_down(c_, *to_) ? asks : patient,
             "it is not known whether the database in " + w_.to + " is still a standby")
             .look = std::move(unread);

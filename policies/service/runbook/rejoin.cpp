@@ -2,6 +2,7 @@
 // `rejoin` hook makes its database a standby. It promotes nothing and moves nothing; what it fails at a
 // person mends.
 #include "config/sentence.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
@@ -106,9 +107,9 @@ void review_relaxed(Turn& t) {
     const bool restored = place && t.c.any_member(*place, [&](const MemberState& m) {
         return m.health.last.facts.awaits_standby && m.health.last.begun > t.s.relaxed_since;
     });
-    const auto is_out = [](const EndpointState& e) { return e.superseded.has_value(); };
-    if (!restored && (t.s.rejoin || std::ranges::any_of(t.s.endpoints, is_out)))
-        return t.due(t.c.now.mono + looks_again_after);
+    bool awaited = t.s.rejoin.has_value();
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) awaited |= is_replaced(t.s, t.c, e);
+    if (!restored && awaited) return t.due(t.c.now.mono + looks_again_after);
     t.s.relaxed.clear();
     t.noted = true;
     t.say(Change::replication_restored, Severity::info,
@@ -132,6 +133,7 @@ void request_rejoin(Turn& t, EndpointIndex site) {
         .id = rejoin.switch_id, .from = rejoin.datacenter, .to = rejoin.to, .alone = rejoin.alone};
     if (foremost(blockers(GateStep::rejoin, left, {t.s, t.c, t.claims}))) return;
     t.s.rejoin_running = true;
+    t.s.rejoin_progress.clear();
     const bool locks = t.c.votes && t.c.votes->cluster.etcd && !rejoin.alone;
     tell(t, Change::rejoin_started, Severity::info,
          rejoin.datacenter + " responds again. The rejoin hook " +

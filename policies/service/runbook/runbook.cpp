@@ -114,6 +114,7 @@ class Walk {
         case SwitchStep::awaiting_approval: return expire();
         case SwitchStep::await_role:
             if (!view_.role_arrived) return await_no_longer();
+            if (view_.starting) return false;
             enter(SwitchStep::after_failover, view_.service.stateful
                                                   ? "the database in " + s_.to + " is primary"
                                                   : "traffic moves to " + s_.to);
@@ -244,6 +245,7 @@ class Walk {
                "nothing is promoted without the required fence, unless an operator has skipped it");
         expect(!promotes || s_.given_up.empty(), "a switch that is rolled back promotes nothing");
         hook_running_ = true;
+        s_.progress_text.clear();
         const bool first_fence = hook == Hook::Step::fence && !s_.fence_begun;
         out_.changed |= first_fence || (promotes && !s_.promotion_begun);
         s_.fence_begun |= first_fence;
@@ -350,6 +352,7 @@ RunbookStep advance(Switch& s, bool& hook_running, const RunbookView& view) {
 RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
     if (result.switch_id != s.id || hook_step(s.step) != result.step || !hook_running) return {};
     hook_running = false;
+    s.progress_text.clear();
     if (result.barred) return barred(s, hook_running, result, view);
     const bool fence = result.step == Hook::Step::fence;
     s.stepped = view.now.wall;
@@ -373,11 +376,14 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     return std::move(walk).said();
 }
 
-void accept_blockers(Switch& s, const RunbookView& view, bool two_primaries, bool unknown) {
+void accept_blockers(Switch& s, const RunbookView& view, Accepted flags) {
     using enum Blocker::Id;
+    const auto [two_primaries, unknown, unhealthy] = flags;
     s.unseen.clear();
     for (const Blocker& b : view.danger().blockers) {
-        const bool named = b.flag == Blocker::Flag::accept_unknown ? unknown : b.flag == Blocker::Flag::none;
+        const bool named = b.flag == Blocker::Flag::accept_unknown     ? unknown
+                           : b.flag == Blocker::Flag::accept_unhealthy ? unhealthy
+                                                                       : b.flag == Blocker::Flag::none;
         // Whoever goes on although it is not known whether the old primary lives accepts that it may.
         s.insisted |= b.id == old_primary_unseen && unknown;
         if (!named || (b.hold != Blocker::Hold::asks && b.flag == Blocker::Flag::none && b.text != s.failure))
@@ -393,8 +399,9 @@ void accept_blockers(Switch& s, const RunbookView& view, bool two_primaries, boo
 }
 
 RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const RunbookView& view,
-                    bool two_primaries, bool unknown) {
-    accept_blockers(s, view, two_primaries, unknown);
+                    Accepted flags) {
+    accept_blockers(s, view, flags);
+    const bool two_primaries = flags.two_primaries;
     const bool owes_fence = requires_fence(view.service) && !s.fenced && !s.fence_skipped && !s.from.empty() &&
                             (s.resume == SwitchStep::promote ||
                              (s.resume == SwitchStep::fence && !s.fence_failure.empty()));

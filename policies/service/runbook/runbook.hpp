@@ -29,6 +29,7 @@ struct RunbookView {
     bool repeats_fence = false;
     std::string_view node{}; ///< in a cluster: this one's name, for the switch's trail
     bool needs_lock = false; ///< a hook waits for the database's lock in etcd before it starts
+    bool starting = false;   ///< the target was cold, and the answer waits for its application (L16a)
 };
 
 /// What a step of the runbook wants done.
@@ -53,13 +54,11 @@ RunbookStep advance(Switch& s, bool& hook_running, const RunbookView& view);
 /// Takes a hook's result, or an operator's approval (`who` answers for it). What follows is advance()'s to
 /// say.
 RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view);
-/// `two_primaries`: the person accepts that the old primary may live on; `unknown`: that a site which cannot
-/// be looked at may hold one.
 RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const RunbookView& view,
-                    bool two_primaries = false, bool unknown = false);
+                    Accepted flags = {});
 
-/// Accepts the blockers that there are now, as far as the two flags cover them, and no later one.
-void accept_blockers(Switch& s, const RunbookView& view, bool two_primaries, bool unknown);
+/// Accepts the blockers that there are now, as far as the flags cover them, and no later one.
+void accept_blockers(Switch& s, const RunbookView& view, Accepted flags);
 
 /// Begins to undo the fence; can_roll_back() has to hold.
 RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view);

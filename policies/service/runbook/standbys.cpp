@@ -1,7 +1,9 @@
 #include "policies/service/runbook/standbys.hpp"
 
+#include "policies/service/cold.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -40,8 +42,15 @@ std::uint64_t total_position(const ServiceState& s, const ServiceContext& c, End
 
 bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const EndpointState& state = s.endpoints[e];
-    if (state.excluded || state.assessment.application != Readiness::ready || group_fails(state))
-        return false;
+    if (state.excluded) return false;
+    if (c.service.has_cold_standbys())
+        return is_cold(s, c, e) && copy_verdict(c, e) == Readiness::ready && !claims_primary(c, e);
+    return state.assessment.application == Readiness::ready && !group_fails(state) &&
+           has_standby_database(s, c, e);
+}
+
+bool has_standby_database(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const EndpointState& state = s.endpoints[e];
     bool standby = false;
     c.each_stateful(e, [&](const MemberState& m) {
         const RoleTrack& claim = m.health.claim;
@@ -57,7 +66,27 @@ bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e
 }
 
 bool can_take_over(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    return !s.endpoints[e].superseded && has_standby(s, c, e);
+    return has_standby(s, c, e) && !is_replaced(s, c, e);
+}
+
+std::optional<EndpointIndex> doubtful_standby(const ServiceState& s, const ServiceContext& c) {
+    const auto is_doubtful = [&](EndpointIndex e) {
+        if (e == seat(s, c) || s.endpoints[e].excluded || is_replaced(s, c, e)) return false;
+        if (c.service.has_cold_standbys()) {
+            const auto unprobed = [](const MemberState& m) { return m.health.last.begun == Instant{}; };
+            return !c.any_member(e, unprobed) && !claims_primary(c, e) && !site_gone(c, e);
+        }
+        // One that only waits out its hold-down takes over automatically in a moment.
+        return has_standby_database(s, c, e) && application_is_down(s.endpoints[e]) &&
+               (application_fails(c, e) || group_fails(s.endpoints[e]));
+    };
+    const auto rank = [&](EndpointIndex e) {
+        return std::pair(rpo_guard(s, c, e).has_value(), lag_of(s, c, e).value_or(Duration::max()));
+    };
+    std::optional<EndpointIndex> best;
+    for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order)
+        if (is_doubtful(e) && (!best || rank(e) < rank(*best))) best = e;
+    return best;
 }
 
 bool awaited_standby(const ServiceContext& c, EndpointIndex e) {

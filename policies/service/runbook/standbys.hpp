@@ -10,6 +10,13 @@ namespace fairway::policies {
 /// the one with the least lag; then by order.
 std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceContext& c);
 
+/// If no standby can take over: one that could with an operator's `--accept-unhealthy`, or a cold one whose
+/// copy cannot be verified.
+std::optional<EndpointIndex> doubtful_standby(const ServiceState& s, const ServiceContext& c);
+
+/// A standby database responds in `e`, whatever its application does.
+bool has_standby_database(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+
 /// Both the primary in `from` and a standby in `to` report positions.
 bool have_positions(const ServiceContext& c, EndpointIndex from, EndpointIndex to);
 

@@ -97,6 +97,9 @@ std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
     }
     if (service.follows_primary())
         lines.push_back("Fairway waits until the database in " + s.to + " is primary.");
+    if (service.has_cold_standbys())
+        lines.push_back("Fairway waits at most " + brief(service.start_timeout) +
+                        " until the application in " + s.to + " passes its checks.");
     lines.push_back("Traffic goes to " + s.to + (s.from.empty() ? "" : " instead of " + s.from) + ".");
     if (service.hooks.contains(Hook::Step::after_failover))
         lines.emplace_back("The after failover hook runs.");

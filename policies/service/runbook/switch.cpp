@@ -26,8 +26,12 @@ std::string switch_epoch(const ServiceState& s, const ServiceContext& c) {
 }
 
 bool application_fails(const ServiceContext& c, EndpointIndex e) {
-    const auto a = assess(c.service, c.service.endpoints[e], c.bound[e], c.members, Measure::passing);
-    return a.application == Readiness::unready;
+    const auto fails = [&](Measure measure) {
+        return assess(c.service, c.service.endpoints[e], c.bound[e], c.members, measure).application ==
+               Readiness::unready;
+    };
+    // Other name servers may have seen the start of a cold standby first (L16a).
+    return fails(Measure::passing) && (!c.service.has_cold_standbys() || fails(Measure::recovering));
 }
 
 namespace {
@@ -259,7 +263,8 @@ class Stage {
         probe_site();
         const Outage o = outage_of(s_, c_, claims_);
         if (o.kind == Outage::Kind::none) return;
-        const auto to = best_standby(s_, c_);
+        auto to = best_standby(s_, c_);
+        if (!to && o.loses_primary()) to = doubtful_standby(s_, c_);
         if (!to || left_to_another_node(s_, c_, *to)) return; // it goes where the primary is then
         const bool application = o.kind == Outage::Kind::application_down;
         const SwitchCause cause = application ? SwitchCause::application_down : SwitchCause::primary_gone;

@@ -1,5 +1,6 @@
 #include "policies/service/runbook/switch_view.hpp"
 
+#include "policies/service/cold.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
@@ -17,6 +18,7 @@ std::optional<EndpointIndex> seat(const ServiceState& s, const ServiceContext& c
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const EndpointState& target = s.endpoints[to];
     if (target.excluded || group_fails(target)) return true;
+    if (c.service.has_cold_standbys()) return copy_verdict(c, to) == Readiness::unready;
     if (target.serves_group) return false;
     if (target.assessment.application == Readiness::unready) return true;
     if (!c.service.follows_primary()) return target.readiness == Readiness::unready && !target.last_resort;
@@ -75,6 +77,17 @@ bool may_be_half_promoted(const Switch& running, const ServiceContext& c, Endpoi
     const SiteClaim site = claim_of(to, c.bound[to], c.members, c.now.mono);
     if (responds_without_role(c, to)) return true;
     return !running.waits() && (site.fresh || (!site.judged && !target_down(c, to)));
+}
+
+/// An operator has accepted what fails in the target, or is being asked to. The copy of a cold standby may
+/// also fail while it is promoted.
+bool is_tolerated(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (!c.service.follows_primary() || s.endpoints[to].excluded) return false;
+    const bool offered = w.waits() && w.cause == SwitchCause::primary_gone && !w.stepped && !w.approved;
+    if (c.service.has_cold_standbys()) return w.promotion_begun || w.blind || (offered && !site_gone(c, to));
+    const bool accepted =
+        std::ranges::count(w.accepted, Blocker{.id = Blocker::Id::target_unhealthy}.key()) > 0;
+    return (offered || accepted) && !target_down(c, to);
 }
 
 } // namespace
@@ -190,7 +203,8 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone;
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
-        view.target_failed = target_failed(s, c, *to) && !may_be_half_promoted(running, c, *to);
+        view.target_failed = target_failed(s, c, *to) && !may_be_half_promoted(running, c, *to) &&
+                             !is_tolerated(running, s, c, *to);
         view.lag = lag_of(s, c, *to);
     }
     if (left) {
@@ -206,6 +220,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     }
     const std::string& at = s.followed ? c.datacenter(s.followed->endpoint) : running.from;
     view.role_arrived = at == running.to;
+    view.starting = is_starting(s, c);
     view.still_there = s.claimed && at == running.from;
     view.role_elsewhere = at != running.to && at != running.from;
     return view;

@@ -15,8 +15,13 @@ std::optional<EndpointIndex> seat(const ServiceState& s, const ServiceContext& c
 /// Another service of its group is known not to be fit there.
 inline bool group_fails(const EndpointState& e) { return e.group_verdict == Readiness::unready; }
 
+/// Its application is down, or that of another service of its group.
+inline bool application_is_down(const EndpointState& e) {
+    return e.assessment.application == Readiness::unready || group_fails(e);
+}
+
 /// The service cannot be moved there any more: the site is excluded, its application is down, or its database
-/// fails.
+/// fails. Of a cold standby only the copy counts.
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
 /// All databases there are down.

@@ -1,6 +1,7 @@
 #include "policies/service/runbook/trigger.hpp"
 
 #include "policies/health/hidden_role.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/when.hpp"
@@ -223,6 +224,9 @@ Outage application_down(const ServiceState& s, const ServiceContext& c, const Si
     o.what =
         "the application in " + c.datacenter(site.endpoint) + " is down, and the primary database there runs";
     if (!requires_fence(c.service)) o.person = database_runs_on();
+    else if (has_not_started(s)) // It might not start in the other site either, and move back and forth.
+        o.person =
+            "the application in " + c.datacenter(site.endpoint) + " has not passed since the promotion";
     else if (!all_users_down(s, c, site.endpoint))
         o.person = "the database still runs, and other services use it in " + c.datacenter(site.endpoint);
     return o;
@@ -277,7 +281,7 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
     const EndpointIndex e = s.followed->endpoint;
     if (site_gone(c, e)) return gone(c, e);
     if (s.site.database_down) return database_down(s, c, claims[e]);
-    if (claims[e].fresh && s.site.application_down && !s.endpoints[e].excluded)
+    if (claims[e].fresh && s.site.application_down && !s.endpoints[e].excluded && !is_starting(s, c))
         return application_down(s, c, claims[e]);
     return {};
 }

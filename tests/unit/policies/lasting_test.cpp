@@ -78,6 +78,8 @@ ServiceState eventful(const Model& m) {
     s.relaxed_since = now.mono - 4min;
     s.endpoints[0].superseded = now.mono - 5min;
     s.endpoints[0].promoted = s.endpoints[0].unfenced = s.endpoints[0].owes_rejoin = true;
+    s.endpoints[0].cold = true;
+    s.endpoints[0].starting_since = s.endpoints[0].start_due = s.endpoints[0].superseded;
     s.endpoints[0].preflight_ended = now.mono - 6min;
     s.endpoints[0].preflight_failure = "exit status 4";
     s.diverging_since = now.wall - 3min;

@@ -50,7 +50,7 @@ struct Walkthrough {
         if (!ended) go();
     }
     void approved(bool two_primaries = false) {
-        take(approve(s, hook_running, "ann", view(), two_primaries));
+        take(approve(s, hook_running, "ann", view(), {.two_primaries = two_primaries}));
         go();
     }
     std::vector<Step> order() const {

@@ -1,0 +1,194 @@
+#include "policies/service/cold.hpp"
+
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/when.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+bool measures_copy(const MemberState& m) { return m.spec.check->requirements.max_lag.has_value(); }
+
+/// It has passed lately, or another name server has lately seen it as a standby (L26).
+bool has_passed_lately(const MemberState& m, Instant now) {
+    const MemberHealth& h = m.health;
+    const auto seen = std::max(h.last_pass, h.claim.role ? std::optional(h.claim.ended) : std::nullopt);
+    return h.verdict() == Readiness::ready && seen && now - *seen <= believed_for(m.spec.check->timing);
+}
+
+/// When the oldest data that the checks without a primary report were current. Unset: none reports a lag.
+std::optional<Instant> copy_taken(const ServiceContext& c, EndpointIndex e) {
+    // A check without a limit counts only if no other reports a lag.
+    std::optional<Instant> limited, other;
+    c.each_stateful(e, [&](const MemberState& m) {
+        const Observation& last = m.health.last;
+        if (last.facts.role == Role::primary || (!last.facts.lag && !m.lag)) return;
+        const Instant taken = last.facts.lag ? last.ended - *last.facts.lag : m.lag->reached();
+        std::optional<Instant>& oldest = measures_copy(m) ? limited : other;
+        oldest = std::min(oldest.value_or(taken), taken);
+    });
+    return limited ? limited : other;
+}
+
+/// The switch that moves the service's database, on this node or another; null: there is none.
+const Switch* switch_of_database(const ServiceState& s, const ServiceContext& c) {
+    if (s.running) return &*s.running;
+    if (const ServiceState* other = switching_database(s, c)) return &*other->running;
+    const auto* elsewhere = switch_elsewhere(s, c);
+    return elsewhere ? &elsewhere->is : nullptr;
+}
+
+bool awaits_rejoin_hook(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (!c.service.hooks.contains(Hook::Step::rejoin)) return false;
+    const std::string& site = c.datacenter(e);
+    if (const Switch* w = switch_of_database(s, c); w && w->from == site) return true;
+    if (s.endpoints[e].owes_rejoin || (s.rejoin && s.rejoin->datacenter == site)) return true;
+    if (!c.votes) return false;
+    const auto other = c.votes->rejoins.find(c.service.title());
+    return other != c.votes->rejoins.end() && other->second.is.datacenter == site;
+}
+
+/// The time limit runs from the end of the promote hook, which may start the application itself.
+void time_start(Turn& t, EndpointState& state) {
+    const Instant now = t.c.now.mono;
+    if (!state.starting_since) {
+        state.starting_since = now;
+        t.noted = true;
+    }
+    if (state.start_due && now >= *state.start_due) return;
+    const Switch* w = switch_of_database(t.s, t.c);
+    const bool promotes = w && !w->waits() && w->promotion_begun && w->step < SwitchStep::await_role;
+    if (promotes == state.start_due.has_value()) {
+        state.start_due = promotes ? std::nullopt : std::optional(now + t.c.service.start_timeout);
+        t.noted = true;
+    }
+    // The end of another service's hook gives this one no turn.
+    t.due(state.start_due.value_or(now + 1s));
+}
+
+} // namespace
+
+bool is_cold(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    return c.service.has_cold_standbys() && (!s.followed || s.followed->endpoint != e);
+}
+
+bool is_at_rest(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    return is_cold(s, c, e) && !is_replaced(s, c, e);
+}
+
+Readiness copy_verdict(const ServiceContext& c, EndpointIndex e) {
+    return evaluate(*c.service.stateful, [&](CheckIndex check) {
+        const auto b = std::ranges::find(c.bound[e].stateful, check, &BoundCheck::check);
+        if (b == c.bound[e].stateful.end() || b->members.empty()) return Readiness::ready;
+        if (!measures_copy(c.members[b->members.front()]))
+            return b->should_pass ? Readiness::ready : Readiness::unready;
+        Readiness best = Readiness::unready;
+        for (const MemberSlot slot : b->members) {
+            if (has_passed_lately(c.members[slot], c.now.mono)) return Readiness::ready;
+            if (c.members[slot].health.verdict() != Readiness::unready) best = Readiness::undecided;
+        }
+        return best;
+    });
+}
+
+const MemberState* copy_culprit(const ServiceContext& c, EndpointIndex e) {
+    std::vector<BoundCheck> checks = c.bound[e].stateful;
+    std::erase_if(checks, [&](const BoundCheck& b) {
+        return b.members.empty() || !measures_copy(c.members[b.members.front()]);
+    });
+    return culprit(checks, c.members);
+}
+
+bool copy_is_seen(const ServiceContext& c, EndpointIndex e) {
+    return c.any_needed_member(e, [&](const MemberState& m) {
+        return (measures_copy(m) || m.health.claim.role == Role::standby) && has_passed_lately(m, c.now.mono);
+    });
+}
+
+bool claims_primary(const ServiceContext& c, EndpointIndex e) {
+    return claim_of(e, c.bound[e], c.members, c.now.mono).fresh;
+}
+
+bool is_replaced(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const auto& since = s.endpoints[e].superseded;
+    if (!since || !c.service.has_cold_standbys()) return since.has_value();
+    const SiteClaim site = claim_of(e, c.bound[e], c.members, c.now.mono);
+    if (site.answers || awaits_rejoin_hook(s, c, e)) return true;
+    return c.service.standby != Service::Standby::backup && copy_taken(c, e) <= since;
+}
+
+std::string restore_loss(const ServiceContext& c, EndpointIndex e) {
+    const auto taken = copy_taken(c, e);
+    if (!taken)
+        return "the age of the newest backup in " + c.datacenter(e) +
+               " is unknown. A restore loses all writes since that backup";
+    return "the newest backup in " + c.datacenter(e) + " is " +
+           brief(std::chrono::floor<std::chrono::seconds>(c.now.mono - *taken)) +
+           " old. A restore loses all writes since " + when(c.now.wall_at(*taken), c.now.wall);
+}
+
+void watch_start(Turn& t) {
+    if (!t.s.followed) return;
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+        EndpointState& state = t.s.endpoints[e];
+        const bool cold = is_cold(t.s, t.c, e);
+        const bool starts = !cold && state.cold && t.c.service.has_cold_standbys() &&
+                            state.assessment.application != Readiness::ready;
+        t.noted |= state.cold != (cold || starts);
+        state.cold = cold || starts;
+        if (starts) {
+            time_start(t, state);
+        } else if (state.starting_since) {
+            state.starting_since.reset();
+            state.start_due.reset();
+            t.noted = true;
+        }
+    }
+}
+
+bool has_not_started(const ServiceState& s) {
+    return s.followed && s.endpoints[s.followed->endpoint].starting_since;
+}
+
+bool is_starting(const ServiceState& s, const ServiceContext& c) {
+    if (!has_not_started(s)) return false;
+    const auto& due = s.endpoints[s.followed->endpoint].start_due;
+    return !due || c.now.mono < *due;
+}
+
+std::string start_text(const ServiceState& s, const ServiceContext& c) {
+    const EndpointIndex e = s.followed->endpoint;
+    const std::string why = tier_reason(s, c, e, c.bound[e].application, Readiness::unready);
+    if (is_starting(s, c))
+        return c.datacenter(e) + " has been promoted, and its application is starting: " + why;
+    return c.datacenter(e) + " has been promoted, but its application has not started within " +
+           brief(c.service.start_timeout) + " (start_timeout): " + why;
+}
+
+std::optional<EndpointIndex> answered_during_start(const Turn& t) {
+    if (!is_starting(t.s, t.c) || t.s.last_good.size() != 1) return std::nullopt;
+    const EndpointIndex old = t.s.last_good.front();
+    if (old == t.s.followed->endpoint || t.s.endpoints[old].excluded) return std::nullopt;
+    if (std::ranges::count(t.s.plan.choices, t.s.followed->endpoint, &Choice::endpoint) > 0)
+        return std::nullopt;
+    // No client stays with a replaced primary that may accept writes (G4).
+    const Switch* w = switch_of_database(t.s, t.c);
+    const bool unfenced = w && (w->insisted || !w->fence_failure.empty());
+    const SiteClaim& site = t.claims[old];
+    return unfenced || (!site.ended() && !site.read_only) ? std::nullopt : std::optional(old);
+}
+
+bool is_stopped_by_switch(const ServiceState& s, const ServiceContext& c) {
+    const Switch* w = c.service.has_cold_standbys() && s.followed ? switch_of_database(s, c) : nullptr;
+    return w && !w->waits() && (w->fence_begun || w->promotion_begun) &&
+           w->from == c.datacenter(s.followed->endpoint);
+}
+
+bool is_stopped_by_switchover(const ServiceState& s, const ServiceContext& c) {
+    return is_stopped_by_switch(s, c) && switch_of_database(s, c)->no_loss;
+}
+
+} // namespace fairway::policies
