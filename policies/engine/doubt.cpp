@@ -33,7 +33,9 @@ std::string world_text(const World& w) {
 std::vector<Witness> Engine::State::witnesses(Now now) const {
     std::vector<Witness> list;
     auto looked = [](const MemberState& m) {
-        return m.health.last.outcome != Outcome::unknown || m.health.last.about_us();
+        const Observation& last = m.health.last;
+        const bool awaited = last.begun == Instant{} && looked_at(m); // its first probe, after a start
+        return last.outcome != Outcome::unknown || last.about_us() || awaited;
     };
     for (MemberSlot slot = 0; slot < members.size(); ++slot) {
         const MemberState& m = members[slot];
@@ -67,11 +69,11 @@ void Engine::State::judge_silence(Effects& out, Now now) {
         if (world.doubt && !votes.acts()) return enter_doubt(world, out, now);
         m.health.works.condemn(now.mono);
         if (votes) cast(b.slot, out, now); // it is told when it is agreed on
-        else {
+        else
             out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning,
-                                                        "the check fails: " + m.health.recent_failures.back(), now));
-            mark(m);
-        }
+                                                        "the check fails: " + m.health.recent_failures.back(),
+                                                        now));
+        mark(m);
         out.members.push_back(record_of(m, now));
     }
     std::erase_if(about_to_fall,

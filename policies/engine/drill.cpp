@@ -50,7 +50,10 @@ std::string refuses(const ServiceState& s, const ServiceContext& c, const std::s
     if (s.running) return name + ": a switch is in progress.";
     const auto here = [&](EndpointIndex e) { return c.datacenter(e) == datacenter; };
     if (c.service.follows_primary()) {
-        if (!with_hooks || !s.followed || !here(s.followed->endpoint)) return {}; // its answer stays
+        if (!s.followed || !here(s.followed->endpoint)) return {};
+        // The simulated loss would hide the alarms of the real one.
+        if (s.partial_failure || s.no_primary) return name + ": it is really failing in " + datacenter + ".";
+        if (!with_hooks) return {}; // its answer stays
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
             if (!here(e) && can_take_over(s, c, e)) return {};
         return name + ": no other standby could take over.";

@@ -79,6 +79,8 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     // A node that was cut off may have frozen the primary that the others have replaced since.
     if (!told || !is_usable(*told) || std::ranges::any_of(told->choices, is_replaced)) return;
     const bool by_class = !told->by_client.empty() || told->kind == AnswerPlan::Kind::by_client;
+    // A command has passed the freeze here as well. The next turn applies its shares to this node's classes.
+    if (by_class && s.thawed && s.served && s.frozen && document.order == s.frozen_order + 1) return;
     // Each node has client classes of its own, so it assigns them to the frozen choices itself.
     const auto before = std::exchange(
         s.frozen, by_class ? reassigned(*told, c.model, c.service, c.plans).value_or(s.plan) : *told);

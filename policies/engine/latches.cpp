@@ -42,6 +42,10 @@ void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch) {
     if (from == votes_.self()) return; // etcd has no provisional moves
     s.backers &= ~only(from);
     if (latch.provisional) take_provisional_place(from, s, latch);
+    // The refuting node has had its majority for long. Nodes that were cut off together would otherwise adopt
+    // the refuted move from each other again.
+    if (latch.refutes && votes_.majority_since)
+        votes_.majority_since = std::min(*votes_.majority_since, now_.mono - majority_counts_after);
     if (!latch.refutes || !s.provisional || std::exchange(s.provisional->refuted, true)) return;
     engine_.update(s, out_, now_);
 }
@@ -104,13 +108,15 @@ void RecordSync::take_provisional_place(NodeIndex from, ServiceState& s, const S
 void RecordSync::follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to) {
     const Service& service = model_.services[s.index];
     if (s.active != to) {
-        const std::string& datacenter = model_.datacenter_of(service, to).name;
-        const std::string mover =
-            from == votes_.self() ? "another name server" : votes_.cluster.nodes[from].name;
-        Transition& t = add_transition(out_.transitions, context(s.index), Change::failover, Severity::info,
-                                       mover + " has moved it to " + datacenter);
-        if (s.active) t.from = model_.datacenter_of(service, *s.active).name;
-        t.to = t.datacenter = datacenter;
+        if (s.active) { // A first place is no failover.
+            const std::string& datacenter = model_.datacenter_of(service, to).name;
+            const std::string mover =
+                from == votes_.self() ? "another name server" : votes_.cluster.nodes[from].name;
+            Transition& t = add_transition(out_.transitions, context(s.index), Change::failover,
+                                           Severity::info, mover + " has moved it to " + datacenter);
+            t.from = model_.datacenter_of(service, *s.active).name;
+            t.to = t.datacenter = datacenter;
+        }
         s.active = to;
         s.active_since = now_.mono;
         s.awaiting_failback = s.opening.unsure = false;

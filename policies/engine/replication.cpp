@@ -171,7 +171,12 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     const MemberState* primary = peers.primary(s);
     PrimaryTrack* track = primary ? &tracks[{f.system, track_name(primary->spec)}] : nullptr;
     m.lag.reset();
-    if (track && track->log() == f.log) compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
+    // A further database of the followed datacenter has its own epochs.
+    const bool further =
+        s.followed && !f.system.empty() && !s.followed->system.empty() && f.system != s.followed->system;
+    const bool outdated_epoch = further && track && m.follows_epoch && m.follows_epoch < track->epoch();
+    if (track && track->log() == f.log && !outdated_epoch)
+        compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
     if (!m.lag) m.lag = hearsay(tracks, m, seen);
 }
 

@@ -41,6 +41,14 @@ std::string state_word(const ServiceState& s, const ServiceContext& c) {
     return s.awaiting_failback ? "awaiting failback" : "serving";
 }
 
+/// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
+std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
+    if (!s.served || s.plan.undecided || s.all_down || s.all_excluded) return {};
+    if (s.plan.kind == AnswerPlan::Kind::servfail) return "The frozen answer is an error (SERVFAIL).";
+    if (!s.followed || !s.claimed || c.drill || !claims_of(s, c)[s.followed->endpoint].ended()) return {};
+    return "The primary has left " + c.datacenter(s.followed->endpoint) + ", and traffic does not follow it.";
+}
+
 std::string preferred(const ServiceContext& c) {
     auto* p = std::get_if<ActivePassive>(&c.service.policy);
     if (!p || p->order.empty()) return {};
@@ -219,7 +227,13 @@ class Alarms {
 
     void collect() {
         const Override* f = freezing_override(c_);
-        if (s_.frozen && f) add(AlarmId::frozen, deed(*f, "it", c_.now.wall), c_.now.at(f->since));
+        if (s_.frozen && f) {
+            const std::string outage = frozen_outage(s_, c_);
+            std::string text = deed(*f, "it", c_.now.wall);
+            if (!outage.empty()) text = as_sentence(text) + " " + outage;
+            Alarm& a = add(AlarmId::frozen, text, c_.now.at(f->since));
+            if (!outage.empty()) a.severity = Severity::critical;
+        }
         if (!s_.fault_of_ours.empty())
             add(AlarmId::internal_fault, internal_fault_text(s_), s_.fault_of_ours_since);
         if (s_.all_down)

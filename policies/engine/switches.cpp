@@ -31,6 +31,16 @@ SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, N
             std::max(own, state.held_until.value_or(own)) - now.mono};
 }
 
+/// Its node has lost the switch, no other one has taken it over, and this one never can. With a primary at
+/// work nothing is left to do.
+bool is_abandoned(const ServiceState& s, const ServiceContext& c) {
+    const auto copy = c.votes->switches.find(c.service.title());
+    if (copy == c.votes->switches.end() || !copy->second.forgotten || takeover_due(c)) return false;
+    const Ability ability = own_hooks(s, c).ability;
+    return (ability == Ability::none || ability == Ability::witness) &&
+           (s.claimed || !c.service.follows_primary());
+}
+
 } // namespace
 
 void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
@@ -48,6 +58,8 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
             !is_outdated(*s.running, copy->second.is))
             votes.switches.erase(copy);
     }
+    if (!votes.switches.empty() && is_abandoned(s, context(index, now)))
+        votes.switches.erase(model->services[index].title());
     if (!model->services[index].hooks.empty()) {
         const Announcement::Hooks hooks = own_hooks(s, context(index, now));
         votes.owes_announcement |= std::exchange(s.hooks_told, hooks) != hooks;

@@ -243,10 +243,12 @@ Readiness MemberHealth::requirements() const { return met() == Readiness::ready 
 Readiness MemberHealth::ready() const { return verdict() == Readiness::ready ? requirements() : verdict(); }
 
 bool MemberHealth::recovers() const {
-    const auto holds = [](Readiness agreed, const Run& own) {
+    const auto holds = [&](Readiness agreed, const Run& own) {
+        // What held before an outage is outdated by the first response that says otherwise.
+        if (agreed == Readiness::ready) return verdict() == Readiness::ready || own.fails == 0;
         // A cluster has agreed on no facts of a target that has been down since its start.
         if (agreed == Readiness::undecided && own.verdict != Readiness::unready) return true;
-        return agreed == Readiness::ready || (own.verdict != Readiness::ready && own.passes > 0);
+        return own.verdict != Readiness::ready && own.passes > 0;
     };
     return (verdict() == Readiness::ready || (shared ? shared->recovers : passed())) && holds(met(), meets) &&
            holds(kept_up(), keeps_up);

@@ -48,7 +48,9 @@ Readiness verdict_of(const MemberState& m, Measure measure) {
     if (measure == Measure::recovering && h.recovers()) return Readiness::ready;
     unsigned rise = m.spec.check->timing.rise;
     auto up = [&](const Run& run) { return run.verdict == Readiness::ready || run.passes >= rise; };
-    bool risen = up(h.works) && up(h.meets) && up(h.keeps_up);
+    // In a cluster the verdict may be ahead of this node's own, which is about to fall.
+    const bool outvoted = h.shared && h.verdict() == Readiness::unready && !h.passed();
+    bool risen = !outvoted && up(h.works) && up(h.meets) && up(h.keeps_up);
     return measure == Measure::risen && risen ? Readiness::ready : h.ready();
 }
 

@@ -21,6 +21,8 @@ double share_in(const WhatIf::Shares& shares, const std::string& site) {
     return 0;
 }
 
+bool can_answer(const EndpointReport& e) { return !e.excluded && (e.source.empty() || !e.addresses.empty()); }
+
 /// Completes the line of a service, which has its name and its shares `before`.
 void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std::set<std::string>& lost) {
     using enum WhatIf::Fate;
@@ -50,14 +52,14 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
 
 /// A copy of the engine outlives the datacenter, has no cluster and runs no hook. Readiness knows better
 /// (G6).
-void apply_readiness(WhatIf::ServiceLine& line, const WhatIfQuestion& question,
+void apply_readiness(WhatIf::ServiceLine& line, const ServiceReport& after, const WhatIfQuestion& question,
                      const std::set<std::string>& lost) {
     const auto found = question.not_ready.find(line.name);
     if (line.fate != WhatIf::Fate::runbook || found == question.not_ready.end() ||
         !lost.contains(found->second.primary))
         return;
     line.fate = WhatIf::Fate::held;
-    line.after = line.before;
+    line.after = shares_of(after); // `on_no_primary` applies
     line.why = as_sentence("automatic failover is not ready: " + found->second.why);
 }
 
@@ -80,11 +82,11 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& af
             const auto target = std::ranges::find(s.endpoints, m.datacenter, &EndpointReport::datacenter);
             const bool waits = line.fate != WhatIf::Fate::runbook && s.state != "frozen" && s.followed &&
                                s.followed->datacenter == after.services[index.at(*promoter)].running->from;
-            if (!waits || target == s.endpoints.end() || target->excluded ||
-                (target->application != Readiness::ready && !target->cold))
-                continue;
-            line.fate = WhatIf::Fate::runbook;
-            line.after = {{m.datacenter, 1.0}};
+            if (!waits || target == s.endpoints.end()) continue;
+            const bool serves =
+                can_answer(*target) && (target->application == Readiness::ready || target->cold);
+            line.fate = serves ? WhatIf::Fate::runbook : WhatIf::Fate::nowhere;
+            line.after = can_answer(*target) ? WhatIf::Shares{{m.datacenter, 1.0}} : WhatIf::Shares{};
             line.why = "It follows the database that the hooks of " + *promoter + " promote.";
         }
     }
@@ -96,11 +98,9 @@ void follow_groups(std::vector<WhatIf::ServiceLine>& lines, const Model& model, 
         const WhatIf::ServiceLine& leader = lines[group.services.front()];
         if (leader.fate != WhatIf::Fate::runbook) continue;
         for (const ServiceIndex s : std::span(group.services).subspan(1)) {
-            const auto can_answer = [&](const EndpointReport& e) {
-                return share_in(leader.after, e.datacenter) > 0 && !e.excluded &&
-                       (e.source.empty() || !e.addresses.empty());
-            };
-            const bool served = std::ranges::any_of(after.services[s].endpoints, can_answer);
+            const bool served = std::ranges::any_of(after.services[s].endpoints, [&](auto& e) {
+                return share_in(leader.after, e.datacenter) > 0 && can_answer(e);
+            });
             lines[s].fate = served ? leader.fate : WhatIf::Fate::nowhere;
             lines[s].after = served ? leader.after : WhatIf::Shares{};
             lines[s].why = "It moves together with " + leader.name + ".";
@@ -238,7 +238,10 @@ void add_observed(WhatIfQuestion& question, const Report& report) {
             if (e.answers > 0) shares.emplace_back(e.datacenter, e.observed_share.value_or(0));
         }
         if (answers >= enough) question.observed.emplace(s.name, std::move(shares));
-        if (s.followed && !s.automatic_off.empty())
+        // The preview itself shows what becomes of a switch that awaits approval.
+        const bool awaits_approval =
+            s.running && s.running->waits() && s.automatic_off.find(s.running->id) != std::string::npos;
+        if (s.followed && !s.automatic_off.empty() && !awaits_approval)
             question.not_ready[s.name] = {s.followed->datacenter, s.automatic_off};
     }
 }
@@ -252,7 +255,7 @@ WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now) {
         const Report after = went_on(engine, question, lost, now);
         for (std::size_t s = 0; s < out.services.size(); ++s) {
             tell_fate(out.services[s], after.services[s], lost);
-            apply_readiness(out.services[s], question, lost);
+            apply_readiness(out.services[s], after.services[s], question, lost);
         }
         follow_promotions(out.services, after);
         follow_groups(out.services, engine.model(), after);

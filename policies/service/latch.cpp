@@ -111,6 +111,12 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
                                                             c.service.endpoints[*s.active].alias &&
                                                             c.service.endpoints[*s.active].addresses.empty())
         return d.notes.due.push_back(when);
+    // Another node has counted `rise` there sooner than this one, and has moved the group.
+    const auto is_failing = [](const MemberState& m) { return m.health.failing(); };
+    if (const Instant when = s.active_since + agreed_within; c.votes && other.serves_group &&
+                                                             !active.excluded && c.now.mono < when &&
+                                                             !c.any_needed_member(*s.active, is_failing))
+        return d.notes.due.push_back(when);
     if (!active.excluded && !unjudged && awaits_recovery(c, *s.active, best, d.notes)) return;
     if (fails && outage_of_active(c, *s.active, active.since).kind != Outage::Kind::none)
         return; // its runbook goes first, and begins in its time (L15)

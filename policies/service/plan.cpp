@@ -129,6 +129,21 @@ std::vector<EndpointIndex> good_before(const Turn& t) {
     return moves_along ? std::vector{*t.s.active} : t.s.last_good;
 }
 
+/// The next probe confirms a new primary. What `on_no_primary` has chosen stays until then, or clients would
+/// return to the lost one for a moment.
+bool awaits_new_primary(const Turn& t) {
+    if (t.c.service.on_no_primary == Service::OnNoPrimary::hold || !t.s.followed || !t.s.claimed)
+        return false;
+    const auto is_new = [&](const SiteClaim& k) {
+        return k.fresh && !k.confirmed && continues(k, t.s.followed);
+    };
+    const auto is_excluded = [&](const Choice& k) {
+        return k.endpoint != no_endpoint && t.s.endpoints[k.endpoint].excluded;
+    };
+    return t.was_served && !t.claims[t.s.followed->endpoint].fresh && std::ranges::any_of(t.claims, is_new) &&
+           std::ranges::none_of(t.s.plan.choices, is_excluded);
+}
+
 AnswerPlan followed_plan(const Turn& t, std::span<const Candidate> list) {
     if (const auto old = answered_during_start(t)) return only(list[*old]);
     bool standby = t.s.no_primary_critical && t.c.service.on_no_primary == Service::OnNoPrimary::standby;
@@ -210,6 +225,7 @@ AnswerPlan plan_on(Footing g, Turn& t, std::vector<Candidate> list) {
 
 AnswerPlan make_plan(Turn& t) {
     if (!t.s.served) return with_an_address(without_released(opening_plan(t), t.s, t.c), t);
+    if (awaits_new_primary(t)) return t.s.plan;
     auto list = candidates(t.s, t.c);
     const Footing g = footing(t, list);
     t.s.opening.guesses = g == Footing::unjudged;

@@ -21,12 +21,35 @@ void end_fenced(SiteClaim& site, Instant fenced) {
     site.known = true;
 }
 
+/// A datacenter may have the primaries of several databases. The followed one names its history, whichever
+/// has responded last or has the highest epoch.
+void name_followed_database(SiteClaim& site, const Followed& followed, const ServiceContext& c) {
+    if (followed.system.empty() || site.system.empty() || site.system == followed.system) return;
+    const RoleTrack* named = nullptr;
+    for (const BoundCheck& b : c.bound[site.endpoint].stateful) {
+        const auto has_claimed = [&](MemberSlot m) {
+            return c.members[m].health.claim.system == site.system;
+        };
+        if (std::ranges::any_of(b.members, has_claimed)) continue; // that would be another history of it
+        for (const MemberSlot slot : b.members) {
+            const RoleTrack& t = c.members[slot].health.claim;
+            if (t.known == Role::primary && t.system == followed.system && (!named || t.epoch > named->epoch))
+                named = &t;
+        }
+    }
+    if (!named) return;
+    site.system = named->system;
+    site.epoch = named->epoch;
+    site.counted_by = named->counted_by;
+}
+
 } // namespace
 
 std::vector<SiteClaim> claims_of(const ServiceState& s, const ServiceContext& c) {
     std::vector<SiteClaim> claims;
     for (EndpointIndex e = 0; e < c.bound.size(); ++e) {
         claims.push_back(claim_of(e, c.bound[e], c.members, c.now.mono));
+        if (s.followed) name_followed_database(claims.back(), *s.followed, c);
         claims.back().superseded = s.endpoints[e].superseded.has_value();
         claims.back().restored = s.endpoints[e].promoted && c.service.standby == Service::Standby::backup;
         if (s.running && s.running->fenced && c.datacenter(e) == s.running->from)

@@ -215,7 +215,10 @@ std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s,
             if (!includes(branch.policy, e)) continue;
             const EndpointState& state = s.endpoints[e];
             if (!named(c.service, e, 1)) continue; // it has no address of this family
-            if (!state.excluded && (usable_here(state) || state.readiness == Readiness::undecided)) return;
+            const Endpoint& endpoint = c.service.endpoints[e];
+            const bool vacant = s.served && endpoint.borrows() && endpoint.addresses.empty();
+            const bool may_pass = state.readiness == Readiness::undecided && !vacant;
+            if (!state.excluded && (usable_here(state) || may_pass)) return;
             own.push_back(e);
         }
         if (!found && !own.empty()) found = std::move(own);

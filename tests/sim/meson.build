@@ -38,13 +38,13 @@ scenarios = files(
   'drills/l21_redundancy.cpp', 'drills/latency.cpp', 'drills/load.cpp', 'drills/messages.cpp', 'drills/other_places.cpp', 'drills/planned_switch.cpp',
   'drills/primary_site_dies.cpp', 'drills/readiness.cpp', 'drills/ramp.cpp', 'drills/rejoin.cpp', 'drills/reload.cpp', 'drills/rules.cpp',
   'drills/several_troubles.cpp', 'drills/site_data.cpp', 'drills/read_only_copy.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
-  'drills/features_together.cpp', 'drills/l06_no_address.cpp',
+  'drills/features_together.cpp', 'drills/l06_no_address.cpp', 'drills/second_events.cpp',
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
   'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
   'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
-  'cluster/runbook.cpp', 'cluster/votes.cpp')
+  'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)
 endif

@@ -126,8 +126,12 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
 }
 
 bool follows_present_primary(const ServiceState& s, const MemberState& m) {
+    // Each database of a datacenter counts its own epochs. That of another one is compared with its lag.
+    const std::string& system = m.health.claim.system;
+    const bool counted =
+        s.followed && (system.empty() || s.followed->system.empty() || system == s.followed->system);
     const bool older =
-        s.followed && s.followed->epoch && m.follows_epoch && *m.follows_epoch < *s.followed->epoch;
+        counted && s.followed->epoch && m.follows_epoch && *m.follows_epoch < *s.followed->epoch;
     return m.lag && m.lag->basis != Lag::Basis::hearsay && m.lag->sampled >= s.followed_since && !older;
 }
 

@@ -76,6 +76,8 @@ class Gate {
         if (preflight.cannot_fence && requires_fence(c_.service))
             add(not_ready, waits,
                 preflight.hook + " reports that an unreachable machine in " + w_.from + " cannot be fenced");
+        // It comes last, because the loss may make the approval unnecessary, which what-if has to know.
+        if (s_.running) add(not_ready, waits, "switch " + s_.running->id + " needs approval");
         return std::move(all_);
     }
 
@@ -195,9 +197,8 @@ class Gate {
             add(not_ready, waits, "the database in " + w_.from + " has a different history");
         add_if(never_passed, asks, mistyped(c_, *from_, SwitchCause::site_down));
         if (!s_.primaries.empty()) add(another_claim, waits, "two databases accept writes");
-        if (s_.running && !is_at_work(*s_.running))
-            add(not_ready, waits, "switch " + s_.running->id + " needs approval");
-        else if (const ServiceState* at_work = s_.running ? &s_ : switching_database(s_, c_))
+        const bool has_begun = s_.running && is_at_work(*s_.running);
+        if (const ServiceState* at_work = has_begun ? &s_ : switching_database(s_, c_))
             add(not_ready, waits, "switch " + at_work->running->id + " is under way");
         check_rejoining();
         check_sites();

@@ -65,6 +65,15 @@ bool is_owed_by_another(const Turn& t, EndpointIndex e) {
     });
 }
 
+/// A probe from before the latest promotion cannot show that a database has rejoined the new primary.
+bool is_probed_since_move(const Turn& t, EndpointIndex e) {
+    bool probed = true;
+    t.c.each_stateful(e, [&](const MemberState& m) {
+        probed &= !looked_at(m) || m.health.last.begun > t.s.followed_since;
+    });
+    return probed;
+}
+
 /// One site is waited for at a time. One that an earlier switch left takes the place if it is back first.
 void take_owed_rejoin(Turn& t) {
     if (!t.s.followed || !t.c.service.hooks.contains(Hook::Step::rejoin)) return;
@@ -84,7 +93,7 @@ void take_owed_rejoin(Turn& t) {
         const auto awaited = t.s.rejoin ? t.c.endpoint_in(t.s.rejoin->datacenter) : std::nullopt;
         const bool taken =
             awaited && (!t.s.rejoin->failure.empty() || answers(t, *awaited, *state.superseded));
-        if (taken || !answers(t, e, *state.superseded)) continue;
+        if (taken || !answers(t, e, *state.superseded) || !is_probed_since_move(t, e)) continue;
         if (awaited) t.s.endpoints[*awaited].owes_rejoin = true;
         const std::string& to = t.datacenter(t.s.followed->endpoint);
         t.s.rejoin =

@@ -38,6 +38,22 @@ std::uint64_t total_position(const ServiceState& s, const ServiceContext& c, End
     return total;
 }
 
+/// How many other services follow the same database, and could not be served from this datacenter.
+std::size_t stranded_services(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const MemberState* shared = nullptr;
+    c.each_stateful(e, [&](const MemberState& m) {
+        if (!shared || m.services.size() > shared->services.size()) shared = &m;
+    });
+    if (!shared || c.all.empty()) return 0;
+    return static_cast<std::size_t>(std::ranges::count_if(shared->services, [&](ServiceIndex other) {
+        if (other == s.index || !c.all[other].followed) return false;
+        const auto there = c.model.services[other].endpoint_in(c.service.endpoints[e].datacenter);
+        if (!there) return true;
+        const EndpointState& state = c.all[other].endpoints[*there];
+        return state.excluded || state.assessment.application != Readiness::ready;
+    }));
+}
+
 } // namespace
 
 bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -99,7 +115,8 @@ std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceCo
         from && awaited_standby(c, *from) && primary_lost(c, *from) && !witness_of(c, *from).lapses;
     const auto rank = [&](EndpointIndex e) {
         return std::tuple(!cannot_be_promoted(s, c, e).empty(), by_position ? ~total_position(s, c, e) : 0,
-                          rpo_guard(s, c, e).has_value(), lag_of(s, c, e).value_or(Duration::max()));
+                          rpo_guard(s, c, e).has_value(), stranded_services(s, c, e),
+                          lag_of(s, c, e).value_or(Duration::max()));
     };
     std::optional<EndpointIndex> best;
     for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order)

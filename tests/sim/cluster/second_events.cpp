@@ -1,0 +1,132 @@
+// A second event meets the first in a cluster: nodes that return, drills, freezes and lost disks.
+#include "tests/sim/cluster.hpp"
+
+using namespace fairway;
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+using Kind = policies::Override::Kind;
+
+namespace {
+
+const std::vector<Stands> outside{{"ns1", "cloud1"}, {"ns2", "cloud2"}, {"ns3", "cloud3"}};
+const std::string web_east = "10.1.0.1:8080", web_west = "10.2.0.1:8080";
+
+} // namespace
+
+TEST_CASE("L13: the loss of a site with two databases does not change the followed history") {
+    std::string yaml = sites_with(
+        2,
+        {"shop",
+         "policy: {type: active_passive, follow: primary}\napplication: web\nstateful: {all: [db, shard]}\n"},
+        "east: {addresses: [10.1.0.1], targets: {db: [10.1.1.1], shard: [10.1.2.1]}}\n"
+        "west: {addresses: [10.2.0.1], targets: {db: [10.2.1.1], shard: [10.2.2.1]}}\n",
+        with_references);
+    yaml.insert(yaml.find("  web:"), "  shard: {type: postgres, port: 5432, user: fairway}\n");
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        ClusterStory s{yaml, outside, "", seed};
+        s.runs(1min);
+        const std::uint64_t term = s.controller("ns1")->engine().records().claims.at(0).term;
+        REQUIRE(s.lose("ns1", "east").accepted);
+        s.runs(1min);
+        CHECK(s.controller("ns1")->engine().records().claims.at(0).term == term);
+    }
+}
+
+TEST_CASE("L27: nodes that were cut off together do not hand a refuted move back and forth") {
+    const std::vector<Stands> nodes{
+        {"eye", "orbit", true}, {"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}, {"ns4", "east"}};
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: auto\n"}}), nodes, with_etcd,
+                       seed};
+        s.compare_answers(false);
+        s.runs(30s);
+        s.target(web_west, saying::refused());
+        s.runs(2s);
+        s.isolate("east");
+        s.runs(30s);
+        s.target_works(web_west);
+        s.runs(150s);
+        const Moment healed = s.heal("east");
+        s.runs(20s);
+        CHECK(s.count("ns1", Change::failover, healed) < 10); // while the connections come up
+    }
+}
+
+TEST_CASE("L10: a node that has started during an outage keeps the recovering site") {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: manual\n"}}), outside, "", seed};
+        s.runs(1min);
+        s.kill_node("ns1");
+        for (const std::string& web : {web_east, web_west}) s.target(web, saying::refused());
+        s.runs(2min);
+        s.start_node("ns1");
+        s.runs(20s);
+        const Moment back = s.target_works(web_west);
+        s.runs(3s);
+        s.target_works(web_east);
+        s.runs(2min);
+        CHECK(s.count("ns1", Change::failover, back) == 0);
+    }
+}
+
+TEST_CASE("L10: a node that is outvoted does not use the failed sites as last resorts") {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{
+            sites(2, {{"www", weighted + "on_all_down: {static: [192.0.2.99]}\n"}}, with_references), outside,
+            "", seed};
+        s.runs(1min);
+        for (const std::string& web : {web_east, web_west}) s.target(web, saying::nothing());
+        s.runs(1min);
+        for (const Stands& n : outside) CHECK(s.count(n.node, Change::endpoint_pressed) == 0);
+    }
+}
+
+TEST_CASE("L27: a partial drain passes the freeze of a geo service on every node") {
+    const std::string keys = "application: web\npolicy: {type: geo, branches: [{when: {networks: "
+                             "[192.0.2.0/24]}, policy: sticky}, {policy: weighted}]}\n";
+    ClusterStory s{sites(2, {{"www", keys}}), outside};
+    s.runs(1min);
+    REQUIRE(s.command("ns1", policies::SetOverride{.reason = "work", .kind = Kind::freeze}).accepted);
+    s.runs(10s);
+    const policies::SetOverride drain{
+        .scope = {"www.gtm.example.com", "east"}, .reason = "work", .share = 0.5};
+    REQUIRE(s.command("ns2", drain, true).accepted);
+    s.runs(10s);
+    for (const Stands& n : outside)
+        CHECK(s.report(n.node).services[0].endpoints[0].share == doctest::Approx(0.25).epsilon(0.02));
+}
+
+TEST_CASE("L28: a node that runs no hooks does not show a switch for ever that its node has lost") {
+    const std::vector<Stands> nodes{{"eye", "orbit", true}, {"ns1", "east"}, {"ns2", "west"}};
+    ClusterStory s{sites(2, {{"shop", automatic}}, with_references), nodes, with_etcd};
+    s.etcd().move_to({"east", "west", "orbit"});
+    s.runbook().programs[Hook::Step::fence] = {.takes = 5s, .failure = "exit status 1"};
+    s.runs(1min);
+    s.kill("east");
+    for (int i = 0; i < 60 && s.runbook().runs().empty(); ++i) s.runs(1s);
+    REQUIRE(s.runbook().text() == "fence east");
+    s.power_off("ns2");
+    s.lose_disk("ns2");
+    s.runs(30s);
+    s.revive("east");
+    s.start_node("ns2");
+    s.runs(2min);
+    for (const Stands& n : nodes) CHECK_FALSE(s.report(n.node).services[0].running);
+}
+
+TEST_CASE("L27: a first place that a new node learns is no failover") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: manual\n"}}), outside, with_etcd};
+    s.etcd().move_to({"cloud1", "cloud2", "cloud3"});
+    s.runs(1min);
+    s.target(web_east, saying::refused());
+    s.runs(1min);
+    s.kill_node("ns3");
+    s.lose_disk("ns3");
+    const Moment started = s.start_node("ns3");
+    s.runs(30s);
+    CHECK(s.answers("ns3", "www") == "west");
+    CHECK(s.count("ns3", Change::failover, started) == 0);
+}
