@@ -33,6 +33,29 @@ bool has_endpoint(const NodeView& node, const std::string& title, bool EndpointR
     return service != report.services.end() && std::ranges::any_of(service->endpoints, which);
 }
 
+/// No datacenter is eligible for the service, or for all services of its group.
+bool needs_last_resort(const NodeView& node, const Service& service) {
+    if (service.follows_primary()) return false;
+    const Model& model = node.controller->engine().model();
+    const Report report = node.controller->report();
+    const std::vector<ServiceIndex> alone{*model.find_titled(service.title())};
+    const auto& together = service.group ? model.groups[*service.group].services : alone;
+    return std::ranges::none_of(report.services[alone[0]].endpoints, [&](const EndpointReport& own) {
+        return std::ranges::all_of(together, [&](ServiceIndex s) {
+            return std::ranges::none_of(report.services[s].endpoints, [&](const EndpointReport& e) {
+                return e.datacenter == own.datacenter && !e.fit;
+            });
+        });
+    });
+}
+
+/// Each node takes the weight that an agent requests from its own probes.
+bool reported_weights_differ(const NodeView& a, const NodeView& b) {
+    const auto weight = [](const MemberReport& m) { return m.last ? m.last->facts.weight : std::nullopt; };
+    return !std::ranges::equal(a.controller->report().members, b.controller->report().members, {}, weight,
+                               weight);
+}
+
 bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {
     std::set<std::string_view> all, heard;
     for (const ClusterNode& listed : node.controller->engine().model().cluster.nodes) {
@@ -174,6 +197,9 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
     for (const auto& [title, answers] : a.answers) {
         const auto other = b.answers.find(title);
         if (other == b.answers.end() || other->second.now().text == answers.now().text) continue;
+        // The text names no site for a frozen address that was served before its alias was resolved.
+        const AnswerPlan &own = answers.now().plan, &its = other->second.now().plan;
+        if (!own.choices.empty() && own.undecided == its.undecided && own.choices == its.choices) continue;
         if (a.yaml != b.yaml || may_differ(a) || may_differ(b)) return;
         const Duration together = time_.now() - std::max(a.awake_since, b.awake_since);
         const bool joins = together < 5s;
@@ -186,9 +212,17 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
             continue;
         // A node that was away does not know in which order the endpoints have failed (L9).
         if (a.awake_since != b.awake_since && has_endpoint(a, title, &EndpointReport::braked)) continue;
-        const bool pressed = !service.follows_primary() && !has_endpoint(a, title, &EndpointReport::fit);
+        const bool pressed = needs_last_resort(a, service);
+        // A node that starts counts each delay from its own first probes.
+        Duration delay = static_cast<int>(service.ramp.steps.size()) * service.ramp.hold;
+        if (service.on_no_primary != Service::OnNoPrimary::hold && !world_.cluster_of(service).primary())
+            delay = service.no_primary_hold;
+        for (const auto& check : model.checks)
+            if (pressed)
+                delay = std::max(delay, static_cast<int>(check->timing.rise) * check->timing.interval);
+        if (a.awake_since != b.awake_since && delay > 0s && together < delay + last_resorts_agree) continue;
         if (pressed && service.on_all_down.mode == OnAllDown::Mode::last_good) continue; // Each has its own.
-        must_end(joins ? 14 : 4, pressed ? last_resorts_agree : 2s,
+        must_end(joins ? 14 : 4, pressed || reported_weights_differ(a, b) ? last_resorts_agree : 2s,
                  a.name + " and " + b.name + " answer " + title + " in two ways");
     }
 }

@@ -1,9 +1,12 @@
 #include "tests/sim/net.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 namespace fairway::sim {
+
+constexpr std::size_t most_in_flight = 4'000'000;
 
 void Net::connect(NodeIndex a, NodeIndex b) {
     if (!processes_.contains(a) || !processes_.contains(b) || connections_.contains(pair(a, b))) return;
@@ -27,9 +30,13 @@ void Net::carry(NodeIndex from, NodeIndex to, std::string message) {
         return;
     }
     bytes += message.size();
+    // Nodes that keep answering each other would fill the memory.
+    if ((c->bytes_in_flight += message.size()) > most_in_flight)
+        throw std::runtime_error("the nodes flood each other with messages");
     pipe.last = std::max(pipe.last, timeline_.now() + latency());
     timeline_.at(pipe.last, [this, from, to, weak = std::weak_ptr(c), m = std::move(message)] {
         const auto there = processes_.find(to);
+        if (const auto open = weak.lock()) open->bytes_in_flight -= m.size();
         if (weak.lock() && there != processes_.end())
             there->second->sink_.received(*there->second->listed_as(from), m);
     });

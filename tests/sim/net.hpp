@@ -43,6 +43,7 @@ class Net {
     };
     struct Connection {
         std::map<NodeIndex, Pipe> to;
+        std::size_t bytes_in_flight = 0;
     };
     using Pair = std::pair<NodeIndex, NodeIndex>;
     static Pair pair(NodeIndex a, NodeIndex b) { return {std::min(a, b), std::max(a, b)}; }

@@ -126,11 +126,14 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
     if (const std::optional<Order> dry_run = dry_run_of(order);
         dry_run && (!stage.setup.cluster || order.index() < 2)) {
         commands.push_back({*dry_run, "ana", while_frozen});
-        const std::size_t overrides = stage.engine(server).overrides().size(),
-                          runs = stage.story.runbook().runs().size();
+        const auto lasting = [&, soon = stage.story.clock(server.name).wall + 1s] {
+            return std::ranges::count_if(stage.engine(server).overrides(),
+                                         [&](const policies::Override& o) { return o.expires > soon; });
+        };
+        const auto overrides = lasting();
+        const std::size_t runs = stage.story.runbook().runs().size();
         preview = stage.story.command(server.name, *dry_run, while_frozen);
-        if (stage.engine(server).overrides().size() != overrides ||
-            stage.story.runbook().runs().size() != runs)
+        if (lasting() != overrides || stage.story.runbook().runs().size() != runs)
             stage.violated("Preview", "the dry run of " + text + " has an effect");
     }
     commands.push_back({order, "ana", while_frozen});

@@ -14,6 +14,23 @@ bool is_grouped(const Stage& stage, const DrawnService& a, const DrawnService& b
            stage.setup.sections.find("together: true") != std::string::npos;
 }
 
+/// Another node has left the site before this one. The move is judged there. With `lost_share: spread` only
+/// its latch tells.
+bool has_left_elsewhere(Stage& stage, const Server& server, const std::string& title, std::size_t from) {
+    return std::ranges::any_of(stage.servers, [&](const auto& entry) {
+        const Server& other = entry.second;
+        const auto served = other.served.find(title);
+        if (&other == &server || served == other.served.end()) return false;
+        if (!served->second.sites[from]) return true;
+        if (!stage.story.controller(other.name)) return false;
+        return std::ranges::any_of(
+            stage.engine(other).records().latches, [&](const policies::SharedLatch& l) {
+                const std::string& site = l.provisional ? l.provisional->datacenter : l.datacenter;
+                return l.service == title && stage.site_of(site) != from;
+            });
+    });
+}
+
 } // namespace
 
 // ---- No needless move
@@ -64,12 +81,8 @@ void HookJudge::judge_move(const std::string& title, std::size_t from, Server& s
         if (grouped && (asks || !probes_pass(other.title(), from)) && stage_.excused(group_move)) return;
         if (shares && !probes_pass(other.title(), from) && stage_.excused(shared_database)) return;
     }
-    for (const auto& [name, other] : stage_.servers) {
-        const auto served = other.served.find(title);
-        const bool has_moved =
-            name != server.name && served != other.served.end() && !served->second.sites[from];
-        if (has_moved && !s->drawn.follows && stage_.excused(majority_move)) return;
-    }
+    if (!s->drawn.follows && has_left_elsewhere(stage_, server, title, from) && stage_.excused(majority_move))
+        return;
     stage_.violated("No needless move",
                     what + " leaves " + site_names[from] + ", whose latest probes all pass");
 }
@@ -160,8 +173,13 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
         std::ranges::all_of(stage_.setup.services, in_use))
         stage_.violated("G5", what + " meets a healthy primary");
     const Duration hold = stage_.setup.no_primary_hold;
+    const auto has_failed_before = [&](const DrawnService& other) {
+        const Truth& its = stage_.truth(other, from);
+        return is_grouped(stage_, s, other) && its.first_fault <= now - hold + 1s &&
+               !its.healthy.held_for(now, stage_.setup.rise() + stage_.setup.timing.hold_down);
+    };
     if (t.responds.held_for(now, hold + known) && t.first_fault > now - hold + 1s && !stage_.votes_failed &&
-        !server.blind.ever())
+        !server.blind.ever() && std::ranges::none_of(stage_.setup.services, has_failed_before))
         stage_.violated("L15", what + " begins before no_primary_hold has passed");
 }
 

@@ -146,10 +146,12 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
             return other.group == r.group && other.running;
         };
         if (std::ranges::any_of(report.services, waits)) return stage_.excused(approval);
+        if (has_alarm(report, "two_primaries", stage_.setup.services[0].name()))
+            return stage_.excused(follows_primary);
         for (const Subject& other : subjects_of(stage_, s.server))
             for (std::size_t site = 0; other.service.group && site < stage_.setup.sites; ++site)
-                if (healthy[site] &&
-                    !other.truth(site).healthy.held_for(now, stage_.setup.rise() + outage_slack))
+                if (healthy[site] && (other.excluded(site) || !other.truth(site).healthy.held_for(
+                                                                  now, stage_.setup.rise() + outage_slack)))
                     healthy.reset(site), stage_.excused(group_held);
     }
     // Two primaries, or one that is not a continuation of the followed one (L13).

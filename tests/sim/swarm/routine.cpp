@@ -115,9 +115,11 @@ void do_routine(Happening& h) {
     case Kind::upgrade: return h.trial.upgrade(h.server);
     case Kind::change_check: {
         const auto which = h.random.below(3);
-        const auto change = [web = is.other_web_check != (which != 0),
-                             db = is.other_database_check != (which != 1)](Edition& e) {
-            e.other_web_check = web, e.other_database_check = db;
+        stage.wanted.other_web_check ^= which != 0;
+        stage.wanted.other_database_check ^= which != 1;
+        // A rollout may overtake an earlier one, so each node gets the newest checks.
+        const auto change = [&is](Edition& e) {
+            e.other_web_check = is.other_web_check, e.other_database_check = is.other_database_check;
         };
         return void(roll_out(h, "other checks", change, true));
     }
