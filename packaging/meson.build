@@ -60,6 +60,16 @@ foreach product : ['postgresql', 'patroni', 'mysql']
   install_data('runbooks' / product / 'sites.conf', install_dir: example)
 endforeach
 
+# The hooks for cold standbys share most of their programs, to which the source tree has links.
+foreach product : ['rbd', 'postgresql-backup']
+  programs = prefix / 'libexec' / 'fairway' / product
+  install_subdir('runbooks/cold', strip_directory: true, install_dir: programs)
+  foreach file : ['shared.sh', product / 'common.sh', product / 'machine.sh', product / 'rejoin.sh']
+    install_data('runbooks' / file, install_dir: programs)
+  endforeach
+  install_data('runbooks' / product / 'sites.conf', install_dir: doc / 'examples' / 'runbook' / product)
+endforeach
+
 install_subdir('deployments', exclude_files: ['.shellcheckrc'], install_dir: doc)
 
 # The pages link to these folders as they lie in the repository.

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import itertools
+import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
 import threading
 import time
-from typing import Callable, Sequence
+from typing import Any, Callable, Sequence
 
 from .story import check
 from .world import ROOT, Lab, wait_until
@@ -25,7 +27,7 @@ class Runbook:
 
     def __init__(self, lab: Lab, product: str, user: str) -> None:
         self.home = lab.directory / "runbook"
-        self.variable = f"FAIRWAY_{product.upper()}"
+        self.variable = f"FAIRWAY_{product.upper().replace('-', '_')}"
         self.settings = ""
         self.windows = False
         shutil.copytree(ROOT / "packaging/runbooks" / product, self.home)
@@ -49,10 +51,20 @@ class Runbook:
         file.unlink(missing_ok=True)
         return found
 
-    def _start(self, step: str, old: str, new: str, more: str, variables: dict[str, int]) -> subprocess.Popen[str]:
+    def _write_settings(self, more: str) -> pathlib.Path:
         file = self.home / "test.conf"
         text = f"remote=({self.home}/ssh)\ncut_off() {{ touch {self.home}/cut-off; }}\n{self.settings}\n{more}\n"
         file.write_bytes(as_notepad_saves(text) if self.windows else text.encode())
+        return file
+
+    def probe(self, site: str, more: str = "") -> dict[str, Any]:
+        """The report of check.sh, which the hooks for cold standbys have. It is empty if the site does not respond."""
+        result = subprocess.run([self.home / "check.sh", self._write_settings(more)], env={**os.environ, "FAIRWAY_DATACENTER": site},
+                                stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+        return {} if result.returncode else json.loads(result.stdout)
+
+    def _start(self, step: str, old: str, new: str, more: str, variables: dict[str, int]) -> subprocess.Popen[str]:
+        file = self._write_settings(more)
         environment = {**os.environ, self.variable: str(file), "FAIRWAY_FROM": old, "FAIRWAY_TO": new, "FAIRWAY_SECONDS_LEFT": "180",
                        **{f"FAIRWAY_{name.upper()}": str(value) for name, value in variables.items()}}
         return subprocess.Popen([self.home / f"{step}.sh"], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,

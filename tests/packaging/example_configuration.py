@@ -127,6 +127,8 @@ class Files:
             return PACKAGING / shipped[1]
         if shipped := re.fullmatch(r"/etc/fairway/((?:postgresql|mysql|patroni)/.+\.sh)", name):
             return PACKAGING / "runbooks" / shipped[1]
+        if name.startswith("/usr/libexec/fairway/"):
+            return PACKAGING / "runbooks" / name.removeprefix("/usr/libexec/fairway/")
         if fixed := next((file for end, file in {".ca": "ca.pem", "dnssec.key": "zone.key", ".kubeconfig": "east.kubeconfig"}.items()
                           if key.endswith(end)), None):
             return self.home / fixed

@@ -55,6 +55,16 @@ def check_installed_hooks(prefix: pathlib.Path, scratch: pathlib.Path) -> None:
             output = run(folder / "fence.sh", FAIRWAY_FROM="east", FAIRWAY_TO="west", **{f"FAIRWAY_{product.upper()}": str(settings)}).stdout
             if "cut off east" not in output:
                 raise Failure(f"{folder}/fence.sh: {output}")
+    for product in ("rbd", "postgresql-backup"):  # these have no copy in the examples
+        folder, settings = prefix / "libexec/fairway" / product, scratch / f"{product}.conf"
+        settings.write_text((prefix / "share/doc/fairway/examples/runbook" / product / "sites.conf").read_text() + UNREACHABLE)
+        programs = sorted(path.name for path in folder.iterdir() if path.stat().st_mode & 0o111)
+        if programs != ["check.sh", "fence.sh", "preflight.sh", "promote.sh", "rejoin.sh", "unfence.sh"]:
+            raise Failure(f"the executable files of {folder} are {programs}")
+        variable = f"FAIRWAY_{product.upper().replace('-', '_')}"
+        output = run(folder / "fence.sh", FAIRWAY_FROM="east", FAIRWAY_TO="west", **{variable: str(settings)}).stdout
+        if "cut off east" not in output:
+            raise Failure(f"{folder}/fence.sh: {output}")
 
 
 def built_package(lab):

@@ -75,6 +75,11 @@ class Layout:
         return "cluster" in self.configuration
 
     @property
+    def standby(self) -> str:
+        """warm, cold or backup."""
+        return self.settings.get("standby", "warm")
+
+    @property
     def hook_runners(self) -> list[str]:
         """The name servers that may start a failover automatically."""
         return [name for name, configuration in self.nodes.items()

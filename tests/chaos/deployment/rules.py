@@ -48,6 +48,10 @@ def _client_writes_to_primary(history: History, promotions: list[Promotion]) -> 
 def judge_deployment(layout: Layout, history: History, unmet: list[Violation]) -> Verdict:
     """`unmet`: the expectations of the scenario that have failed."""
     verdict = judge(history)
+    if layout.standby != "warm":  # a cold site has no database to read at the end. Its copy is read after each promotion instead (cold.py).
+        unread = [note for note in verdict.notes if note.endswith("does not replicate")]
+        verdict = dataclasses.replace(verdict, notes=[note for note in verdict.notes if note not in unread],
+                                      violations=[v for v in verdict.violations if not (v.guarantee == "NOTE" and v.text.startswith(tuple(unread)))])
     if not any(layout.databases.values()):  # the other rules are about a primary
         violations = [*(v for v in verdict.violations if v.guarantee == "G9"), *_gaps_are_short(history)]
         verdict = dataclasses.replace(verdict, notes=[], lost=0)

@@ -17,12 +17,13 @@ from typing import cast
 from lab import Failure
 
 from ..final_rules import FINAL
-from ..history import CLIENT, DEFAULT, History, Promise, Request, Sample
+from ..history import CLIENT, History, Promise, Request, Sample
 from ..page_rules import DEADLINE, open_pages
 from ..scripted_operator import accepts_risk, offers_in
 from ..store import Store
 from ..tables import record_tables
 from ..violation import Violation
+from . import cold
 from .application import TABLE, Applications
 from .clients import DelegatedClients
 from .layout import Layout
@@ -57,10 +58,10 @@ class Scenario:
     def __init__(self, job: Job) -> None:
         self.variant, self.layout = VARIANTS[job.name], job.layout()
         layout = self.layout
-        self.history = History(layout.sites, DEFAULT, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
+        self.history = History(layout.sites, self.variant.timing, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
                                hook_time=self.variant.hook_time,
                                machines={name: layout.hosts[name].location for name in layout.nodes} if layout.is_cluster else {})
-        self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"))
+        self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"), self.variant.files)
         self.applications = Applications(layout, self.variant.login, self.world.secrets.get("APPLICATION_PASSWORD", ""), self.world.directory, self.history)
         self.clients = DelegatedClients(self.applications, layout, self.history, random.Random(f"resolver/{job.seed}"))
         self.nodes = {name: NameServer(self.world.machines[name], layout.service, self.history) for name in layout.nodes}
@@ -83,7 +84,7 @@ class Scenario:
             for thread in self.threads:
                 thread.join()
             if self.variant.login:
-                record_tables(cast(Store, self.applications), history, set(history.sites))
+                record_tables(cast(Store, self.applications), history, set(history.sites) if self.layout.standby == "warm" else {self.serving})
             for node in self._running():
                 node.record_hooks()
                 node.machine.run("fairwayctl", "status", "--wide")
@@ -109,6 +110,8 @@ class Scenario:
 
     def _install(self) -> None:
         self.world.install()
+        if self.layout.standby != "warm":
+            self.expect("START", "the application starts", lambda: self.applications.ask(self.serving, "SELECT 1"), RECOVERY)
         if self.variant.login and self.applications.ask(self.serving, TABLE) is None:
             raise Failure(f"the application in {self.serving} cannot create its table")
         self.world.stop(list(self.layout.hosts))
@@ -137,6 +140,7 @@ class Scenario:
         if has_primary and location != self.serving:
             self._move(location)
         was_serving = location == self.serving
+        copied = cold.await_fresh_copy(self) if self.layout.standby != "warm" else None
         if has_primary:
             self._expect_true_readiness()
         for node in self._running():
@@ -145,6 +149,8 @@ class Scenario:
         if was_serving:
             self.expect("END", f"writes resume after the loss of {location}", lambda: self._written_since(begin + 1) not in ("", location), RECOVERY, needed=True)
             self.serving = self._written_since(begin + 1)
+            if copied:
+                cold.expect_writes_before(self, copied)
         else:
             time.sleep(self.history.timing.detection + self.history.timing.ttl)
         self._expect_served("G9")
@@ -181,14 +187,14 @@ class Scenario:
         self._expect_healthy("G9", previous)
 
     def _expect_true_readiness(self) -> None:
-        """Automatic failover is ready if, and only if, a name server that may run the hooks survives the primary's datacenter."""
-        surviving = [name for name in self.layout.hook_runners if self.layout.hosts[name].location != self.serving]
+        """Automatic failover is ready if, and only if, a name server that may run the hooks survives the primary's datacenter, and no backup is restored."""
+        surviving = [name for name in self.layout.hook_runners if self.layout.hosts[name].location != self.serving and self.layout.standby != "backup"]
         if surviving:
             self.expect("READY", f"{' and '.join(surviving)} report automatic failover from {self.serving} as ready",
                         lambda: all(self.nodes[name].readiness().get("ready") for name in surviving), RECOVERY)
         ready = tuple(name for name, node in self.nodes.items() if node.readiness().get("ready"))
         if not surviving:
-            self.expect("READY", f"no name server reports automatic failover as ready while the only hook runner is in {self.serving} with the primary",
+            self.expect("READY", f"no name server reports automatic failover from {self.serving} as ready, because it would need an operator",
                         lambda: not ready and all(node.readiness() for node in self.nodes.values()), 0)
         self.history.promises.append(Promise(time.time(), bool(ready), ready))
 
@@ -203,6 +209,8 @@ class Scenario:
     def _expect_healthy(self, rule: str, site: str) -> None:
         wanted = {"application": "ready"} | ({"stateful": "ready", "role": "primary" if site == self.serving else "standby"} if self.variant.login else {})
         nodes = [node for node in self._running() if node.name in self.layout.delegation]
+        if self.layout.standby != "warm" and site != self.serving:
+            return cold.expect_standby(self, rule, site, nodes)
         self.expect(rule, f"status shows {site} as {', '.join(f'{key} {value}' for key, value in wanted.items())}",
                     lambda: all(wanted.items() <= node.endpoint(site).items() for node in nodes), RECOVERY, needed=True)
 

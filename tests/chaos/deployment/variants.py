@@ -2,13 +2,14 @@
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
-from ..history import CLIENT_TIMEOUT, HOOK_TIME
+from ..history import CLIENT_TIMEOUT, DEFAULT, HOOK_TIME, Timing
 from ..store import Session
 from ..violation import Violation
 from .cluster_checks import cluster_is_complete
+from .cold import APPLICATION_PORT, VolumeSession, application_files, only_one_site_runs, take_backup
 from .errant_transactions import restore_if_errant
 
 if TYPE_CHECKING:
@@ -37,11 +38,19 @@ class Variant:
     checks: tuple[Callable[["Scenario", str], None], ...] = ()
     rejoin: Callable[["Scenario", str], None] | None = None  # what the operator does for the site of an old primary that has started again
     expected: tuple[ExpectedFailure, ...] = ()
+    timing: Timing = DEFAULT
+    files: dict[str, str] = field(default_factory=dict)  # what the operator adds to the folder besides `power-off`
+    refresh: Callable[["Scenario", str], None] | None = None  # updates the copy in a cold site, if its schedule is too slow for a test
 
 
 def postgresql(addresses: list[str], password: str) -> Session:
     from lab.postgres_session import PostgresqlSession  # only these deployments need its client library
     return PostgresqlSession(addresses[0], 5432, "shop", CLIENT_TIMEOUT, dbname="shop", password=password)
+
+
+def postgresql_behind_application(addresses: list[str], password: str) -> Session:
+    from lab.postgres_session import PostgresqlSession
+    return PostgresqlSession(addresses[0], APPLICATION_PORT, "shop", CLIENT_TIMEOUT, dbname="shop", password=password)
 
 
 def mariadb(addresses: list[str], password: str) -> Session:
@@ -61,4 +70,8 @@ VARIANTS = {
     "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
     "mariadb": Variant(mariadb, rejoin=restore_if_errant),
     "three-locations": Variant(postgresql, checks=(cluster_is_complete, secondary_validates)),
+    "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=300),
+                       files=application_files("volume")),
+    "backups": Variant(postgresql_behind_application, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=3600),
+                       files=application_files("relay"), refresh=take_backup),
 }

@@ -32,7 +32,8 @@ STAGGER = 1.0  # at most so many seconds lie between the starts of two machines
 
 
 class World:
-    def __init__(self, layout: Layout, tree: pathlib.Path, group: pathlib.Path, logs: pathlib.Path, history: History, rng: random.Random) -> None:
+    def __init__(self, layout: Layout, tree: pathlib.Path, group: pathlib.Path, logs: pathlib.Path, history: History, rng: random.Random,
+                 files: dict[str, str]) -> None:
         self.layout, self.logs, self.history, self.rng = layout, logs, history, rng
         self.lock = threading.RLock()
         self.off = set(layout.hosts)
@@ -42,7 +43,7 @@ class World:
         self.directory = pathlib.Path("/run/deployment")
         self.directory.mkdir()
         pki.authority(self.directory)
-        image, folder = Image(self.directory / "machines", tree, self.directory / "ca.pem", group), self._copy_folder()
+        image, folder = Image(self.directory / "machines", tree, self.directory / "ca.pem", group), self._copy_folder(files)
         self.machines = {name: Machine(name, image, folder, logs) for name in layout.hosts if any(name in step.hosts for step in layout.steps)}
         for host in layout.hosts.values():
             self._connect(host)
@@ -52,12 +53,13 @@ class World:
         WebServer(TEST, SWITCH_PORT, self._cut_off)
         WebServer(TEST, PAGER_PORT, self._page)
 
-    def _copy_folder(self) -> pathlib.Path:
-        """The operator's copy: the secrets are filled in and `power-off` is added."""
+    def _copy_folder(self, files: dict[str, str]) -> pathlib.Path:
+        """The operator's copy: the secrets are filled in and `power-off` and `files` are added."""
         folder = shutil.copytree(self.layout.folder, self.directory / "folder")
         for file in filter(pathlib.Path.is_file, folder.rglob("*")):
             file.write_text(PLACEHOLDER.sub(lambda name: self.secrets.setdefault(name[0], secrets.token_hex(16)), file.read_text()))
-        (folder / "power-off").write_text(POWER_OFF)
+        for name, text in {"power-off": POWER_OFF, **files}.items():
+            (folder / name).write_text(text)
         return folder
 
     def _namespace(self, name: str) -> str:

@@ -1,0 +1,2 @@
+# Run as root on: db1
+systemctl enable --now shop

@@ -1,0 +1,12 @@
+# Run as root on: ns1 ns2
+apt install ./fairway_*.deb openssh-client prometheus-alertmanager
+install -m 640 -g fairway files/name-servers/etc/fairway/rbd.conf /etc/fairway/
+install -m 750 -g fairway power-off /etc/fairway/
+ssh-keygen -q -t ed25519 -N '' -f /etc/fairway/runbook_key
+chgrp fairway /etc/fairway/runbook_key
+chmod 640 /etc/fairway/runbook_key
+cp /etc/fairway/runbook_key.pub "shared/$(hostname).pub"
+install -m 644 /dev/stdin /etc/fairway/known_hosts <<END
+10.1.0.7 $(cat shared/db1.pub)
+10.2.0.7 $(cat shared/db2.pub)
+END

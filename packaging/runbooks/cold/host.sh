@@ -1,0 +1,53 @@
+# shellcheck shell=bash disable=SC2154
+# What the hooks for cold standbys share on a site's machine. `at` in hooks.sh sends it there, followed by the product's machine.sh.
+#
+# A machine.sh defines these functions:
+#   describe                        reports @role (primary, standby, or none), and for a healthy one @lag in seconds and @system;
+#                                   or @unhealthy with the reason
+#   inspect ROLE                    verifies what the other functions need, for preflight
+#   fence NO_LOSS, unfence
+#   final_state                     reports @final: what the standby must have in order to lose no write of this fenced primary
+#   promote NO_LOSS FINAL OBSTACLE  OBSTACLE is the reason why FINAL is empty
+set -euo pipefail
+export LC_ALL=C TZ=UTC
+
+stop_with() { printf '@outcome %s\n@error %s\n' "$1" "${2//$'\n'/ }"; exit 1; }
+fail() { stop_with failed "$*"; }
+refuse() { stop_with refused "$*"; }
+progress() { echo "FAIRWAY_PROGRESS=$site: $*"; }
+seconds_left() { echo $((seconds - SECONDS)); }
+
+# Runs the shell command in a setting. What it starts inherits neither the lock nor the connection.
+run_setting() { # NAME
+    local log status=0
+    log=$(mktemp)
+    bash -c "${!1}" >"$log" 2>&1 9>&- || status=$?
+    [[ $status == 0 ]] || set -- "$1" "$(tail -n 3 "$log")"
+    rm -f "$log"
+    [[ $status == 0 ]] || fail "$1[$site] exited with $status${2:+: $2}"
+}
+
+# Verifies the program of each command, and that sudo would permit it.
+inspect_settings() { # NAME...
+    local name words
+    for name; do
+        read -ra words <<<"${!name}"
+        [[ ${words[0]:-} =~ ^[-+./_[:alnum:]]+$ ]] || continue
+        command -v "${words[0]}" >/dev/null || fail "${name}[$site] runs ${words[0]}, which is not installed."
+        if [[ ${words[0]} == sudo && ${!name} =~ ^sudo\ [^-][-+./_@=\ [:alnum:]]*$ ]]; then
+            sudo -n -l "${words[@]:1}" >/dev/null 2>&1 || fail "sudo does not permit ${name}[$site] without a password."
+        fi
+    done
+}
+
+# Excludes other hooks until this one ends, and rejects a fencing token that is lower than an earlier one.
+lock() { # FILE
+    local highest
+    exec 9>>"$1"
+    flock -w $((seconds / 2)) 9 || fail "Another hook is changing this machine. Run the step again."
+    [[ $token ]] || return 0
+    highest=$(tail -n 1 "$1")
+    ((${highest:-0} <= token)) || fail "Hook number $highest has changed this machine, so number $token does nothing (see $1)."
+    echo "$token" >&9
+    sync "$1"
+}

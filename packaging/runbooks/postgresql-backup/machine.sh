@@ -1,0 +1,232 @@
+# shellcheck shell=bash disable=SC2154
+# Runs on a database machine as the owner of the data directory, after host.sh, which describes the functions.
+#
+# The file DATA.state has the site's part. Without it the site is cold.
+#   primary   the database has to run here
+#   fenced    a failover has fenced it, so its data may have writes that the new primary lacks
+#   switched  a switchover has fenced it, and it runs as a standby without a source until the final backup is taken
+data=${data%/}
+PATH=${bin:+$bin:}$PATH
+
+state() { cat "$data.state" 2>/dev/null || echo cold; }
+set_state() { echo "$1" >"$data.state.new" && sync "$data.state.new" && mv "$data.state.new" "$data.state" && sync "${data%/*}"; }
+control() { pg_controldata "$1" 2>/dev/null | sed -n "s/^$2: *//p" || true; } # DIRECTORY FIELD
+is_running() { pg_ctl status -D "$data" &>/dev/null; }
+megabytes() { du -sm "$1" 2>/dev/null | cut -f 1 || true; }
+
+# The fourth and fifth line of postmaster.pid are the port and the directory of the socket.
+sql() {
+    local lines
+    mapfile -t lines <"$data/postmaster.pid" && psql -XAtqw -h "${lines[4]:-}" -p "${lines[3]:-}" -d postgres -c "$1"
+}
+
+# A backup has its name, the time of its start, only when it is complete.
+newest_backup() {
+    local manifests=("$backups"/[0-9]*T[0-9]*Z/backup_manifest)
+    [[ ! -f ${manifests[-1]} ]] || echo "${manifests[-1]%/*}"
+}
+
+age_of() { # BACKUP
+    local name=${1##*/}
+    echo $((EPOCHSECONDS - $(date -d "${name:0:8} ${name:9:2}:${name:11:2}:${name:13:2}" +%s)))
+}
+
+describe() {
+    local backup
+    type -P pg_ctl >/dev/null || fail "pg_ctl is not in bin or in the PATH."
+    # This needs no connection, so it also works while the application holds them all.
+    if is_running && [[ $(control "$data" 'Database cluster state') == 'in production' ]]; then
+        printf '@role primary\n@system %s\n' "$(control "$data" 'Database system identifier')"
+        return
+    fi
+    backup=$(newest_backup)
+    case $(state) in
+    primary) printf '@role none\n@unhealthy PostgreSQL does not run as the primary\n' ;;
+    fenced | switched) printf '@role none\n@unhealthy PostgreSQL is fenced, and has not rejoined\n' ;;
+    *)
+        [[ $backup ]] || { printf '@role none\n@unhealthy %s has no complete backup\n' "$backups"; return; }
+        printf '@role standby\n@lag %s\n@detail backup %s\n' "$(age_of "$backup")" "${backup##*/}"
+        echo "@system $(control "$backup" 'Database system identifier')"
+        ;;
+    esac
+}
+
+has_room_for() { (($(df -m --output=avail "${data%/*}" | tail -n 1) > $(megabytes "$1"))); }
+
+inspect() { # ROLE
+    local program backup
+    for program in pg_ctl pg_controldata pg_verifybackup psql flock; do
+        type -P "$program" >/dev/null || fail "$program is not in bin or in the PATH."
+    done
+    inspect_settings start_application stop_application start_command stop_command backup_command
+    [[ -w ${data%/*} && -w $backups ]] || fail "${data%/*} and $backups must be writable directories."
+    if [[ -L $data ]] || mountpoint -q "$data"; then fail "$data is a link or a mount point, so a restore cannot rename it."; fi
+    if [[ $1 == primary ]]; then
+        [[ $(state) == primary ]] || fail "$data.state does not contain the word primary."
+        [[ $(sql 'SELECT pg_is_in_recovery()' 2>&1) == f ]] || fail "PostgreSQL is not a primary, or rejects the local login."
+        [[ ! $(ls -A "$data/pg_tblspc") ]] || fail "The database has tablespaces, which these hooks do not restore."
+        echo "@system $(control "$data" 'Database system identifier')"
+    else
+        backup=$(newest_backup)
+        [[ $(state) == cold ]] || fail "This site has not rejoined."
+        [[ $backup ]] || fail "$backups has no complete backup."
+        has_room_for "$backup" || fail "${data%/*} has no room to restore $backup."
+        echo "@system $(control "$backup" 'Database system identifier')"
+    fi
+}
+
+stop_database() {
+    run_setting stop_command
+    ! is_running || fail "PostgreSQL still runs after stop_command[$site]."
+}
+
+# Returns when it accepts queries. A recovery may outlast the timeout of the start command.
+start_database() {
+    local said
+    said=$(run_setting start_command) || is_running || fail "${said##*@error }"
+    until sql 'SELECT 1' &>/dev/null; do
+        is_running || fail "PostgreSQL does not run after start_command[$site]. See its log."
+        sleep 1
+    done
+}
+
+open_for_writes() {
+    set_state primary
+    start_database
+    [[ $(sql 'SELECT pg_is_in_recovery()') == f || $(sql "SELECT pg_promote(true, $seconds)") == t ]] || fail "PostgreSQL was not promoted."
+    progress "starting the application"
+    run_setting start_application
+}
+
+# With standby.signal the server accepts no write, whoever starts it.
+shut_down() { # STATE
+    run_setting stop_application
+    [[ ! -d $data ]] || { touch "$data/standby.signal" && sync "$data"; }
+    set_state "$1"
+    stop_database
+}
+
+fence() { # NO_LOSS
+    lock "$data.lock"
+    if [[ $1 ]]; then
+        shut_down switched
+        [[ $(control "$data" 'Database cluster state') == 'shut down'* ]] || fail "PostgreSQL did not shut down cleanly."
+        start_database
+    else
+        shut_down fenced
+    fi
+    echo "$site: the application is stopped, and PostgreSQL accepts no writes"
+}
+
+# A restart instead of a promotion keeps the timeline, and the contents of unlogged tables.
+unfence() {
+    lock "$data.lock"
+    [[ $(state) != cold ]] || fail "This site is cold, so its data are outdated."
+    if [[ -e $data/standby.signal ]]; then
+        stop_database
+        rm "$data/standby.signal"
+    fi
+    open_for_writes
+}
+
+final_state() {
+    local position
+    [[ $(state) == switched ]] || fail "PostgreSQL is not fenced for a switchover."
+    position=$(sql 'SELECT pg_last_wal_replay_lsn()' 2>&1) || true
+    [[ $position =~ ^[0-9A-F]+/[0-9A-F]+$ ]] || fail "PostgreSQL does not run as a standby. $position"
+    echo "@final $(control "$data" 'Database system identifier') $position"
+}
+
+# Passes the progress of pg_basebackup on. On failure $said has the last other line.
+take_backup() { # TITLE FINAL
+    local line status=1
+    said=''
+    progress "taking $1"
+    while IFS= read -r line; do
+        if [[ $line =~ ^@exit\ ([0-9]+)$ ]]; then status=${BASH_REMATCH[1]}
+        elif [[ $line =~ kB\ \(([0-9]+%)\) ]]; then progress "taking $1: ${BASH_REMATCH[1]}"
+        elif [[ $line ]]; then said=$line
+        fi
+    done < <(FAIRWAY_FINAL=$2 bash -c "$backup_command" 2>&1 9>&- && printf '\n@exit 0\n')
+    return "$status"
+}
+
+# Nothing in the data directory changes before the copy is verified, and then the directory is only renamed.
+restore() { # BACKUP
+    local copy total said aside end
+    rm -rf "$data.restoring"
+    has_room_for "$1" || refuse "${data%/*} has no room to restore $1."
+    total=$(megabytes "$1")
+    cp -a "$1" "$data.restoring" &
+    copy=$!
+    # If the hook is interrupted, the next line of progress ends this script. The copy would keep the lock.
+    trap 'kill "$copy"' EXIT
+    while kill -0 "$copy" 2>/dev/null; do
+        said=$(megabytes "$data.restoring")
+        progress "restoring backup ${1##*/}: ${said:-0} of $total MB ($((100 * ${said:-0} / total))%)"
+        end=$((SECONDS + 5))
+        while kill -0 "$copy" 2>/dev/null && ((SECONDS < end)); do sleep 0.2; done
+    done
+    trap - EXIT
+    wait "$copy" || refuse "Cannot copy $1 to $data.restoring."
+    progress "verifying backup ${1##*/} ($total MB)"
+    said=$(pg_verifybackup --exit-on-error "$data.restoring" 2>&1) || refuse "$1 is damaged. Remove it to restore the one before. $said"
+    chmod 700 "$data.restoring"
+    touch "$data.restoring/standby.signal"
+    sync -f "$data.restoring"
+    stop_database
+    if [[ -e $data ]]; then
+        aside=$(mktemp -d "$data.before-$(date +%Y%m%dT%H%M%SZ).XXX")
+        mv -T "$data" "$aside"
+        echo "$site: the previous data directory is kept as $aside"
+    fi
+    mv -T "$data.restoring" "$data"
+    set_state cold
+}
+
+promote() { # NO_LOSS FINAL OBSTACLE
+    local backup said
+    lock "$data.lock"
+    # The data of a site that is primary already are newer than its backups.
+    if [[ $(state) != primary ]]; then
+        if [[ $1 ]]; then
+            [[ $2 ]] || refuse "The final position is unknown. $3"
+            take_backup "the final backup" 1 || refuse "The final backup failed: $said"
+        fi
+        backup=$(newest_backup)
+        [[ $backup ]] || refuse "$backups has no complete backup."
+        restore "$backup"
+        progress "replaying the WAL of backup ${backup##*/}"
+        said=$(start_database) || refuse "${said##*@error }"
+        if [[ $1 ]] && ! has_reached "$2"; then
+            stop_database
+            refuse "The restored backup $backup lacks the final position ${2#* } of the old primary."
+        fi
+        echo "$site: restored $backup"
+    fi
+    open_for_writes
+}
+
+has_reached() { # FINAL
+    local end=$((SECONDS + 5))
+    [[ $(control "$data" 'Database system identifier') == "${1% *}" ]] || return 1
+    until [[ $(sql "SELECT pg_last_wal_replay_lsn() >= '${1#* }'") == t ]]; do
+        ((SECONDS < end)) || return 1
+        sleep 1
+    done
+}
+
+rejoin() { # SUPERSEDED
+    local said before
+    lock "$data.lock"
+    before=$(state)
+    if [[ $before == primary ]]; then
+        [[ $1 ]] || fail "This site is a primary, and Fairway has not replaced it. Run fence.sh first."
+        before=fenced
+    fi
+    shut_down "$before"
+    take_backup "the first backup" '' || fail "The first backup of the new primary failed: $said"
+    set_state cold
+    [[ $before != fenced ]] ||
+        echo "FAIRWAY_WARNING=$data in $site may have writes that the restored backup lacked. The next restore renames it."
+}

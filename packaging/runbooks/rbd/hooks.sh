@@ -1,0 +1,1 @@
+../cold/hooks.sh

@@ -1,0 +1,163 @@
+#!/usr/bin/python3
+"""The hooks and the check of packaging/runbooks/postgresql-backup on two servers, with the program of the deployment `backups`.
+
+A file stands for the running application.
+"""
+
+from __future__ import annotations
+
+import pathlib
+import shutil
+
+from world import ROOT, Failure, Lab, check, equal, story, tell
+
+from lab.postgres import BIN, USER, PostgresServer, initialize
+from lab.runbook import Runbook
+from lab.world import run
+
+TAKE_BACKUP = ROOT / "packaging/deployments/backups/files/servers/usr/local/sbin/take-backup"
+TIMEOUT = "ssh: connect to host east port 22: Connection timed out"
+
+
+class Site(PostgresServer):
+    def __init__(self, lab: Lab, name: str, number: int) -> None:
+        self.directory, address = lab.directory / name, lab.address(number)
+        self.backups = self.directory / "backups"
+        self.backups.mkdir(parents=True)
+        for directory in (self.directory, self.backups):
+            shutil.chown(directory, USER)
+        super().__init__(self.directory / "data", address, lab.free_port(address), settings_file=self.directory / "postgresql.conf")
+        initialize(self.home, "CREATE TABLE orders (id int)\n", "-U", "postgres")
+        self.configure("local all all trust\nhost all,replication all 127.0.0.0/8 trust\n",
+                       {"listen_addresses": address, "port": self.port, "unix_socket_directories": self.directory, "wal_level": "replica"})
+        control = f"{BIN}/pg_ctl -D {self.home}"
+        self.start = f"{control} status || {control} -l {self.directory}/log -o '-c config_file={self.settings_file}' start"
+        self.stop = f"! {control} status || {control} stop"
+
+    def rows(self) -> list[int]:
+        return [int(row) for row in self.sql("SELECT id FROM orders ORDER BY id")]
+
+    def accepts(self, row: int) -> bool:
+        try:
+            self.sql(f"INSERT INTO orders VALUES ({row})")
+            return True
+        except Failure:
+            return False
+
+    def newest(self) -> pathlib.Path:
+        return max(self.backups.glob("*Z"))
+
+
+class World:
+    def __init__(self, lab: Lab) -> None:
+        self.east, self.west = Site(lab, "east", 1), Site(lab, "west", 2)
+        self.sites = {"east": self.east, "west": self.west}
+        self.hooks = Runbook(lab, "postgresql-backup", USER)
+        program = shutil.copy(TAKE_BACKUP, lab.directory)
+        self.hooks.settings = f"bin={BIN}\n"
+        self.backup = {}
+        for (name, site), peer in zip(self.sites.items(), (self.west, self.east)):
+            self.backup[name] = f"PATH={BIN}:$PATH {program} {site.backups} '{peer.conninfo()}'"
+            settings = {"host": name, "data": site.home, "backups": site.backups, "backup_command": self.backup[name], "start_command": site.start,
+                        "stop_command": site.stop, "start_application": f"touch {site.directory}/runs", "stop_application": f"rm -f {site.directory}/runs"}
+            self.hooks.settings += "".join(f'{key}[{name}]="{value}"\n' for key, value in settings.items())
+        run("sh", "-c", f"echo primary > {self.east.home}.state; touch {self.east.directory}/runs; {self.east.start}", user=USER)
+
+    def take_backup(self, site: str) -> None:
+        run("sh", "-c", self.backup[site], user=USER)
+
+    def state(self, site: str) -> tuple[str, str | None, bool]:
+        report = self.hooks.probe(site)
+        return report["outcome"], report.get("role"), (self.sites[site].directory / "runs").exists()
+
+
+@story("the check fails without a complete backup, and then reports the age of the newest", stop=True)
+def _(world: World) -> None:
+    equal((world.state("east"), world.state("west")), (("pass", "primary", True), ("fail", None, False)), "at first")
+    world.hooks.run("promote", "east", "west", 113, "no complete backup")
+    world.take_backup("west")
+    world.west.newest().rename(world.west.backups / "20200101T000000Z")
+    check(world.hooks.probe("west")["lag"] > 365 * 86400, "the age of an old backup")
+    for _ in range(3):
+        world.take_backup("west")
+    report = world.hooks.probe("west")
+    check(report["role"] == "standby" and report["lag"] < 60 and report["system"] == world.hooks.probe("east")["system"], str(report))
+    equal(len(list(world.west.backups.glob("*Z"))), 3, "backups that are kept")
+
+
+@story("preflight passes, and finds reversed roles and a missing program")
+def _(world: World) -> None:
+    world.hooks.check_cut_off_forms("east", "west")
+    world.hooks.run("preflight", "west", "east", 1, "does not contain the word primary")
+    world.hooks.run("preflight", "east", "west", 1, "/nonexistent", more="backup_command[west]=/nonexistent")
+
+
+@story("a switchover is refused without the final backup, and is rolled back", stop=True)
+def _(world: World) -> None:
+    check(world.east.accepts(1), "a write")
+    world.hooks.run("promote", "east", "west", 113, "not fenced", no_loss=1)
+    world.hooks.run("fence", "east", "west", no_loss=1)
+    check(not world.east.accepts(0), "the fenced primary accepts a write")
+    check("is not a primary" in run("sh", "-c", f"! {world.backup['west']} 2>&1", user=USER), "a periodic backup of a server in recovery is kept")
+    world.hooks.run("promote", "east", "west", 113, "no route", more="backup_command[west]='echo no route; false'", no_loss=1)
+    world.hooks.run("promote", "east", "west", 113, "lacks the final position", more="backup_command[west]=true", no_loss=1)
+    for _ in range(2):
+        world.hooks.run("unfence", "east", "west")
+    equal((world.state("east"), world.state("west")), (("pass", "primary", True), ("pass", "standby", False)), "after the rollback")
+
+
+@story("a switchover has the last write and reports its progress, and each hook can run twice", stop=True)
+def _(world: World) -> None:
+    check(world.east.accepts(2), "a write")
+    for _ in range(2):
+        world.hooks.run("fence", "east", "west", no_loss=1, token=5)
+    output = world.hooks.run("promote", "east", "west", no_loss=1, token=6)
+    for phase in ("taking the final backup: 100%", "restoring backup", "verifying backup", "starting the application"):
+        check(f"FAIRWAY_PROGRESS=west: {phase}" in output, output)
+    check(world.west.accepts(3), "the new primary accepts no write")
+    world.hooks.run("promote", "east", "west", no_loss=1)
+    equal((world.west.rows(), world.state("west"), world.state("east")), ([1, 2, 3], ("pass", "primary", True), ("fail", None, False)), "both sites")
+    world.hooks.run("unfence", "east", "west", 1, "has been promoted")
+    world.hooks.run("fence", "west", "east", 1, "number 5 does nothing", token=5)
+    for _ in range(2):
+        check("FAIRWAY_WARNING" not in world.hooks.run("rejoin", "east", "west"), "a warning without data loss")
+    equal((world.state("east"), world.east.postmaster()), (("pass", "standby", False), None), "the old primary")
+
+
+@story("a failover refuses a damaged backup, restores the one before, and keeps the data that were there", stop=True)
+def _(world: World) -> None:
+    check(world.west.accepts(4), "a write")
+    world.take_backup("east")
+    damaged = world.east.newest()
+    (damaged / "PG_VERSION").write_text("99\n")
+    world.hooks.ssh_fails("west", TIMEOUT)
+    world.hooks.run("fence", "west", "east")
+    check(world.hooks.was_cut_off(), "cut_off did not run")
+    world.hooks.run("promote", "west", "east", 113, "is damaged")
+    shutil.rmtree(damaged)
+    (world.east.home / "mark").touch()
+    world.hooks.interrupt("promote", "west", "east", world.east.home.with_suffix(".restoring").exists)
+    world.hooks.run("promote", "west", "east")
+    equal((world.east.rows(), world.state("east")), ([1, 2, 3], ("pass", "primary", True)), "the restored database")
+    equal(len(list(world.east.directory.glob("data.before-*/mark"))), 1, "the previous data directory")
+    world.hooks.run("rejoin", "west", "east", 113)
+
+
+@story("rejoin stops a replaced primary, and keeps the writes that only it has")
+def _(world: World) -> None:
+    world.hooks.ssh_fails("west", None)
+    equal(world.state("west"), ("pass", "primary", True), "a primary that was only cut off")
+    world.hooks.run("rejoin", "west", "east", 1, "has not replaced it")
+    world.hooks.run("rejoin", "west", "east", says="FAIRWAY_WARNING=", superseded=1)
+    equal(world.state("west"), ("pass", "standby", False), "the old primary")
+    run("sh", "-c", world.west.start, user=USER)
+    equal((world.west.rows(), world.west.accepts(0)), ([1, 2, 3, 4], False), "its data, when an operator starts it")
+
+
+@story("a primary whose database is down fails, and is not mistaken for a cold site")
+def _(world: World) -> None:
+    run("sh", "-c", world.east.stop, user=USER)
+    equal(world.state("east"), ("fail", None, True), "east")
+
+
+tell(World)

@@ -1,0 +1,183 @@
+#!/usr/bin/python3
+"""The hooks and the check of packaging/runbooks/rbd on two Ceph clusters. A file stands for the running application."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pwd
+import re
+from collections.abc import Iterator
+from typing import Any
+
+import rados
+import rbd
+from world import Lab, check, equal, story, tell, wait_until
+
+from lab.ceph import Ceph
+from lab.runbook import Runbook
+
+IMAGE, SIZE = "rbd/shop", 128 << 20
+TIMEOUT = "ssh: connect to host east port 22: Connection timed out"
+
+
+class World:
+    def __init__(self, lab: Lab) -> None:
+        self.home = lab.directory
+        self.sites = {name: Ceph(lab, name, lab.address(number)) for number, name in enumerate(("east", "west"), 1)}
+        self.east, self.west = self.sites.values()
+        self.east.receive_from(self.west)
+        self.west.receive_from(self.east)
+        self.east.rbd("create", "--size", f"{SIZE}B", "--object-size", "256K", IMAGE)
+        self.east.rbd("mirror", "image", "enable", IMAGE, "snapshot")
+        self.hooks = Runbook(lab, "rbd", pwd.getpwuid(os.geteuid()).pw_name)
+        ssh = self.hooks.home / "ssh"
+        ssh.write_text(ssh.read_text().replace("HOME=/nonexistent", f"HOME={self.home}/ceph-$1"))
+        for name, site in self.sites.items():
+            site.start_mirror()
+            self.hooks.settings += (f"host[{name}]={name} image[{name}]={IMAGE} rbd_options[{name}]='-c {site.settings}'\n"
+                                    f"start_application[{name}]='touch {self.home}/runs-{name}' stop_application[{name}]='rm -f {self.home}/runs-{name}'\n")
+        (self.home / "runs-east").touch()
+        self.await_copy("west")
+
+    @contextlib.contextmanager
+    def image(self, site: str, name: str = "shop") -> Iterator[Any]:
+        with rados.Rados(conffile=str(self.sites[site].settings)) as cluster, cluster.open_ioctx("rbd") as pool, rbd.Image(pool, name) as image:
+            yield image
+
+    def write(self, site: str, letter: bytes, size: int = 4096) -> None:
+        with self.image(site) as image:
+            image.write(letter * size, 0)
+
+    def read(self, site: str, name: str = "shop") -> bytes:
+        """The distinct bytes of the image, without zero."""
+        with self.image(site, name) as image:
+            data = image.read(0, SIZE)
+        return bytes(letter for letter in range(ord("a"), ord("z") + 1) if letter in data)
+
+    def snapshot(self, site: str) -> int:
+        return int(self.sites[site].rbd("mirror", "image", "snapshot", IMAGE).split()[-1])
+
+    def newest(self, site: str) -> dict[str, Any]:
+        return self.sites[site].json("snap", "ls", "--all", IMAGE)[-1]["namespace"]
+
+    def replicate(self, source: str, target: str) -> None:
+        wanted = {"primary_snap_id": self.snapshot(source), "complete": True}
+        wait_until("the snapshot arrives", lambda: wanted.items() <= self.newest(target).items(), 90, every=1)
+
+    def await_copy(self, site: str) -> None:
+        wait_until(f"{site} is a standby with a lag", lambda: "lag" in self.hooks.probe(site), 120, every=2)
+
+    def state(self, site: str) -> tuple[str, str | None, bool]:
+        report = self.hooks.probe(site)
+        return report["outcome"], report.get("role"), (self.home / f"runs-{site}").exists()
+
+    def saved(self, site: str) -> list[str]:
+        return [name for name in self.sites[site].json("ls") if ".diverged-" in name]
+
+
+@story("the check reports the roles and the age of the copy; a rejected login or a wrong setting is unknown")
+def _(world: World) -> None:
+    east, west = world.hooks.probe("east"), world.hooks.probe("west")
+    equal((east["role"], west["role"], west["system"]), ("primary", "standby", east["system"]), "roles and system")
+    check(0 <= west["lag"] < 150 and "lag" not in east, f"{east} {west}")
+    equal(world.hooks.probe("east", "unset 'image[east]'")["outcome"], "unknown", "a missing setting")
+    world.hooks.ssh_fails("east", "runbook@east: Permission denied (publickey).")
+    equal(world.hooks.probe("east")["outcome"], "unknown", "a rejected login")
+    world.hooks.ssh_fails("east", TIMEOUT)
+    equal(world.hooks.probe("east"), {}, "an unreachable machine")
+    world.hooks.ssh_fails("east", None)
+
+
+@story("preflight passes, and finds reversed roles and a missing program")
+def _(world: World) -> None:
+    world.hooks.check_cut_off_forms("east", "west")
+    world.hooks.run("preflight", "west", "east", 1, "is not primary")
+    world.hooks.run("preflight", "east", "west", 1, "/nonexistent", more="start_application[west]=/nonexistent")
+
+
+@story("a switchover is refused without the final snapshot, and is rolled back", stop=True)
+def _(world: World) -> None:
+    world.hooks.run("promote", "east", "west", 113, "not demoted", no_loss=1)
+    world.west.mirror.freeze()
+    world.write("east", b"a")
+    world.hooks.run("fence", "east", "west", no_loss=1)
+    equal(world.state("east"), ("fail", None, False), "the fenced site")
+    world.hooks.run("promote", "east", "west", 113, "has not arrived", no_loss=1, seconds_left=16)
+    world.west.mirror.thaw()
+    for _ in range(2):
+        world.hooks.run("unfence", "east", "west")
+    equal((world.state("east"), world.state("west")), (("pass", "primary", True), ("pass", "standby", False)), "after the rollback")
+    world.replicate("east", "west")
+
+
+@story("a switchover has the last write, each hook can run twice, and the old site follows without a resynchronization", stop=True)
+def _(world: World) -> None:
+    world.write("east", b"b")
+    for step in ("fence", "fence", "promote", "promote"):
+        world.hooks.run(step, "east", "west", no_loss=1, token=5)
+    equal((world.read("west"), world.state("west")), (b"b", ("pass", "primary", True)), "the new primary")
+    world.hooks.run("unfence", "east", "west", 1, "has been promoted")
+    world.hooks.run("fence", "west", "east", 1, "number 4 does nothing", token=4)
+    world.hooks.run("rejoin", "east", "west", says="replays the new primary")
+    equal((world.state("east"), world.saved("east")), (("pass", "standby", False), []), "the old primary")
+
+
+@story("a failover from a reachable site loses no write", stop=True)
+def _(world: World) -> None:
+    world.write("west", b"c")
+    world.hooks.run("fence", "west", "east")
+    world.hooks.run("promote", "west", "east", says="has the final snapshot")
+    equal(world.read("east"), b"c", "the new primary")
+    world.hooks.run("rejoin", "west", "east", says="replays the new primary")
+
+
+@story("a cluster that is lost during the transfer of a snapshot leaves the previous snapshot", stop=True)
+def _(world: World) -> None:
+    world.write("east", b"d", SIZE)
+    world.west.mirror.freeze()
+    world.snapshot("east")
+    with world.image("west") as image:
+        world.west.mirror.thaw()
+        wait_until("the transfer has begun", lambda: image.read(0, 1) == b"d", 60, every=0.01)
+        world.east.freeze()
+    check(not world.newest("west")["complete"], "the transfer ended before the cluster was lost")
+    world.hooks.ssh_fails("east", TIMEOUT)
+    world.hooks.run("fence", "east", "west", 1, "cuts nothing off", no_loss=1)
+    check(not world.hooks.was_cut_off(), "a switchover ran cut_off")
+    world.hooks.run("fence", "east", "west")
+    check(world.hooks.was_cut_off(), "cut_off did not run")
+    world.hooks.run("promote", "east", "west", says="restarting rbd-mirror", more=f"restart_mirror[west]='kill -KILL {world.west.mirror.pid}'")
+    world.west.mirror.kill()
+    world.west.start_mirror()
+    equal((world.read("west"), world.state("west")), (b"c", ("pass", "primary", True)), "the new primary")
+    world.hooks.run("rejoin", "east", "west", 113)
+
+
+@story("rejoin saves a diverged image, and resynchronizes none that it could not save", stop=True)
+def _(world: World) -> None:
+    world.write("west", b"e")
+    world.east.thaw()
+    world.hooks.ssh_fails("east", None)
+    wait_until("the old cluster responds", lambda: world.hooks.probe("east").get("role") == "primary", 120, every=2)
+    world.hooks.run("rejoin", "east", "west", 1, "has not replaced it")
+    world.east.rbd("create", "--size", "1M", f"{IMAGE}.saving")
+    world.east.rbd("snap", "create", "--no-progress", f"{IMAGE}.saving@obstacle")
+    world.hooks.run("rejoin", "east", "west", 1, "rbd cp", superseded=1)
+    equal((world.read("east"), world.state("east")), (b"d", ("fail", None, False)), "the diverged image")
+    world.east.rbd("snap", "purge", "--no-progress", f"{IMAGE}.saving")
+    output = world.hooks.run("rejoin", "east", "west", superseded=1)
+    equal(re.findall(r"FAIRWAY_WARNING=.* as rbd/(\S+)\.", output), world.saved("east"), "the warning names the copy")
+    equal((world.read("east", world.saved("east")[0]), world.read("east")), (b"d", b"e"), "the copy and the image")
+    equal(world.state("east"), ("pass", "standby", False), "the old primary")
+
+
+@story("a fence stops the application although its Ceph cluster hangs")
+def _(world: World) -> None:
+    world.west.freeze()
+    world.hooks.run("fence", "west", "east", says="is not demoted")
+    world.west.thaw()
+    check(not (world.home / "runs-west").exists(), "the application runs")
+
+
+tell(World)
