@@ -19,10 +19,10 @@ constexpr auto look_at_signatures_every = 1s;
 constexpr auto look_at_data_files_every = 2s;
 
 /// The first error of a refused reload, with what to do; else its message, which says why.
-std::string refusal(const CommandResult& r) {
+OperatorMessage refusal(const CommandResult& r) {
     for (const std::string& detail : r.details)
         if (detail.find(": error: ") != detail.npos)
-            return detail + (detail.ends_with('.') ? "" : ".") + " Correct it and reload: fairwayctl reload";
+            return {detail + (detail.ends_with('.') ? "" : "."), {policies::reload_offer()}};
     return r.message;
 }
 

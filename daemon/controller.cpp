@@ -1,6 +1,7 @@
 #include "daemon/controller.hpp"
 
 #include "config/sentence.hpp"
+#include "daemon/incident_steps.hpp"
 #include "daemon/publisher.hpp"
 #include "policies/incidents/alarm_book.hpp"
 #include "policies/incidents/incidents.hpp"
@@ -30,7 +31,7 @@ std::string status_page_url(const Model& model) {
 
 struct Controller::State : std::enable_shared_from_this<Controller::State> {
     State(Loop& l, probes::Prober& p, StateStore& s, HookRunner& h, Outlets o, ModelPtr model,
-          const Restored& restored)
+          const Restored& restored, const std::vector<std::string>& open_incidents)
         : loop(l),
           prober(p),
           store(s),
@@ -38,7 +39,9 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
           outlets(noting_drills(std::move(o))),
           engine(std::move(model), restored, l.now()),
           publisher(l, outlets, restored.generation),
+          incidents(s, outlets, open_incidents, l.now().mono),
           last_id(outlets.last_id) {
+        incidents.cluster(engine.model().cluster, l.now().mono);
         for (const auto& r : restored.services) records[r.service] = r;
     }
 
@@ -49,11 +52,13 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     const Outlets outlets;
     Engine engine;
     Publisher publisher;
+    IncidentSteps incidents;
     std::uint64_t last_id;
     Instant configured = loop.now().mono; ///< by the start or the last reload
 
-    Loop::HandlePtr due, beat;
-    Instant due_at{}; ///< what `due` waits for; zero: it waits for nothing
+    Loop::HandlePtr due, beat, incident_step;
+    std::uint64_t alarm_changes = 0; ///< of `own_alarms`
+    Instant due_at{};                ///< what `due` waits for; zero: it waits for nothing
     std::map<Publisher::Ticket, std::vector<HookRequest>> hooks_held; ///< run when their step is on disk
     std::map<Publisher::Ticket, Loop::HandlePtr> patience; ///< one per publication that waits for the store
     std::size_t unwritten = 0;                             ///< records that the store has not answered for
@@ -152,6 +157,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         const auto known = own_alarms.find(key);
         const bool was_raised = known != own_alarms.end(), raised = !alarm.text.empty();
         if (!was_raised && !raised) return false;
+        if (raised != was_raised || alarm.severity != known->second.severity) ++alarm_changes;
         alarm.since = was_raised ? known->second.since : loop.now().mono;
         if (raised) own_alarms[key] = alarm;
         else own_alarms.erase(known);
@@ -165,6 +171,27 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         for (const auto& [key, alarm] : own_alarms) alarms.push_back(alarm);
         if (still) return;
         for (Transition& t : alarm_book.review(alarms, loop.now().mono)) report(std::move(t));
+    }
+
+    /// With its incidents grouped.
+    Report make_report() {
+        Report r = engine.report(loop.now());
+        r.generation = publisher.generation();
+        r.node = engine.model().node.name;
+        r.status_url = status_page_url(engine.model());
+        r.configured = configured;
+        for (ServiceIndex s = 0; s < r.services.size(); ++s)
+            r.services[s].awaited = publisher.awaits_first(s);
+        if (r.drill && drill_published) r.drill->published = *drill_published - r.drill->begun;
+        review_alarms(r.alarms);
+        group_incidents(r);
+        return r;
+    }
+
+    void review_incidents() {
+        const bool quiet = alarm_book.empty() && engine.overrides().empty();
+        if (!still && incidents.is_due(last_id + alarm_changes, quiet, loop.now()))
+            incidents.take(make_report());
     }
 
     bool store_fails(const std::string& part) const {
@@ -192,12 +219,16 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     void store_recovered(const std::string& part) {
-        if (!set_store_alarm(part, "")) return;
+        const auto alarm = own_alarms.find({alarm_name(AlarmId::store), "", part});
+        if (alarm == own_alarms.end()) return;
+        const Instant since = alarm->second.since;
+        set_store_alarm(part, "");
         report({.change = Change::store_recovered,
                 .subject = part,
                 .from = "failed",
                 .to = "ok",
                 .reason = part + " writes again",
+                .fault = since,
                 .decided = loop.now().mono});
         if (part == state_part) heed_store(true);
     }
@@ -441,9 +472,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
 };
 
 Controller::Controller(Loop& loop, probes::Prober& prober, StateStore& store, HookRunner& hooks,
-                       Outlets outlets, ModelPtr model, const Restored& restored)
+                       Outlets outlets, ModelPtr model, const Restored& restored,
+                       const std::vector<std::string>& incidents)
     : state_(std::make_shared<State>(loop, prober, store, hooks, std::move(outlets), std::move(model),
-                                     restored)) {}
+                                     restored, incidents)) {}
 
 Controller::~Controller() = default;
 
@@ -481,6 +513,7 @@ CommandResult Controller::command(const Command& command, StateStore::Done store
 void Controller::reload(ModelPtr model) {
     state_->configured = state_->loop.now().mono;
     state_->prober.read_again();
+    state_->incidents.cluster(model->cluster, state_->configured);
     state_->take_over(state_->engine.reload(std::move(model), state_->loop.now()));
 }
 
@@ -495,7 +528,21 @@ void Controller::told(NodeIndex from, const NodeMessage& votes) {
 
 void Controller::peer(NodeIndex node, const PeerState& is) {
     if (state_->still) return state_->missed.push_back([this, node, is] { peer(node, is); });
+    const Cluster& cluster = state_->engine.model().cluster;
+    if (node < cluster.nodes.size() && node != cluster.self)
+        state_->incidents.connection(cluster.nodes[node].name, is.heard, cluster, state_->loop.now().mono);
     state_->carry_out(state_->engine.peer(node, is, state_->loop.now()));
+}
+
+void Controller::told_incidents(const std::string& node, const IncidentNews& news) {
+    if (state_->still) return state_->missed.push_back([this, node, news] { told_incidents(node, news); });
+    // Until the step this node would send the page as it was.
+    if (state_->incidents.hear(node, news, state_->loop.now().mono))
+        state_->incident_step = state_->loop.after(0s, [self = state_.get()] { self->review_incidents(); });
+}
+
+IncidentNews Controller::incident_news() const {
+    return state_->incidents.tracker().news(true, state_->loop.now().mono);
 }
 
 void Controller::records_answer(bool answers) {
@@ -534,7 +581,7 @@ void Controller::review_alarms() {
     state_->review_alarms(alarms);
 }
 
-bool Controller::is_quiet() const { return state_->alarm_book.empty() && state_->engine.overrides().empty(); }
+void Controller::review_incidents() { state_->review_incidents(); }
 
 void Controller::inherit_alarms(std::span<const Transition> history) {
     for (const Transition& t : history) state_->alarm_book.inherit(t, state_->loop.now().mono);
@@ -545,16 +592,8 @@ std::string Controller::not_stored() const { return state_->not_stored(); }
 void Controller::go_on() { state_->go_on(); }
 
 Report Controller::report() const {
-    Report r = state_->engine.report(state_->loop.now());
-    r.generation = generation();
-    r.node = state_->engine.model().node.name;
-    r.status_url = status_page_url(state_->engine.model());
-    r.configured = state_->configured;
-    for (ServiceIndex s = 0; s < r.services.size(); ++s)
-        r.services[s].awaited = state_->publisher.awaits_first(s);
-    if (r.drill && state_->drill_published) r.drill->published = *state_->drill_published - r.drill->begun;
-    state_->review_alarms(r.alarms);
-    group_incidents(r);
+    Report r = state_->make_report();
+    state_->incidents.tracker().annotate(r);
     return r;
 }
 

@@ -26,8 +26,10 @@ class Controller {
     /// published: more than can be published between two heartbeats.
     static constexpr std::uint64_t generation_reserve = 1000;
 
+    /// `incidents`: as in StateWrite.
     Controller(Loop& loop, probes::Prober& prober, StateStore& store, HookRunner& hooks, Outlets outlets,
-               ModelPtr model, const policies::Restored& restored);
+               ModelPtr model, const policies::Restored& restored,
+               const std::vector<std::string>& incidents = {});
     ~Controller();
 
     void start(bool accepted = true);                     ///< see Engine::start()
@@ -50,7 +52,9 @@ class Controller {
     // ---- the other nodes of a cluster
     void told(NodeIndex from, const policies::NodeMessage& votes);
     void peer(NodeIndex node, const policies::PeerState& is);
-    void records_answer(bool answers); ///< the shared store
+    void told_incidents(const std::string& node, const policies::IncidentNews& news);
+    policies::IncidentNews incident_news() const; ///< for a node that has just connected
+    void records_answer(bool answers);            ///< the shared store
     void etcd_members(const std::map<std::string, std::string>& failing);
     void keep_token(std::uint64_t token); ///< of a hook, on disk
 
@@ -67,12 +71,14 @@ class Controller {
     /// Reports the beginnings and ends of alarms that no transition has reported yet. It visits every
     /// service, so it is called at an interval and not after each change.
     void review_alarms();
-    bool is_quiet() const; ///< the last review found no alarm, and no override is in force
+    /// Decides the incidents and their pages. Call it at an interval, after review_alarms().
+    void review_incidents();
     /// The `alarm-raised` and `alarm-cleared` entries of the history, oldest first. Call it before any
     /// alarm().
     void inherit_alarms(std::span<const policies::Transition> history);
 
-    /// Reviews the alarms, too: every alarm that a reader is shown has been reported by a transition.
+    /// Reviews the alarms, too: every alarm that a reader is shown has been reported by a transition. It
+    /// changes no incident.
     policies::Report report() const;
     policies::Explanation explain(ServiceIndex s, std::optional<IpAddress> client) const;
     const policies::Engine& engine() const;

@@ -21,7 +21,6 @@
 #include "daemon/http/history.hpp"
 #include "daemon/http/listeners.hpp"
 #include "daemon/http/routes.hpp"
-#include "daemon/incident_log.hpp"
 #include "daemon/kubernetes_clusters.hpp"
 #include "daemon/log/log.hpp"
 #include "daemon/metrics.hpp"
@@ -71,6 +70,16 @@ Restored with_last_alive(Restored restored, const Inherited& given) {
     return restored;
 }
 
+/// What the targets have said enters the daemon here (config/message.hpp).
+std::vector<Observation> with_marks(std::span<const Observation> batch) {
+    std::vector<Observation> all(batch.begin(), batch.end());
+    for (Observation& seen : all) {
+        seen.detail = foreign_text(seen.detail);
+        seen.facts.cannot_apply = foreign_text(seen.facts.cannot_apply);
+    }
+    return all;
+}
+
 Learned learned(const Loaded& loaded, const Restored& restored) {
     return LatencyBook(loaded.model->learned, restored.learned).used();
 }
@@ -102,24 +111,26 @@ struct Daemon::State {
           history(opened.journal_file, wall_now),
           storage(
               std::move(opened), [this](auto f) { loop.post(std::move(f)); }, wall_now,
-              [this](const std::string& error) { controller.storage("the journal", error); }),
+              [this](const std::string& error) { controller.storage(journal_part, error); }),
           hooks(loop, std::move(helper), start_helper_anew,
                 [this](const HookLink::Loss& l) { alarms.hook_helper(l); }),
           worker(
               loop, [this](std::span<const Observation> batch) { observe(batch); },
               [this](const NameObservation& seen) { controller.resolved(seen); },
               probes::ProbeWorker::Options{.threads = model->probes.threads}),
-          prober(loop, worker, [this](std::span<const Observation> batch) { controller.observe(batch); }),
+          prober(loop, worker,
+                 [this](std::span<const Observation> batch) { controller.observe(with_marks(batch)); }),
           told_hooks(loop, hooks, [this](JournalEntry e) { recorder.hook(evidence.marked(std::move(e))); }),
           right(loop, told_hooks, process_word(), restored.token, right_callbacks()),
-          controller(loop, prober, storage, right, outlets(), model, restored),
+          controller(loop, prober, storage, right, outlets(), model, restored, open_incidents),
           neighbours(
               loop, http_client, model->cluster, &given.sockets,
               {controller, right,
-               [this](const std::string& id, const std::string& text) { alarms.cluster(id, text); },
+               [this](const std::string& id, const OperatorMessage& text) { alarms.cluster(id, text); },
                full_version, [this](const Command& c) { return operators.ordered(c); },
                [this] { return zones.numbers(); },
-               [this](const std::string& node, const ZoneNumbers& told) { zones.received(node, told); }}),
+               [this](const std::string& node, const ZoneNumbers& told) { zones.received(node, told); },
+               [this](const ServiceOutage& outage) { evidence.heard(outage); }}),
           zones(
               {loop, log, controller, reports, front, neighbours, loader, [this] { return handover.done(); }},
               configured.serials),
@@ -170,9 +181,10 @@ struct Daemon::State {
     NewestReport reports{control_thread, [this] { return report(); }, clock_now};
     Alerts alerts{http_client, reports, log};
     Recorder recorder{{loop, log, metrics, reports, alerts, listeners, storage}};
-    IncidentLog incidents{{log, reports, alerts, storage}, open_incidents, loop.now().mono};
-    EvidenceLog evidence{
-        {loop, log, storage, controller.engine()}, history.file(), {bool(given.from), restored.alive}};
+    EvidenceLog evidence{{loop, log, storage, controller.engine(),
+                          [this](const ServiceOutage& o) { neighbours.tell_outage(o); }},
+                         history.file(),
+                         {bool(given.from), restored.alive}};
     OwnAlarms alarms{loop, log, controller, reports, model->state.directory + "/state.db"};
     Neighbours neighbours;
     Operators operators{{loop, controller, neighbours, front, reports, recorder}};
@@ -207,12 +219,13 @@ struct Daemon::State {
             .answered = [this](const LoggedTransition& h) { recorder.published(h); },
             .votes = [this](NodeMessage votes) { neighbours.tell(std::move(votes)); },
             .members = [this](auto all) { neighbours.members(all); },
+            .incidents = [this](auto events, const Report& r) { recorder.incidents(events, r); },
+            .incident_news = [this](const IncidentNews& news) { neighbours.tell_incidents(news); },
             .last_id = last_id};
     }
 
     Report report() {
         Report r = controller.report();
-        incidents.track(r);
         front.observe(r);
         kubernetes.observe(r);
         return r;
@@ -241,7 +254,7 @@ struct Daemon::State {
     void observe(std::span<const Observation> batch) {
         metrics.seen(batch, controller.engine());
         alarms.clocks(batch);
-        controller.observe(batch);
+        controller.observe(with_marks(batch));
     }
 
     bool frozen() const {
@@ -260,7 +273,7 @@ struct Daemon::State {
         add_preview_routes(routes, control_thread, controller, loader, reports, model->file);
         add_latency_routes(routes, control_thread, controller, learner);
         add_push_route(routes, control_thread, controller, prober);
-        add_report_routes(routes, history, model->node.name);
+        add_report_routes(routes, history, reports, model->node.name);
         add_zone_route(routes, control_thread, front, controller);
         add_page_routes(routes, control_thread, reports, operators, history, model->node.name);
     }
@@ -274,7 +287,10 @@ struct Daemon::State {
 
     void hear_it() {
         std::string counters;
-        const bool there = given.from->read_counters(counters);
+        const auto said = given.from->read();
+        const bool there = said.has_value();
+        if (said && said->word() == "left") counters = said->body.text("counters");
+        if (said && said->word() == "unsent") alerts.inherit(said->body);
         if (!counters.empty()) carried.carry(counters);
         else if (!there) carried.no_more();
         if (!settled) {
@@ -314,8 +330,7 @@ struct Daemon::State {
         if (why.empty()) return;
         if (given.from) throw std::runtime_error(why);
         log.write(Severity::critical, "remote-control-off", {{"why", why}});
-        alarms.remote_control(Severity::critical,
-                              "remote control is off: " + why + ". Correct it and reload: fairwayctl reload");
+        alarms.remote_control(Severity::critical, {"remote control is off: " + why, {reload_offer()}});
     }
 
     void tell_unused() {
@@ -359,9 +374,10 @@ struct Daemon::State {
         front.reap(loop.now().mono);
         if (const auto limited = front.newly_limited(loop.now().mono))
             log.write(Severity::warning, "rate-limited", {{"responses", std::to_string(limited)}});
-        alarms.notifications(alerts.trouble(loop.now().mono));
+        const Alerts::Trouble trouble = alerts.trouble(loop.now().mono);
+        alarms.notifications(trouble.text, trouble.no_alertmanager);
         alarms.review(listeners.certificate_ends());
-        if (settled) incidents.write(loop.now(), controller.is_quiet());
+        if (settled) controller.review_incidents();
         neighbours.review(loop.now().wall);
         kubernetes.review();
         reaper = loop.after(reap_every, [this] { reap(); });

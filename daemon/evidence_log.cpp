@@ -150,9 +150,24 @@ void EvidenceLog::watch() {
 
 void EvidenceLog::store(const policies::OutageTracker::Changes& changes) {
     for (const ServiceOutage& o : changes) {
-        if (o.drill && o.end != ServiceOutage::End::open) drill_outages_.insert_or_assign(o.service, o);
         parts_.storage.append(outage_entry(o, clock_now().wall));
+        if (o.end == ServiceOutage::End::open) continue;
+        if (o.drill) note_drill_outage(o);
+        if (parts_.share && !o.spans_restart) parts_.share(o);
     }
+}
+
+/// This node may have adopted a move before its own probes failed, and has then recorded no outage itself.
+void EvidenceLog::heard(const ServiceOutage& outage) {
+    if (outage.drill && drill_open_) note_drill_outage(outage);
+    JournalEntry entry = outage_entry(outage, clock_now().wall);
+    entry.what = peer_outage_evidence;
+    parts_.storage.append(std::move(entry));
+}
+
+void EvidenceLog::note_drill_outage(const ServiceOutage& outage) {
+    const auto [known, fresh] = drill_outages_.try_emplace(outage.service, outage);
+    if (!fresh) known->second = overlap(known->second, outage) ? combined(known->second, outage) : outage;
 }
 
 void EvidenceLog::begin_drill() {

@@ -22,6 +22,8 @@ class EvidenceLog {
         Log& log;
         Storage& storage;
         const policies::Engine& engine;
+        /// Tells the other nodes of a cluster of an outage that has ended.
+        std::function<void(const policies::ServiceOutage&)> share{};
     };
     /// What is known of the previous process besides its journal.
     struct Predecessor {
@@ -37,7 +39,8 @@ class EvidenceLog {
 
     void happened(const policies::Transition& transition);
     void published(std::span<const ServiceIndex> services);
-    JournalEntry marked(JournalEntry hook) const; ///< as part of a drill, if its switch is
+    void heard(const policies::ServiceOutage& outage); ///< from another node
+    JournalEntry marked(JournalEntry hook) const;      ///< as part of a drill, if its switch is
 
   private:
     void judge_predecessor(JournalReader& journal, const Predecessor& predecessor);
@@ -47,6 +50,7 @@ class EvidenceLog {
     void end_drill(bool interrupted);
     void review();
     void watch();
+    void note_drill_outage(const policies::ServiceOutage& outage);
     void store(const policies::OutageTracker::Changes& changes);
 
     const Parts parts_;

@@ -118,7 +118,20 @@ std::string Handover::hand_over(Successor& next, const Asker& asker) {
     notify_main(next.pid());
     leave_sockets();
     send_counters(next);
+    send_unsent(next);
     return "";
+}
+
+/// The new process sends all notifications from now on.
+void Handover::send_unsent(Successor& next) {
+    const auto unsent =
+        parts_.control_thread.ask([this] { return parts_.alerts.hand_over(); }, leaving_patience);
+    std::size_t lost = 0;
+    for (const auto& message : unsent.value_or(std::vector<std::vector<JsonField>>()))
+        if (!next.tell("unsent", message)) ++lost;
+    if (lost > 0)
+        parts_.log.write(Severity::warning, "notifications-dropped",
+                         {{"via", "webhook"}, {"messages", std::to_string(lost)}});
 }
 
 /// From now on we decide nothing and write nothing, and what we decided is on disk. Returns the reason of a

@@ -77,6 +77,7 @@ class Handover {
     void go_on();
     void leave_sockets();
     bool send_counters(Successor& next);
+    void send_unsent(Successor& next);
 
     void end_when_quiet(Instant since); ///< control thread
 

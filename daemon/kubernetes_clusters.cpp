@@ -69,19 +69,20 @@ std::string names_of(const std::vector<KubernetesObject>& missing) {
     return listed(names);
 }
 
-std::string trouble_text(const ClusterWatch& watch) {
+OperatorMessage trouble_text(const ClusterWatch& watch) {
     const std::string& cluster = watch.cluster().name;
-    std::string text;
+    OperatorMessage message;
     if (const std::string trouble = watch.trouble(); !trouble.empty())
-        text = "the Kubernetes cluster in " + cluster + " cannot be watched: " + trouble +
-               ". DNS keeps answering with the addresses that are known";
-    if (const auto missing = watch.missing(); !missing.empty())
-        add_sentence(
-            text, "the Kubernetes cluster in " + cluster + " suddenly has no " + names_of(missing) +
-                      ". Fairway keeps their addresses until you confirm that they are deleted: fairwayctl "
-                      "kubernetes accept " +
-                      cluster);
-    return text;
+        add_sentence(message.prose, "the Kubernetes cluster in " + cluster +
+                                        " cannot be watched: " + foreign_text(trouble) +
+                                        ". DNS keeps answering with the addresses that are known");
+    if (const auto missing = watch.missing(); !missing.empty()) {
+        add_sentence(message.prose,
+                     "the Kubernetes cluster in " + cluster + " suddenly has no " + names_of(missing));
+        message.offers.push_back({"Fairway keeps their addresses until you confirm that they are deleted",
+                                  "fairwayctl kubernetes accept " + cluster, true});
+    }
+    return message;
 }
 
 std::string unheard_text(const UnheardSource& unheard) {
@@ -292,14 +293,15 @@ bool KubernetesClusters::note_heard() {
 
 void KubernetesClusters::raise_alarm(const std::string& cluster) {
     const auto watch = watches_.find(cluster);
-    std::string text = watch == watches_.end() ? "" : trouble_text(watch->second);
+    OperatorMessage message = watch == watches_.end() ? "" : trouble_text(watch->second);
     for (const UnheardSource& unheard : model().unheard) {
         const auto since = unheard_since_.find(unheard.source);
         if (unheard.source.cluster != cluster || since == unheard_since_.end()) continue;
         const Duration patience = unheard.source.external_dns ? external_dns_patience : Feed::patience;
-        if (parts_.loop.now().mono - since->second >= patience) add_sentence(text, unheard_text(unheard));
+        if (parts_.loop.now().mono - since->second >= patience)
+            add_sentence(message.prose, unheard_text(unheard));
     }
-    parts_.alarms.kubernetes(cluster, text);
+    parts_.alarms.kubernetes(cluster, message);
 }
 
 void KubernetesClusters::review_start() {

@@ -13,11 +13,12 @@ remote_files_dep = declare_dependency(link_with: remote_files_lib, dependencies:
 json_lib = static_library('json',
   'json/value.cpp', 'json/records.cpp', 'json/shared_records.cpp', 'json/etcd_words.cpp', 'json/what_if_words.cpp',
   'json/kubernetes_words.cpp', 'kubernetes/feed.cpp', 'json/external_dns_words.cpp', 'json/serialize.cpp',
+  'json/evidence.cpp', 'json/incident_records.cpp',
   dependencies: [policies_dep, config_load_dep, dependency('nlohmann_json', include_type: 'system')])
 json_dep = declare_dependency(link_with: json_lib, dependencies: [policies_dep, config_load_dep])
 
 # The parts of the daemon that the simulator runs.
-controller_lib = static_library('controller', 'controller.cpp', 'publisher.cpp',
+controller_lib = static_library('controller', 'controller.cpp', 'incident_steps.cpp', 'publisher.cpp', 'alerts/alarm_ledger.cpp',
   'cluster/messages.cpp', 'cluster/peers.cpp', 'cluster/runbook_right.cpp', 'cluster/shared_records.cpp', 'cluster/shared_text.cpp',
   dependencies: [async_dep, json_dep])
 controller_dep = declare_dependency(link_with: controller_lib, dependencies: [async_dep, json_dep])
@@ -33,7 +34,8 @@ page_assets = custom_target('assets.cpp', output: 'assets.cpp', capture: true,
 
 daemon_lib = static_library('daemon', page_assets,
   'daemon.cpp', 'answer_counts.cpp', 'dns_front.cpp', 'first_configuration.cpp', 'handover.cpp', 'loader.cpp', 'own_alarms.cpp', 'recorder.cpp',
-  'alerts/alarm_ledger.cpp', 'alerts/alerts.cpp', 'alerts/incident_message.cpp', 'json/incident_records.cpp',
+  'alerts/alerts.cpp', 'alerts/alertmanager.cpp', 'alerts/incident_message.cpp', 'alerts/sender.cpp',
+  'alerts/webhook.cpp',
   'base/descriptors.cpp', 'base/first_process.cpp', 'base/memory.cpp', 'base/notify.cpp', 'base/refusals.cpp', 'base/sockets.cpp',
   'files/file_watch.cpp', 'files/prospect.cpp', 'files/served.cpp',
   'hooks/child.cpp', 'hooks/helper.cpp', 'hooks/helper_messages.cpp', 'hooks/journal.cpp', 'hooks/link.cpp',
@@ -48,9 +50,9 @@ daemon_lib = static_library('daemon', page_assets,
   'upgrade/inherited.cpp', 'upgrade/link.cpp', 'upgrade/successor.cpp', 'upgrade/takeover.cpp', 'page/sites.cpp',
   'page/alarm_reference.cpp', 'page/decisions.cpp', 'page/services.cpp',
   'cluster/neighbours.cpp', 'cluster/tls_streams.cpp', 'log/incidents.cpp', 'cluster/etcd.cpp', 'page/name_servers.cpp',
-  'operators.cpp', 'incident_log.cpp', 'base/replace_file.cpp', 'store/serials.cpp', 'store/standing_text.cpp', 'secondaries.cpp',
+  'operators.cpp', 'base/replace_file.cpp', 'store/serials.cpp', 'store/standing_text.cpp', 'secondaries.cpp',
   'kubernetes/feed_reader.cpp', 'kubernetes/cluster_watch.cpp', 'kubernetes_clusters.cpp', 'zone_versions.cpp', 'adoption.cpp',
-  'evidence_log.cpp', 'json/evidence.cpp', 'report/past_events.cpp', 'report/incident_report.cpp', 'http/report_routes.cpp',
+  'evidence_log.cpp', 'report/journal_gaps.cpp', 'report/past_events.cpp', 'report/incident_report.cpp', 'http/report_routes.cpp',
   'kubernetes/dns_records.cpp', 'http/external_dns.cpp',
   cpp_pch: '../config/pch/model.hpp',
   cpp_args: systemd_dep.found() ? ['-DHAVE_LIBSYSTEMD'] : [],

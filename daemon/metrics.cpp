@@ -99,11 +99,13 @@ class Family {
 constexpr auto gauge = MetricType::Gauge;
 constexpr auto counter = MetricType::Counter;
 
-/// "all down: last_good" is in state "all_down", and the mode is what follows.
-std::string service_state(const ServiceReport& s) { return label(s.state.substr(0, s.state.find(':'))); }
+/// All states that begin with "held:" have one label.
+std::string service_state(const ServiceReport& s) {
+    const std::string_view words = to_string(s.state);
+    return label(words.substr(0, words.find(':')));
+}
 std::string all_down_mode(const ServiceReport& s) {
-    constexpr std::string_view prefix = "all down: ";
-    return s.state.starts_with(prefix) ? label(s.state.substr(prefix.size())) : "";
+    return s.state == ServiceStatus::all_down ? label(s.state_detail) : "";
 }
 
 void daemon_itself(Page& page, const Report& r, Duration age) {
@@ -155,6 +157,13 @@ void daemon_itself(Page& page, const Report& r, Duration age) {
             frozen.add({{"service", a.service}}, seconds(r.at.mono - a.since));
 }
 
+/// Tells the rules when the page of a cluster may begin, and when it may only continue.
+std::string shared_label(const IncidentPage& p) {
+    using enum IncidentPage::Delivery;
+    if (!p.shared) return "";
+    return p.delivery == always ? "true" : p.delivery == when_steady ? "pending" : "held";
+}
+
 /// One series for each page. The labels from `summary` on become the annotations of its alert
 /// (packaging/prometheus/fairway-rules.yml). Anybody may read them, so they quote no target and no hook.
 void incident_pages(Page& page, const Report& r) {
@@ -174,6 +183,7 @@ void incident_pages(Page& page, const Report& r) {
                    {"revision", std::to_string(p.revision)},
                    {"severity", std::string(to_string(p.severity))},
                    {"planned", "false"},
+                   {"shared", shared_label(p)},
                    {"datacenter", p.datacenter},
                    {"service", p.service},
                    {"summary", utf8(t.summary)},

@@ -3,6 +3,7 @@
 
 #include "daemon/base/logged_transition.hpp"
 #include "policies/engine/engine.hpp"
+#include "policies/incidents/incident_tracker.hpp"
 
 #include <functional>
 #include <span>
@@ -25,6 +26,11 @@ struct Outlets {
     std::function<void(policies::NodeMessage)> votes{};
     /// Gives the cluster the list of probed members whenever it changes.
     std::function<void(std::span<const policies::Member>)> members{};
+    /// Receives the result of each step of the incidents, with the report that it was taken on.
+    std::function<void(std::span<const policies::IncidentTracker::Event>, const policies::Report&)>
+        incidents{};
+    /// Sends this node's incidents to the other nodes of a cluster.
+    std::function<void(const policies::IncidentNews&)> incident_news{};
     /// Transitions are numbered on from this id, which is the last one in the journal.
     std::uint64_t last_id = 0;
 };

@@ -101,12 +101,12 @@ void OwnAlarms::end(AlarmId id) {
     set(make_alarm(id, ""));
 }
 
-void OwnAlarms::configuration(const std::string& file, const std::string& why) {
+void OwnAlarms::configuration(const std::string& file, OperatorMessage why) {
     // From the refused reload on: whoever restarts the daemon should know that its file is not what is
     // served.
-    const std::string text =
-        why.empty() ? "" : "An older configuration is in force, because " + file + " was refused: " + why;
-    set(make_alarm(AlarmId::configuration, text), true);
+    if (!why.empty())
+        why.prose = "An older configuration is in force, because " + file + " was refused: " + why.prose;
+    set(make_alarm(AlarmId::configuration, why), true);
 }
 
 void OwnAlarms::configuration_copy(const std::string& error) {
@@ -153,25 +153,27 @@ void OwnAlarms::unknown_host(const std::string& name) {
     });
 }
 
-void OwnAlarms::remote_control(Severity severity, const std::string& why) {
+void OwnAlarms::remote_control(Severity severity, const OperatorMessage& why) {
     // A reload that keeps the old files announces that itself.
     set(with_severity(make_alarm(AlarmId::remote_control, why), severity), severity == Severity::warning);
 }
 
-void OwnAlarms::cluster(const std::string& id, const std::string& text) {
+void OwnAlarms::cluster(const std::string& id, const OperatorMessage& text) {
     const policies::AlarmKind* kind = policies::find_alarm_kind(id);
     assert(kind);
     Alarm alarm = make_alarm(kind ? kind->id : AlarmId::cluster, text);
     alarm.id = id;
     const bool critical = alarm.severity == Severity::critical;
     if (set(std::move(alarm)) && critical && !text.empty())
-        log_.write(Severity::critical, "cluster-problem", {{"alarm", id}, {"why", text}});
+        log_.write(Severity::critical, "cluster-problem", {{"alarm", id}, {"why", text.text()}});
 }
 
-void OwnAlarms::kubernetes(const std::string& datacenter, const std::string& text) {
+void OwnAlarms::kubernetes(const std::string& datacenter, const OperatorMessage& text) {
     if (!set(make_alarm(AlarmId::kubernetes, text, {}, "", datacenter))) return;
     if (text.empty()) log_.write(Severity::info, "kubernetes-watched", {{"datacenter", datacenter}});
-    else log_.write(Severity::warning, "kubernetes-trouble", {{"datacenter", datacenter}, {"why", text}});
+    else
+        log_.write(Severity::warning, "kubernetes-trouble",
+                   {{"datacenter", datacenter}, {"why", text.text()}});
 }
 
 void OwnAlarms::kubernetes_joins(const std::string& why) {
@@ -193,6 +195,11 @@ void OwnAlarms::data_files(const std::string& why) {
         add_sentence(text, "strict branches cannot recognize their clients, who may be sent to any site");
     set(with_severity(make_alarm(AlarmId::data_file, text),
                       critical ? Severity::critical : Severity::warning));
+}
+
+void OwnAlarms::notifications(const std::string& why, bool no_pager) {
+    set(with_severity(make_alarm(AlarmId::notifications, why),
+                      no_pager ? Severity::critical : Severity::warning));
 }
 
 void OwnAlarms::review(std::optional<WallTime> certificate_ends) {
@@ -243,14 +250,15 @@ void OwnAlarms::review_state_file() {
     const auto is = load::FileStamp::of(state_file_);
     const std::pair now(is.device, is.number);
     if (in_use_ == std::pair<std::uint64_t, std::uint64_t>()) in_use_ = now;
-    const std::string why = now == in_use_ ? ""
-                                           : state_file_ + " was removed or replaced while Fairway uses it. "
-                                                           "The next start will forget all drains, freezes "
-                                                           "and switches, and where each service is. Restart "
-                                                           "fairwayd while no failover is running. To note "
-                                                           "the overrides first: fairwayctl status";
+    OperatorMessage why;
+    if (now != in_use_)
+        why = {state_file_ +
+                   " was removed or replaced while Fairway uses it. The next start will forget all "
+                   "drains, freezes and switches, and where each service is. Restart fairwayd while "
+                   "no failover is running",
+               {{"to note the overrides first", "fairwayctl status"}}};
     if (set(make_alarm(AlarmId::state_gone, why)) && !why.empty())
-        log_.write(Severity::critical, "state-gone", {{"why", why}});
+        log_.write(Severity::critical, "state-gone", {{"why", why.text()}});
 }
 
 namespace {
@@ -336,10 +344,10 @@ void OwnAlarms::review_certificate(std::optional<WallTime> ends) {
     const bool expired = left <= WallTime::duration::zero();
     const std::string text = "the certificate of remote control " +
                              std::string(expired ? "expired" : "expires") + " on " +
-                             to_string(*ends).substr(0, 10) +
-                             ". Remote control needs a valid one. Renew it, then: fairwayctl reload";
-    set(with_severity(make_alarm(AlarmId::remote_certificate, text),
-                      expired ? Severity::critical : Severity::warning));
+                             to_string(*ends).substr(0, 10) + ". Remote control needs a valid one";
+    set(with_severity(
+        make_alarm(AlarmId::remote_certificate, {text, {policies::reload_offer("renew it, then")}}),
+        expired ? Severity::critical : Severity::warning));
 }
 
 } // namespace fairway::daemon

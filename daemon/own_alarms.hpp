@@ -28,7 +28,7 @@ class OwnAlarms {
     OwnAlarms(Loop& loop, Log& log, Controller& controller, NewestReport& reports, std::string state_file);
 
     /// The configuration file is not what is served, and why; or it is, and `why` is empty.
-    void configuration(const std::string& file, const std::string& why);
+    void configuration(const std::string& file, OperatorMessage why);
     /// The configuration that is served cannot be kept for a later start, and why; or it is kept. Any thread.
     void configuration_copy(const std::string& error);
     /// A newer version has stored records that this one does not know. `until`: the last of them expires.
@@ -39,13 +39,13 @@ class OwnAlarms {
     void unknown_host(const std::string& name);
     void hosts_configured() { end(policies::AlarmId::http_host); }
     /// Remote control answers nobody, or keeps its old certificate and tokens.
-    void remote_control(policies::Severity severity, const std::string& why);
+    void remote_control(policies::Severity severity, const OperatorMessage& why);
     void remote_control_loaded() { end(policies::AlarmId::remote_control); }
     /// A condition of the cluster's, by its policies::alarm_name(); without a text it is over.
-    void cluster(const std::string& id, const std::string& text);
+    void cluster(const std::string& id, const OperatorMessage& text);
 
     /// A Kubernetes cluster cannot be watched, or misses too much; without a text that is over.
-    void kubernetes(const std::string& datacenter, const std::string& text);
+    void kubernetes(const std::string& datacenter, const OperatorMessage& text);
     /// With signed zones, when the last process was `alive`: signatures go by the clock.
     void signs(std::optional<WallTime> alive);
     /// `invalid`: the zones that are served without valid signatures now. `error`: why the last renewal
@@ -62,10 +62,8 @@ class OwnAlarms {
     /// of the model in force.
     void data_files(const std::string& why);
 
-    /// Why a receiver of alerts accepts no messages; or `why` is empty.
-    void notifications(const std::string& why) {
-        set(policies::make_alarm(policies::AlarmId::notifications, why));
-    }
+    /// Why a receiver of alerts accepts no messages; or `why` is empty. `no_pager`: no Alertmanager does.
+    void notifications(const std::string& why, bool no_pager);
 
     /// Checks what changes without an event, and has the controller review all alarms. Call it at an
     /// interval. `certificate_ends`: that of remote control.

@@ -1,7 +1,9 @@
 #include "daemon/recorder.hpp"
 
 #include "daemon/base/clock.hpp"
+#include "daemon/json/incident_records.hpp"
 #include "daemon/json/serialize.hpp"
+#include "daemon/log/incidents.hpp"
 
 #include <memory>
 
@@ -31,6 +33,20 @@ void Recorder::published(LoggedTransition h) {
     to_.metrics.answered(h);
     to_.reports.changed();
     to_.storage.answered({h.id, to_.loop.now().wall_at(*h.published)});
+}
+
+void Recorder::incidents(std::span<const policies::IncidentTracker::Event> events,
+                         const policies::Report& report) {
+    for (const auto& event : events) {
+        const IncidentLine line = incident_line(event);
+        to_.log.write(line.severity, line.id, line.fields);
+        to_.storage.append({.kind = JournalEntry::Kind::incident,
+                            .at = report.at.wall,
+                            .what = std::string(to_string(event.kind)),
+                            .datacenter = event.incident.datacenter,
+                            .record = incident_json(event.incident)});
+    }
+    if (to_.alerts.incidents_stepped(events, report)) to_.reports.changed();
 }
 
 void Recorder::hook(JournalEntry e) {

@@ -32,6 +32,8 @@ class Recorder {
     void serving();
     /// The same transition again, when its answer is published. Control thread.
     void published(LoggedTransition transition);
+    /// The events of a step, and the report that it was taken on.
+    void incidents(std::span<const policies::IncidentTracker::Event> events, const policies::Report& report);
     /// A hook that has run. Control thread.
     void hook(JournalEntry entry);
     /// What an operator commanded, and its result. Any thread.

@@ -26,6 +26,8 @@ policies_lib = static_library('policies',
   'engine/frozen.cpp', 'engine/latches.cpp', 'engine/switch_records.cpp', 'service/layout.cpp', 'service/provisional.cpp', 'service/runbook/quorum.cpp', 'service/unheard.cpp', 'service/runbook/switch_end.cpp',
   'incidents/alarm_book.cpp', 'incidents/alarms.cpp', 'incidents/downtime.cpp', 'incidents/incident_tracker.cpp', 'incidents/incidents.cpp',
   'incidents/moments.cpp', 'incidents/outages.cpp', 'incidents/page_text.cpp', 'incidents/timeline.cpp',
+  'incidents/dead_sites.cpp', 'incidents/incident.cpp', 'incidents/incident_sharing.cpp', 'incidents/outcome.cpp',
+  'incidents/service_status.cpp', 'health/failure_rate.cpp', 'service/weak_targets.cpp',
   cpp_pch: '../config/pch/model.hpp',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

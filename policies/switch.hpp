@@ -109,6 +109,7 @@ struct SwitchEnd {
     std::vector<std::string> trail{};
     std::string node{};       ///< that ended it
     std::uint64_t serial = 0; ///< orders the ends of one service, together with `node`
+    bool unfenced = false;    ///< it is done, although its fence had failed or was skipped
 };
 
 /// Ask to run one hook. The answer comes back as HookResult with the same switch id and step.

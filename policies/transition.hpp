@@ -3,6 +3,7 @@
 // The same text serves the log, the journal, the status page, notifications and `explain`.
 #pragma once
 
+#include "config/message.hpp"
 #include "config/time.hpp"
 
 #include <cstddef>
@@ -130,6 +131,10 @@ struct Alarm {
     bool planned = false;   ///< that incident is an operator's work
     std::string next{};     ///< a command that a person may want to run; empty: none
     std::string subject{};  ///< distinguishes alarms that differ in nothing but their text: a node, a store
+    std::vector<Offer> offers{}; ///< `text` ends with them
+    bool quiet = false;          ///< a warning that pages nobody yet
+
+    std::string prose() const; ///< `text` without the offers
 };
 
 } // namespace fairway::policies

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <set>
 
 namespace fairway::daemon {
 
@@ -34,6 +33,10 @@ Alert::Fields without_empty(Alert::Fields fields) {
     return fields;
 }
 
+bool is_page(const Alert::Fields& labels) {
+    return labels.contains("page") && labels.contains("incident_uid");
+}
+
 Alert alert_of(const Alarm& a) {
     return {without_empty({{"alertname", alert_name(a.id)},
                            {"severity", std::string(to_string(a.severity))},
@@ -53,14 +56,16 @@ Alert alert_of(const policies::IncidentPage& p, const policies::PageText& t, Now
                            {"incident", p.id},
                            {"incident_uid", p.uid},
                            {"page", p.group},
-                           {"revision", std::to_string(p.revision)}}),
+                           {"revision", std::to_string(p.revision)},
+                           {"instance", p.instance}}),
             without_empty({{"summary", t.summary},
                            {"description", t.description},
                            {"command", t.command},
                            {"status_url", t.status_url},
                            {"runbook_url", t.runbook_url},
                            {"incident_uid", p.uid}}),
-            now.at(p.since)};
+            std::min(now.at(p.since), now.mono), // another node's clock may be ahead
+            p.delivery};
 }
 
 }
@@ -81,7 +86,7 @@ std::vector<Alert> incident_alerts(const policies::Report& report) {
                 .since = i.since,
                 .incident = i.id,
                 .planned = i.planned};
-        if (i.id.starts_with("datacenter-") && !i.ending) all.push_back(alert_of(a));
+        if (i.kind == policies::IncidentKind::datacenter && !i.ending) all.push_back(alert_of(a));
         if (paged.contains(i.id)) continue;
         a.id = "incident";
         all.push_back(alert_of(a));
@@ -90,7 +95,8 @@ std::vector<Alert> incident_alerts(const policies::Report& report) {
     return all;
 }
 
-bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Alert> incidents) {
+bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Alert> incidents, bool steady) {
+    using enum policies::IncidentPage::Delivery;
     bool news = false;
     std::vector<Alert> current = std::move(incidents);
     for (const Alarm& a : alarms) current.push_back(alert_of(a));
@@ -99,20 +105,42 @@ bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Ale
         auto [at, fresh] = entries_.try_emplace(std::move(alert.labels));
         Entry& entry = at->second;
         if (fresh || entry.ended) {
-            entry = {{}, alert.since, {}};
+            entry = {.annotations = {}, .starts = alert.since, .ended = {}};
             news = true;
         }
+        entry.sure = alert.delivery == always;
+        entry.paused = alert.delivery == withheld || (alert.delivery == when_steady && !steady) ||
+                       (alert.delivery == if_delivered && !entry.delivered);
         // Alarms with equal labels, such as those of two lost nodes, are one alert.
         if (there.insert(&entry).second) entry.annotations = std::move(alert.annotations);
         else entry.annotations["summary"] += " " + alert.annotations["summary"];
     }
-    for (auto& [labels, entry] : entries_)
-        if (!entry.ended && !there.contains(&entry)) {
-            entry.ended = std::max(now.mono, entry.starts);
-            news = true;
-        }
+    news |= std::ranges::any_of(entries_,
+                                [&](const auto& e) { return !e.second.ended && !there.contains(&e.second); });
+    end_missing(there, now, steady);
     forget_oldest();
     return news;
+}
+
+void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bool steady) {
+    std::set<std::string_view> open; // the incidents that still have a page
+    for (const auto& [labels, entry] : entries_)
+        if (is_page(labels) && current.contains(&entry)) open.insert(labels.at("incident_uid"));
+    std::erase_if(entries_, [&](const auto& item) {
+        // Alertmanager would notify for the end of a page that it has never had, if its group is firing.
+        const auto& [labels, e] = item;
+        return !e.ended && !current.contains(&e) && !e.delivered && is_page(labels) &&
+               (!e.sure || (!steady && open.contains(labels.at("incident_uid"))));
+    });
+    for (auto& [labels, entry] : entries_) {
+        if (entry.ended || current.contains(&entry)) continue;
+        entry.ended = std::max(now.mono, entry.starts);
+        entry.paused = false;
+        if (!is_page(labels) || open.contains(labels.at("incident_uid"))) continue;
+        entry.annotations["summary"] = "This is over. The page was: " + entry.annotations["summary"];
+        entry.annotations["description"] = "Nothing is left to do.";
+        entry.annotations["command"] = "fairwayctl report " + labels.at("incident_uid");
+    }
 }
 
 void AlarmLedger::adopt(std::string_view response, Now now) {
@@ -128,7 +156,8 @@ void AlarmLedger::adopt(std::string_view response, Now now) {
                           alert.text("generatorURL").empty();
         labels.erase("instance");
         if (ours)
-            entries_.try_emplace(std::move(labels), Entry{fields(alert.at("annotations")), now.mono, {}});
+            entries_.try_emplace(std::move(labels),
+                                 Entry{fields(alert.at("annotations")), now.mono, {}, false, true});
     }
 }
 
@@ -148,14 +177,15 @@ std::vector<std::string> AlarmLedger::messages(Now now, Duration expires) const 
     };
     std::vector<const decltype(entries_)::value_type*> ordered;
     ordered.reserve(entries_.size());
-    for (const auto& entry : entries_) ordered.push_back(&entry);
+    for (const auto& entry : entries_)
+        if (!entry.second.paused) ordered.push_back(&entry);
     std::ranges::stable_sort(ordered, {}, [](const auto* entry) {
         return entry->first.at("alertname") != incident_alert ? 1 : entry->second.ended ? 2 : 0;
     });
     for (const auto* entry : ordered) {
         const Entry& e = entry->second;
         Json labels = entry->first;
-        labels["instance"] = node_;
+        if (!labels.contains("instance")) labels["instance"] = node_;
         const Instant ends = e.ended.value_or(now.mono + expires);
         list.push_back({{"labels", std::move(labels)},
                         {"annotations", e.annotations},
@@ -168,6 +198,7 @@ std::vector<std::string> AlarmLedger::messages(Now now, Duration expires) const 
 }
 
 void AlarmLedger::heard() {
+    for (auto& [labels, entry] : entries_) entry.delivered |= !entry.paused;
     std::erase_if(entries_, [](const auto& e) { return e.second.ended.has_value(); });
 }
 

@@ -8,6 +8,7 @@
 #include "policies/incidents/report.hpp"
 
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,8 +17,9 @@ namespace fairway::daemon {
 
 struct Alert {
     using Fields = std::map<std::string, std::string>;
-    Fields labels, annotations; ///< without `instance`, and without empty values
+    Fields labels, annotations; ///< without empty values; `instance` only if it is not this node
     Instant since{};
+    policies::IncidentPage::Delivery delivery = policies::IncidentPage::Delivery::always;
 };
 
 /// The alerts that stand for incidents: the pages, each cause that no page stands for, and dead datacenters.
@@ -34,8 +36,10 @@ class AlarmLedger {
     /// `node` is the label "instance".
     explicit AlarmLedger(std::string node) : node_(std::move(node)) {}
 
-    /// The alarms and incidents there are now. True if one has begun or ended.
-    bool update(std::span<const policies::Alarm> alarms, Now now, std::vector<Alert> incidents = {});
+    /// The alarms and incidents there are now. True if one has begun or ended. `steady`: the Alertmanager has
+    /// accepted all messages for a while.
+    bool update(std::span<const policies::Alarm> alarms, Now now, std::vector<Alert> incidents = {},
+                bool steady = true);
     bool empty() const { return entries_.empty(); }
 
     /// Takes over this node's alerts from a response to GET /api/v2/alerts. The next update() ends those that
@@ -54,7 +58,11 @@ class AlarmLedger {
         Alert::Fields annotations;
         Instant starts{};
         std::optional<Instant> ended;
+        bool paused = false;    ///< it is neither repeated nor ended for now
+        bool delivered = false; ///< it was accepted as firing
+        bool sure = true;       ///< other nodes may have delivered it
     };
+    void end_missing(const std::set<const Entry*>& current, Now now, bool steady);
     void forget_oldest();
     std::string node_;
     std::map<Alert::Fields, Entry> entries_; ///< by labels

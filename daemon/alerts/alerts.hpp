@@ -1,11 +1,12 @@
-// Sends alarms to Alertmanager, and transitions or incidents to webhooks. Each target is a job of the HTTP
-// client, so a slow target delays neither the control thread nor another target.
+// Sends alarms to Alertmanager, and transitions or incidents to webhooks. Each receiver has a job of the HTTP
+// client, so a slow one delays neither the control thread nor another receiver.
 //
 // counts() may be called by any thread. Everything else belongs to the control thread.
 #pragma once
 
 #include "daemon/base/notification_counts.hpp"
 #include "daemon/client/client.hpp"
+#include "daemon/json/value.hpp"
 #include "daemon/log/log.hpp"
 #include "daemon/report/newest_report.hpp"
 #include "policies/incidents/incident_tracker.hpp"
@@ -16,39 +17,51 @@
 
 namespace fairway::daemon {
 
+struct Receiver;
+
 class Alerts {
   public:
     /// `log` must outlive the client.
     Alerts(client::Client& client, NewestReport& reports, const Log& log);
-    ~Alerts(); ///< what is not sent yet is not sent any more
+    ~Alerts(); ///< what is not sent yet is dropped
 
-    /// Replaces all targets, if they are others than before. `node` is who we say we are.
+    /// A receiver that keeps its URL keeps its queue and its counters. `node` is who we say we are.
     void configure(const AlertSettings& settings, const std::string& node);
 
     /// Something happened: `transition` is its JSON, `id` its number.
     void happened(std::uint64_t id, const std::shared_ptr<const std::string>& transition);
 
-    /// `report` is the one in which the tracker has found these events.
-    void incidents_changed(std::span<const policies::IncidentTracker::Event> events,
+    /// `report` is the one on which the tracker has taken a step. Returns whether an incident or a page has
+    /// changed.
+    bool incidents_stepped(std::span<const policies::IncidentTracker::Event> events,
                            const policies::Report& report);
 
+    /// Stops sending, and returns the queued messages of the webhooks for inherit() of the next process.
+    std::vector<std::vector<JsonField>> hand_over();
+    void inherit(const JsonValue& unsent);
+
     std::vector<NotificationCounts> counts() const;
-    /// Names the targets that refuse messages or have been unreachable for a while; empty: there is none.
-    std::string trouble(Instant now) const;
+    struct Trouble {
+        std::string text; ///< names the receivers that refuse messages or have been unreachable for a while
+        bool no_alertmanager = false; ///< some are configured, and all are among these
+    };
+    Trouble trouble(Instant now) const;
 
   private:
-    struct Target;
-    class Sender;
-    class Alertmanager;
-    class Webhook;
+    struct Route;
+    void queue(AlertTarget::Format format, std::uint64_t id,
+               const std::shared_ptr<const std::string>& message);
+    void wake_alertmanagers();
+    std::shared_ptr<Receiver> receiver(const char* via, const AlertTarget& target);
+
     client::Client& client_;
     NewestReport& reports_;
     const Log& log_;
-    AlertSettings settings_;
-    std::vector<std::unique_ptr<client::Job<Alertmanager>>> alertmanagers_;
-    std::vector<std::unique_ptr<client::Job<Webhook>>> webhooks_, incident_webhooks_;
-    mutable std::mutex mutex_; ///< guards targets_
-    std::vector<std::shared_ptr<Target>> targets_;
+    Duration repeat_{};
+    std::vector<std::unique_ptr<Route>> routes_;
+    std::vector<policies::IncidentPage::Delivery> deliveries_; ///< of the pages in the last step
+    mutable std::mutex mutex_;                                 ///< guards receivers_
+    std::vector<std::shared_ptr<Receiver>> receivers_; ///< also removed ones that have dropped messages
 };
 
 } // namespace fairway::daemon

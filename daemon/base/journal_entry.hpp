@@ -10,6 +10,9 @@
 
 namespace fairway::daemon {
 
+/// The subject of the alarm `store`, and of its transitions, when the journal cannot be written.
+inline constexpr const char* journal_part = "the journal";
+
 struct JournalEntry {
     /// Reports are made of the last two, which have a table of their own (is_evidence()).
     enum class Kind : std::uint8_t { transition, command, hook, reload, incident, evidence };

@@ -33,10 +33,11 @@ struct Trust {
 };
 
 struct Response {
-    long status = 0;        ///< 0: none was received
-    std::string body{};     ///< of a stream: its incomplete last line
-    std::string problem{};  ///< why the response is missing or incomplete; never contains the URL
-    bool truncated = false; ///< the status is valid, but what follows it was too large or was cut off
+    long status = 0;                ///< 0: none was received
+    std::string body{};             ///< of a stream: its incomplete last line
+    std::string problem{};          ///< why the response is missing or incomplete; never contains the URL
+    bool truncated = false;         ///< the status is valid, but what follows it was too large or was cut off
+    std::optional<WallTime> date{}; ///< from the header `Date`
 
     /// For callers that need only the status: returns why the request failed, or nothing after a 2xx.
     std::string failure() const {

@@ -44,7 +44,7 @@ class Session::Transfer {
         set_timeouts(time_left);
         if (curl_multi_add_handle(pool_.multi(), easy_) != CURLM_OK) finished_.setter()(CURLE_FAILED_INIT);
         const CURLcode code = co_await finished_;
-        Response response{.status = status(), .body = std::move(body_)};
+        Response response{.status = status(), .body = std::move(body_), .date = date()};
         if (code != CURLE_OK)
             response.problem = too_large_ ? "the response is too large" : curl_easy_strerror(code);
         // With OpenSSL 3.2 and later, a body that ends without TLS close_notify is a receive error.
@@ -135,6 +135,15 @@ class Session::Transfer {
         long code = 0;
         curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &code);
         return code;
+    }
+
+    std::optional<WallTime> date() const {
+        curl_header* header = nullptr;
+        if (curl_easy_header(easy_, "Date", 0, CURLH_HEADER, -1, &header) != CURLHE_OK) return std::nullopt;
+        constexpr std::time_t latest = 4'000'000'000; // the year 2096, which no clock arithmetic overflows
+        const std::time_t seconds = curl_getdate(header->value, nullptr);
+        if (seconds <= 0 || seconds > latest) return std::nullopt;
+        return WallTime(std::chrono::seconds(seconds));
     }
 
     template<bool (Transfer::*receive)(std::string_view)>

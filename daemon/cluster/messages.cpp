@@ -3,6 +3,8 @@
 #include "daemon/cluster/messages.hpp"
 
 #include "daemon/cluster/wire.hpp"
+#include "daemon/json/evidence.hpp"
+#include "daemon/json/incident_records.hpp"
 #include "daemon/json/serialize.hpp"
 #include "daemon/json/shared_records.hpp"
 #include "policies/record_fields.hpp"
@@ -195,6 +197,18 @@ template<class A> void transfer(A& a, Is<ServiceAnswers> auto& answers) {
 
 void transfer(auto& a, Is<ZoneNumbers> auto& zones) {
     a.list(zones.all, 9, [&](auto& z) { a(z.zone), a.fixed(z.version.content), a.fixed(z.version.serial); });
+}
+
+void transfer(auto& a, Is<Incidents> auto& incidents) {
+    a.embedded(incidents.news, most_peer_message / 2, incident_news_json, parse_incident_news);
+}
+
+template<class A> void transfer(A& a, Is<Outages> auto& outages) {
+    a.list(outages.all, 3, [&](auto& outage) {
+        JournalEntry entry = outage_entry(outage, {});
+        a(entry.service, entry.datacenter), a.text(entry.record, longest_record);
+        if constexpr (A::reads) outage = stored_outage(entry);
+    });
 }
 
 void transfer(auto&, Is<Goodbye> auto&) {}

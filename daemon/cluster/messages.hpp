@@ -7,6 +7,8 @@
 
 #include "config/cluster.hpp"
 #include "config/time.hpp"
+#include "policies/incidents/service_outage.hpp"
+#include "policies/incidents/stored_incident.hpp"
 #include "policies/node_message.hpp"
 #include "policies/zones/version.hpp"
 
@@ -83,10 +85,21 @@ struct ZoneNumbers {
     std::vector<One> all;
 };
 
+/// The sender's incidents, whenever they change (policies/incidents/incident_tracker.hpp).
+struct Incidents {
+    policies::IncidentNews news;
+};
+
+/// Outages that have just ended, so that the reports of all nodes agree. The times are those of the sender's
+/// clock.
+struct Outages {
+    std::vector<policies::ServiceOutage> all;
+};
+
 struct NotKnown {}; ///< of a later version
 
 using PeerMessage = std::variant<NotKnown, Hello, CheckNames, Votes, Heartbeat, Goodbye, ServiceAnswers,
-                                 Order, OrderEnd, ZoneNumbers>;
+                                 Order, OrderEnd, ZoneNumbers, Incidents, Outages>;
 
 /// The largest that is read: the list of a million checks.
 constexpr std::size_t most_peer_message = 16 << 20;

@@ -23,7 +23,7 @@ Neighbours::Neighbours(Loop& loop, client::Client& client, const Cluster& cluste
 
 Peers::Callbacks Neighbours::tracking_alarms(Peers::Callbacks callbacks) {
     callbacks.alarm = [this, alarm = std::move(callbacks.alarm)](const std::string& id,
-                                                                 const std::string& text) {
+                                                                 const OperatorMessage& text) {
         if (text.empty()) raised_.erase(id);
         else raised_.insert(id);
         alarm(id, text);
@@ -114,7 +114,7 @@ void Neighbours::replace_parts(const Cluster& cluster) {
 void Neighbours::review_certificate() {
     const std::string why = parts_ ? parts_->streams.certificate_problem() : "";
     callbacks_.alarm(alarm_name(policies::AlarmId::cluster_link),
-                     why.empty() ? "" : why + ". Correct it and reload: fairwayctl reload");
+                     why.empty() ? "" : OperatorMessage(why, {policies::reload_offer()}));
 }
 
 void Neighbours::review_names() {
@@ -140,12 +140,13 @@ void Neighbours::review(WallTime now) {
     review_names();
     const auto ends = parts_ ? parts_->streams.certificate_ends() : std::nullopt;
     const bool soon = ends && *ends - now < node_certificate_warning;
-    callbacks_.alarm(alarm_name(policies::AlarmId::cluster_certificate),
-                     !soon
-                         ? ""
-                         : "the certificate of this name server " +
-                               std::string(*ends <= now ? "expired at " : "expires at ") + to_string(*ends) +
-                               ". The name servers still accept it. Renew it, then: fairwayctl reload");
+    OperatorMessage message;
+    if (soon)
+        message = {"the certificate of this name server " +
+                       std::string(*ends <= now ? "expired at " : "expires at ") + to_string(*ends) +
+                       ". The name servers still accept it",
+                   {policies::reload_offer("renew it, then")}};
+    callbacks_.alarm(alarm_name(policies::AlarmId::cluster_certificate), message);
 }
 
 std::string Neighbours::addresses() const {

@@ -29,6 +29,12 @@ class Neighbours {
     void tell_zones() {
         if (parts_) parts_->peers.tell_zones();
     }
+    void tell_incidents(const policies::IncidentNews& news) {
+        if (parts_) parts_->peers.tell_incidents(news);
+    }
+    void tell_outage(const policies::ServiceOutage& outage) {
+        if (parts_) parts_->peers.tell_outage(outage);
+    }
     bool hears(std::string_view node) const { return parts_ && parts_->peers.hears(node); }
     void order(NodeIndex n, policies::Command command, Peers::Done done);
     void refresh(std::function<void(const std::string& problem)> done) {

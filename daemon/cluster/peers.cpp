@@ -19,7 +19,7 @@ namespace {
 constexpr MemberId no_member = ~MemberId{0};
 constexpr NodeIndex no_node = 255;
 /// Lists that differ are told after so long: a new configuration does not reach all nodes at once.
-constexpr std::uint64_t lists_differ_for = 60;
+constexpr Duration lists_differ_for = 60s;
 /// A clock that is further off is wrong: certificates and hold windows go by it.
 constexpr Duration clocks_may_differ = 60s;
 
@@ -137,6 +137,7 @@ void Peers::opened(NodeIndex n) {
     fresh.hello.version = peers_[n].hello.version;
     fresh.differs = peers_[n].differs;
     fresh.latest = loop_.now().mono;
+    fresh.opened = fresh.heard ? peers_[n].opened : fresh.latest;
     peers_[n] = std::move(fresh);
     greet(n);
 }
@@ -181,7 +182,7 @@ void Peers::take(NodeIndex n, Hello hello) {
     // then.
     if (!same_list) send(n, CheckNames{*names_});
     tell_all(n);
-    if (first) send(n, own_heartbeat());
+    if (first) send(n, Incidents{callbacks_.controller.incident_news()}), send(n, own_heartbeat());
     if (peer.heard) set_heard(n, true, "");
 }
 
@@ -239,6 +240,7 @@ void Peers::tell(NodeMessage message) {
 
 void Peers::flush() {
     flushing_.reset();
+    flush_outages();
     const auto votes = translated(std::exchange(waiting_, {}));
     if (!votes) return;
     const std::string bytes = encode(*votes, loop_.now());
@@ -262,6 +264,47 @@ void Peers::take(NodeIndex n, Votes votes) {
         return !ours(o.member);
     });
     callbacks_.controller.told(n, votes.said);
+}
+
+// ---- incidents and outages
+
+void Peers::tell_incidents(const IncidentNews& news) {
+    const std::string bytes = encode(Incidents{news}, loop_.now());
+    for (NodeIndex n = 0; n < peers_.size(); ++n)
+        if (peers_[n].greeted) streams_.send(n, bytes);
+}
+
+void Peers::take(NodeIndex n, const Incidents& incidents) {
+    callbacks_.controller.told_incidents(cluster_.nodes[n].name, incidents.news);
+}
+
+void Peers::tell_outage(const ServiceOutage& outage) {
+    outages_.all.push_back(outage);
+    tell({});
+}
+
+/// A node that was away for a part of an outage has seen another one than the rest.
+void Peers::flush_outages() {
+    const Outages ended = std::exchange(outages_, {});
+    for (NodeIndex n = 0; n < peers_.size(); ++n) {
+        Outages common;
+        std::ranges::copy_if(ended.all, std::back_inserter(common.all), [&](const ServiceOutage& o) {
+            return peers_[n].greeted && peers_[n].opened <= loop_.now().at(o.began);
+        });
+        if (!common.all.empty()) send(n, common);
+    }
+}
+
+void Peers::take(NodeIndex n, Outages outages) {
+    // A smaller offset may be no more than the delay of the heartbeat that it was measured with.
+    const Duration offset = peers_[n].clock.value_or(Duration{});
+    const auto ahead =
+        std::chrono::round<WallTime::duration>(std::chrono::abs(offset) < 1s ? Duration{} : offset);
+    for (ServiceOutage& o : outages.all) {
+        o.began -= ahead;
+        o.ended -= ahead;
+        if (callbacks_.heard_outage && o.end != ServiceOutage::End::open) callbacks_.heard_outage(o);
+    }
 }
 
 // ---- commands for the node that has the switch
@@ -413,35 +456,52 @@ void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
     if (others.size() > 1) text += " and " + counted(others.size() - 1, "other service");
     if (by_client) text += ". Give all nodes the same GeoIP databases, latency map and samples";
     callbacks_.alarm(alarm_name(policies::AlarmId::answers_differ, node),
-                     text + ". Compare on both nodes: fairwayctl explain " +
-                         others.front().substr(0, others.front().find(' ')));
+                     {text,
+                      {{"compare on both nodes",
+                        "fairwayctl explain " + others.front().substr(0, others.front().find(' '))}}});
 }
 
 // ---- what differs between the nodes' files and machines
 
-void Peers::review_lists() {
-    for (NodeIndex n = 0; n < peers_.size(); ++n) {
-        const Peer& peer = peers_[n];
-        const std::string id = alarm_name(policies::AlarmId::checks_differ, cluster_.nodes[n].name);
-        if (!peer.greeted || !peer.names || beats_ < lists_differ_for) continue;
-        std::vector<std::uint64_t> lacks;
-        std::ranges::set_difference(*names_, *peer.names, std::back_inserter(lacks));
-        const std::size_t more = peer.names->size() + lacks.size() - names_->size();
-        if (lacks.empty() && more == 0) {
-            callbacks_.alarm(id, "");
-            continue;
-        }
-        std::string text = cluster_.nodes[n].name + " checks other targets than this name server: ";
-        if (!lacks.empty()) {
-            const auto at = std::ranges::lower_bound(*names_, lacks.front()) - names_->begin();
-            text += "it lacks " + texts_[static_cast<std::size_t>(at)];
-            if (lacks.size() > 1) text += " and " + std::to_string(lacks.size() - 1) + " more";
-        }
-        if (more > 0)
-            text +=
-                (lacks.empty() ? "it has " : ", and has ") + std::to_string(more) + " that this node lacks";
-        callbacks_.alarm(id, text + ". They do not vote on these together. Compare their configurations");
+/// How the checks of the node differ from ours; empty: they do not, or are not known.
+std::string Peers::other_checks(NodeIndex n) const {
+    const Peer& peer = peers_[n];
+    if (!peer.names) return {};
+    std::vector<std::uint64_t> lacks;
+    std::ranges::set_difference(*names_, *peer.names, std::back_inserter(lacks));
+    const std::size_t more = peer.names->size() + lacks.size() - names_->size();
+    if (lacks.empty() && more == 0) return {};
+    std::string text = cluster_.nodes[n].name + " checks other targets than this name server: ";
+    if (!lacks.empty()) {
+        const auto at = std::ranges::lower_bound(*names_, lacks.front()) - names_->begin();
+        text += "it lacks " + texts_[static_cast<std::size_t>(at)];
+        if (lacks.size() > 1) text += " and " + std::to_string(lacks.size() - 1) + " more";
     }
+    if (more > 0)
+        text += (lacks.empty() ? "it has " : ", and has ") + std::to_string(more) + " that this node lacks";
+    return text + ". ";
+}
+
+/// One alarm stands for all nodes. It keeps its id for as long as the node in it differs.
+void Peers::review_lists() {
+    const auto id_of = [&](NodeIndex n) {
+        return alarm_name(AlarmId::checks_differ, cluster_.nodes[n].name);
+    };
+    std::string text;
+    std::optional<NodeIndex> named;
+    for (NodeIndex n = 0; n < peers_.size(); ++n) {
+        const std::string difference = other_checks(n);
+        text += difference;
+        if (!difference.empty() && (!named || n == differing_)) named = n;
+    }
+    const Instant now = loop_.now().mono;
+    lists_differ_since_ = named ? std::optional(lists_differ_since_.value_or(now)) : std::nullopt;
+    if (named && now - *lists_differ_since_ < lists_differ_for) named.reset();
+    if (differing_ && differing_ != named) callbacks_.alarm(id_of(*differing_), "");
+    differing_ = named;
+    if (named)
+        callbacks_.alarm(id_of(*named),
+                         text + "They do not vote on these together. Compare their configurations");
 }
 
 /// Against the middle one of all clocks, this node's included.

@@ -34,12 +34,13 @@ class Peers {
         Controller& controller;
         RunbookRight& right; ///< has the highest token that is known of hooks (L28)
         /// A condition of the cluster's own, by its id; without a text it is over.
-        std::function<void(const std::string& id, const std::string& text)> alarm;
+        std::function<void(const std::string& id, const OperatorMessage& text)> alarm;
         std::string version;
         /// An operator's command about a switch that is here.
         std::function<policies::CommandResult(const policies::Command&)> command{};
         std::function<ZoneNumbers()> zones{}; ///< as this node serves them
         std::function<void(const std::string& node, const ZoneNumbers&)> heard_zones{};
+        std::function<void(const policies::ServiceOutage&)> heard_outage{}; ///< in the times of this clock
     };
     Peers(Loop& loop, PeerStreams& streams, const Cluster& cluster, Callbacks callbacks);
 
@@ -47,6 +48,8 @@ class Peers {
     void members(std::span<const policies::Member> all); ///< what is looked at from now on
     void tell(policies::NodeMessage message);            ///< Effects::message
     void tell_zones();                                   ///< whenever a number is another
+    void tell_incidents(const policies::IncidentNews& news);
+    void tell_outage(const policies::ServiceOutage& outage); ///< one that has ended
     void say_goodbye();
     bool hears(std::string_view node) const;
     /// Has the node carry the command out, whose switch it is. `done` is called once, at the latest after
@@ -69,6 +72,7 @@ class Peers {
         std::vector<MemberId> ours;   ///< by its numbers; no_member: we have none like it
         std::vector<NodeIndex> nodes; ///< by its numbering
         Instant latest{};             ///< heartbeat
+        Instant opened{};             ///< since when it has been reachable
         std::uint64_t answers = 0, routing = 0;
         std::optional<Instant> differs; ///< since when it answers otherwise
         std::optional<Duration> clock;  ///< how far its clock is ahead
@@ -87,6 +91,8 @@ class Peers {
     void take(NodeIndex n, const Order& order);
     void take(NodeIndex, const OrderEnd& end);
     void take(NodeIndex n, const ZoneNumbers& zones);
+    void take(NodeIndex n, const Incidents& incidents);
+    void take(NodeIndex n, Outages outages);
     void take(NodeIndex, const NotKnown&) {}
     bool runs_hooks() const;
     void greet(NodeIndex n);
@@ -95,8 +101,10 @@ class Peers {
     void beat();
     Heartbeat own_heartbeat() const;
     void flush();
+    void flush_outages();
     void set_heard(NodeIndex n, bool heard, const std::string& why);
     void compare_answers(NodeIndex n);
+    std::string other_checks(NodeIndex n) const;
     void review_lists();
     void review_clocks();
     std::uint32_t hears() const;
@@ -118,6 +126,9 @@ class Peers {
     std::uint64_t answers_digest_ = 0, routing_digest_ = 0;
     policies::RoutingDigests routing_;
     std::uint64_t beats_ = 0;
+    std::optional<Instant> lists_differ_since_;
+    std::optional<NodeIndex> differing_; ///< the node in the id of the alarm `checks_differ`
+    Outages outages_;                    ///< that wait for flush()
     struct Ordered {
         Done done;
         Loop::HandlePtr limit;

@@ -1,9 +1,9 @@
 // What a person needs first: incidents with the commands that wait, then a line for each service.
 #include "daemon/ctl/status_views.hpp"
 #include "daemon/json/state_words.hpp"
-#include "daemon/json/trailing_command.hpp"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <tuple>
 
@@ -70,6 +70,23 @@ void brief_services(Context& c, const JsonValue& report) {
     if (all.size() > most_services) c.terminal.line(and_more(all.size() - most_services, "service"));
 }
 
+/// Those with a condition stand below it.
+void show_commands(Context& c, const JsonValue& incident) {
+    std::vector<std::pair<std::string, std::string>> all;
+    for (const JsonValue& offer : incident.at("offers").items())
+        all.emplace_back(offer.text("condition"), offer.text("command"));
+    std::set<std::string> offered;
+    for (const auto& [condition, command] : all) offered.insert(command);
+    for (const JsonValue& next : incident.at("next").items())
+        if (!offered.contains(next.text())) all.emplace_back("", next.text());
+    const std::size_t shown = c.flag("wide") ? all.size() : std::min(all.size(), most_commands);
+    for (const auto& [condition, command] : std::span(all).first(shown)) {
+        if (!condition.empty()) c.terminal.paragraph(condition + ":", "", Colour::none);
+        c.terminal.command(command);
+    }
+    if (shown < all.size()) c.terminal.line("  " + and_more(all.size() - shown, "command"));
+}
+
 } // namespace
 
 std::vector<JsonValue> by_urgency(const std::vector<JsonValue>& services) {
@@ -117,32 +134,28 @@ void show_incidents(Context& c, const JsonValue& report) {
     for (const auto& i : std::span(all).first(incidents)) {
         std::string text = i.text("text");
         if (!i.text("outcome").empty()) text += " " + i.text("outcome");
-        auto [prose, command] = daemon::split_trailing_command(text);
-        const bool dated = prose.find(" since ") != prose.npos;
-        if (is_trouble(i) && !dated && command.empty())
-            prose += " It began " + between(i.text("since"), report.text("at")) + " ago.";
-        c.terminal.paragraph(prose, "", of_incident(i));
-        if (!command.empty()) c.terminal.command(command);
-        auto next = i.at("next").items();
-        std::erase_if(next, [&shown = command](const JsonValue& n) { return n.text() == shown; });
-        const std::size_t commands = c.flag("wide") ? next.size() : std::min(next.size(), most_commands);
-        for (const auto& n : std::span(next).first(commands)) c.terminal.command(n.text());
-        if (commands < next.size()) c.terminal.line("  " + and_more(next.size() - commands, "command"));
+        const bool dated = text.find(" since ") != text.npos;
+        if (is_trouble(i) && !dated)
+            text += " It began " + between(i.text("since"), report.text("at")) + " ago.";
+        c.terminal.paragraph(text, "", of_incident(i));
+        show_commands(c, i);
     }
     if (incidents < all.size()) c.terminal.line(and_more(all.size() - incidents, "incident"));
 }
 
 std::string state_of(const JsonValue& service) {
     if (needs_approval(service)) return "needs approval";
-    return daemon::service_state(service.text("state"), is_critical(service));
+    const auto state = policies::parse_service_status(service.text("state")); // unset: of a later version
+    return state ? daemon::service_state(*state, is_critical(service)) : service.text("state");
 }
 
 /// Its alarms say more than its state: two databases that take writes.
 Colour colour_of(const JsonValue& s) {
-    const std::string state = s.text("state"), trouble = s.text("trouble");
-    const bool answers = state == "serving" || state == "awaiting failback" || state == "frozen";
-    if (is_critical(s) || (!answers && state != "undecided" && state != "excluded")) return Colour::bad;
-    return trouble == "warning" || !answers ? Colour::warn : Colour::good;
+    using enum policies::ServiceStatus;
+    const auto state = policies::parse_service_status(s.text("state"));
+    const bool answers = state && answers_normally(*state);
+    if (is_critical(s) || (!answers && state != undecided && state != excluded)) return Colour::bad;
+    return s.text("trouble") == "warning" || !answers ? Colour::warn : Colour::good;
 }
 
 std::string lasting(const JsonValue& service, const std::string& now) {

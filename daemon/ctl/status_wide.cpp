@@ -88,11 +88,20 @@ void alarms(Context& c, const JsonValue& report) {
                           a.text("service"));
     });
     const std::size_t omitted = shorten(c, all, most_notes);
-    for (const auto& a : all)
-        c.terminal.message("ALARM " + a.text("severity") + " (" + a.text("id") + ", for " +
-                               between(a.text("since"), report.text("at")) + "): " + place_of(a) +
-                               a.text("text"),
-                           a.text("severity") == "critical" ? Colour::bad : Colour::warn);
+    for (const auto& a : all) {
+        std::string text = "ALARM " + a.text("severity") + " (" + a.text("id") + ", for " +
+                           between(a.text("since"), report.text("at")) + "): " + place_of(a) + a.text("text");
+        const Colour colour = a.text("severity") == "critical" ? Colour::bad : Colour::warn;
+        const auto offers = a.at("offers").items();
+        const std::size_t first =
+            offers.size() > 1 ? text.rfind(" " + offers.front().text("condition")) : text.npos;
+        c.terminal.message(text.substr(0, first), colour);
+        if (first == text.npos) continue;
+        for (const auto& offer : offers) {
+            c.terminal.line(offer.text("condition") + ":", colour);
+            c.terminal.command(offer.text("command"));
+        }
+    }
     note_omitted(c, omitted, "alarm");
 }
 

@@ -4,13 +4,15 @@
 
 namespace fairway::daemon {
 
-void HookJournal::run(const Hook& hook, const Service& service, const policies::HookRequest& request,
+void HookJournal::run(const Hook& hook, const Service& service, const policies::HookRequest& marked,
                       Done done) {
+    policies::HookRequest request = marked;
+    request.reason = unmarked(request.reason);
     JournalEntry entry{.kind = JournalEntry::Kind::hook,
                        .what = std::string(step_name(request.step)),
                        .service = service.name.to_string(),
                        .datacenter = request.to,
-                       .record = hook_json(service, request)};
+                       .record = hook_json(service, marked)};
     runner_.run(hook, service, request,
                 [this, entry = std::move(entry), begun = loop_.now().mono,
                  done = std::move(done)](policies::HookResult result) mutable {
@@ -18,6 +20,9 @@ void HookJournal::run(const Hook& hook, const Service& service, const policies::
                     entry.at = now.wall;
                     entry.result = hook_result_json(result, now.mono - begun);
                     tell_(std::move(entry));
+                    result.detail = foreign_text(result.detail);
+                    result.cannot_fence = foreign_text(result.cannot_fence);
+                    for (std::string& warning : result.warnings) warning = foreign_text(warning);
                     done(std::move(result));
                 });
 }

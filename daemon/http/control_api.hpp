@@ -40,7 +40,7 @@ void add_page_routes(Routes& routes, ControlThread& control, NewestReport& repor
                      const Operators& operators, History& history, const std::string& node);
 
 /// /v1/incidents and /v1/report.
-void add_report_routes(Routes& routes, History& history, const std::string& node);
+void add_report_routes(Routes& routes, History& history, NewestReport& reports, const std::string& node);
 
 /// /v1/explain, and the commands of daemon/json/requests.cpp.
 void add_command_routes(Routes& routes, ControlThread& control, OperatorRequests& operators);

@@ -4,6 +4,7 @@
 #include "config/text.hpp"
 #include "daemon/base/clock.hpp"
 #include "daemon/report/incident_report.hpp"
+#include "policies/incidents/alarms.hpp"
 
 namespace fairway::daemon {
 
@@ -43,7 +44,16 @@ HttpResponse list_incidents(const HttpRequest& request, JournalReader& journal) 
                      past_events(journal, period.since, until, static_cast<std::size_t>(limit)), now)};
 }
 
-HttpResponse write_report(const HttpRequest& request, JournalReader& journal, const std::string& node) {
+std::optional<WallTime> journal_fails_since(NewestReport& reports) {
+    const auto report = reports.latest().report;
+    if (!report) return std::nullopt;
+    for (const policies::Alarm& a : report->alarms)
+        if (a.id == policies::AlarmId::store && a.subject == journal_part) return report->at.wall_at(a.since);
+    return std::nullopt;
+}
+
+HttpResponse write_report(const HttpRequest& request, JournalReader& journal, const std::string& node,
+                          std::optional<WallTime> unwritten_since) {
     const WallTime now = clock_now().wall;
     const RequestedPeriod period = requested_period(request, now);
     const std::string id = request.argument("id");
@@ -51,8 +61,12 @@ HttpResponse write_report(const HttpRequest& request, JournalReader& journal, co
     if (id.empty() == request.argument("since").empty() ||
         (!id.empty() && !request.argument("until").empty()))
         return error(400, "give either id, or since with an optional until");
-    ReportSubject subject{
-        .event = {}, .since = period.since, .until = period.until, .now = now, .node = node};
+    ReportSubject subject{.event = {},
+                          .since = period.since,
+                          .until = period.until,
+                          .now = now,
+                          .node = node,
+                          .unwritten_since = unwritten_since};
     if (!id.empty()) subject.event = find_past_event(journal, id);
     if (!id.empty() && !subject.event)
         return error(404,
@@ -76,13 +90,13 @@ template<class Answer> Routes::Handler journal_route(History& history, Answer an
 
 } // namespace
 
-void add_report_routes(Routes& routes, History& history, const std::string& node) {
+void add_report_routes(Routes& routes, History& history, NewestReport& reports, const std::string& node) {
     constexpr auto queue = RouteOptions::Queue::comparisons; // so that `status` does not wait behind a report
     routes.add("GET /v1/incidents", {.queue = queue, .parameters = {"since", "until", "limit"}},
                journal_route(history, list_incidents));
     routes.add("GET /v1/report", {.queue = queue, .parameters = {"id", "since", "until"}},
-               journal_route(history, [node](const HttpRequest& request, JournalReader& journal) {
-                   return write_report(request, journal, node);
+               journal_route(history, [node, &reports](const HttpRequest& request, JournalReader& journal) {
+                   return write_report(request, journal, node, journal_fails_since(reports));
                }));
 }
 

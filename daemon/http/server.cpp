@@ -1,6 +1,7 @@
 #include "daemon/http/server.hpp"
 
 #include "config/encoding.hpp"
+#include "config/message.hpp"
 #include "config/text.hpp"
 
 #include <arpa/inet.h>
@@ -100,7 +101,7 @@ struct Flow {
     static ssize_t read(void* self, std::uint64_t, char* buffer, std::size_t most) {
         auto& flow = *static_cast<Flow*>(self);
         try {
-            if (flow.left.empty()) flow.left = flow.more();
+            if (flow.left.empty()) flow.left = unmarked(flow.more());
         } catch (const std::exception&) { return MHD_CONTENT_READER_END_WITH_ERROR; }
         if (flow.left.empty()) return MHD_CONTENT_READER_END_OF_STREAM;
         const std::size_t n = flow.left.copy(buffer, most);
@@ -264,7 +265,7 @@ struct HttpServer::State {
             if (guest) guests.now_is(guest, Guests::Phase::listening);
             return send(connection, r);
         }
-        if (!r.shared) r.shared = std::make_shared<const std::string>(std::move(r.body));
+        if (!r.shared) r.shared = std::make_shared<const std::string>(unmarked(std::move(r.body)));
         if (guest && !guests.take(guest, r.shared))
             r = {.status = 503,
                  .shared = std::make_shared<const std::string>(

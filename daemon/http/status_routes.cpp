@@ -13,7 +13,7 @@ HttpResponse readiness(NewestReport& reports) {
         undecided += "the Kubernetes cluster in " + cluster + ": not listed yet\n";
     for (const auto& s : latest.report->services) {
         if (!s.delays_readiness) continue;
-        if (s.state == "undecided") undecided += s.name + ": undecided\n";
+        if (s.state == policies::ServiceStatus::undecided) undecided += s.name + ": undecided\n";
         else if (s.awaited)
             undecided += s.name + ": decided, but its first answer waits for a write to disk\n";
     }

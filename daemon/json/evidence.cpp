@@ -27,8 +27,9 @@ parts::Json evidence_ms(const std::optional<Duration>& d) {
 
 std::optional<Duration> evidence_duration(const parts::Json& record, const char* field) {
     const parts::Json& ms = parts::at(record, field);
-    return ms.is_number() ? std::optional<Duration>(std::chrono::milliseconds(ms.get<std::int64_t>()))
-                          : std::nullopt;
+    if (!ms.is_number()) return std::nullopt;
+    constexpr double longest = 1e12; // 31 years, which no arithmetic on durations overflows
+    return std::chrono::milliseconds(static_cast<std::int64_t>(std::clamp(ms.get<double>(), 0.0, longest)));
 }
 
 } // namespace

@@ -9,6 +9,8 @@ namespace fairway::daemon {
 /// JournalEntry::what of each. Every entry is complete, so it replaces the earlier ones about the same thing.
 inline constexpr const char *outage_evidence = "outage", *drill_evidence = "drill",
                             *daemon_evidence = "daemon";
+/// An outage as another node of the cluster has recorded it.
+inline constexpr const char* peer_outage_evidence = "peer-outage";
 
 JournalEntry outage_entry(const policies::ServiceOutage& outage, WallTime now);
 policies::ServiceOutage stored_outage(const JournalEntry& entry);

@@ -8,6 +8,7 @@
 namespace fairway::daemon {
 
 using policies::Severity;
+using policies::Sighting;
 using policies::StoredIncident;
 
 namespace {
@@ -18,7 +19,7 @@ parts::Json incident_fields(const StoredIncident& i) {
             {"causes", i.causes},
             {"severity", to_string(i.severity)},
             {"planned", i.planned},
-            {"drill", i.id.starts_with("drill-")},
+            {"drill", i.kind == policies::IncidentKind::drill},
             {"text", i.text},
             {"outcome", i.outcome},
             {"since", fairway::to_string(i.since)},
@@ -35,10 +36,14 @@ Severity recorded_severity(const JsonValue& j) {
     return word == "critical" ? Severity::critical : word == "warning" ? Severity::warning : Severity::info;
 }
 
-WallTime recorded_since(const JsonValue& j) {
+WallTime recorded_time(const JsonValue& j, const std::string& field) {
     constexpr double latest = 4e12; // milliseconds; the year 2096, which no clock arithmetic overflows
-    const double ms = std::clamp(j.number("since_ms").value_or(0), 0.0, latest);
+    const double ms = std::clamp(j.number(field).value_or(0), 0.0, latest);
     return WallTime(std::chrono::milliseconds(static_cast<std::int64_t>(ms)));
+}
+
+unsigned recorded_count(const JsonValue& j, const std::string& field, double least) {
+    return static_cast<unsigned>(std::clamp(j.number(field).value_or(least), least, 1e9));
 }
 
 template<class Texts> Texts recorded_texts(const JsonValue& list) {
@@ -47,30 +52,28 @@ template<class Texts> Texts recorded_texts(const JsonValue& list) {
     return texts;
 }
 
-} // namespace
-
-std::string incident_json(const StoredIncident& incident) { return parts::dump(incident_fields(incident)); }
-
-std::string incident_record(const StoredIncident& i) {
+parts::Json record_fields(const StoredIncident& i) {
     parts::Json j = incident_fields(i);
     j["since_ms"] = i.since.time_since_epoch().count();
+    if (i.ended) j["ended_ms"] = i.ended->time_since_epoch().count();
     j["group"] = i.group;
     j["announced"] = i.announced;
     j["paged"] = i.paged;
+    if (i.shared) j.update({{"shared", true}, {"version", i.version}, {"page_version", i.page_version}});
     if (const auto& p = i.page)
         j["page"] = {{"id", p->id},
                      {"datacenter", p->datacenter},
                      {"service", p->service},
                      {"severity", to_string(p->severity)},
                      {"revision", p->revision},
-                     {"since_ms", p->since.time_since_epoch().count()}};
-    return parts::dump(j);
+                     {"since_ms", p->since.time_since_epoch().count()},
+                     {"instance", p->instance}};
+    return j;
 }
 
-std::optional<StoredIncident> parse_incident_record(std::string_view record) {
+std::optional<StoredIncident> recorded_incident(const JsonValue& j) {
     using Set = std::set<std::string>;
     using List = std::vector<std::string>;
-    const JsonValue j = JsonValue::parse(record).value_or(JsonValue());
     if (j.text("uid").empty() || j.text("id").empty()) return std::nullopt;
     StoredIncident i{.uid = j.text("uid"),
                      .id = j.text("id"),
@@ -80,14 +83,19 @@ std::optional<StoredIncident> parse_incident_record(std::string_view record) {
                      .planned = j.flag("planned"),
                      .text = j.text("text"),
                      .outcome = j.text("outcome"),
-                     .since = recorded_since(j),
+                     .since = recorded_time(j, "since_ms"),
                      .causes = recorded_texts<Set>(j.at("causes")),
                      .services = recorded_texts<Set>(j.at("services")),
                      .failing = recorded_texts<List>(j.at("failing")),
                      .waiting = recorded_texts<List>(j.at("waiting")),
                      .next = recorded_texts<List>(j.at("next")),
                      .announced = j.flag("announced"),
-                     .paged = recorded_texts<Set>(j.at("paged"))};
+                     .paged = recorded_texts<Set>(j.at("paged")),
+                     .kind = policies::parse_incident_kind(j.text("id")),
+                     .shared = j.flag("shared"),
+                     .version = recorded_count(j, "version", 0),
+                     .page_version = recorded_count(j, "page_version", 0)};
+    if (j.number("ended_ms")) i.ended = recorded_time(j, "ended_ms");
     if (const JsonValue p = j.at("page"); p.is_object())
         i.page = {.uid = i.uid,
                   .id = p.text("id"),
@@ -95,9 +103,70 @@ std::optional<StoredIncident> parse_incident_record(std::string_view record) {
                   .datacenter = p.text("datacenter"),
                   .service = p.text("service"),
                   .severity = recorded_severity(p),
-                  .revision = static_cast<unsigned>(std::clamp(p.number("revision").value_or(1), 1.0, 1e9)),
-                  .since = recorded_since(p)};
+                  .revision = recorded_count(p, "revision", 1),
+                  .since = recorded_time(p, "since_ms"),
+                  .kind = policies::parse_incident_kind(p.text("id")),
+                  .instance = p.text("instance")};
     return i;
+}
+
+parts::Json sighting_fields(const Sighting& s) {
+    parts::Json j{{"level", static_cast<int>(s.level)},
+                  {"causes", s.causes},
+                  {"urgent", s.urgent},
+                  {"site_down", s.site_down},
+                  {"node_lost", s.node_lost}};
+    if (const auto& t = s.text)
+        j["text"] = {{"summary", t->summary},
+                     {"description", t->description},
+                     {"command", t->command},
+                     {"status_url", t->status_url},
+                     {"runbook_url", t->runbook_url}};
+    return j;
+}
+
+Sighting recorded_sighting(const JsonValue& j) {
+    const unsigned level =
+        std::min(recorded_count(j, "level", 0), static_cast<unsigned>(Sighting::Level::critical));
+    Sighting s{.level = static_cast<Sighting::Level>(level),
+               .causes = recorded_texts<std::set<std::string>>(j.at("causes")),
+               .urgent = recorded_texts<std::set<std::string>>(j.at("urgent")),
+               .site_down = j.flag("site_down"),
+               .node_lost = j.flag("node_lost")};
+    if (const JsonValue t = j.at("text"); t.is_object())
+        s.text = {t.text("summary"), t.text("description"), t.text("command"), t.text("status_url"),
+                  t.text("runbook_url")};
+    return s;
+}
+
+} // namespace
+
+std::string incident_json(const StoredIncident& incident) { return parts::dump(incident_fields(incident)); }
+
+std::string incident_record(const StoredIncident& incident) { return parts::dump(record_fields(incident)); }
+
+std::optional<StoredIncident> parse_incident_record(std::string_view record) {
+    return recorded_incident(JsonValue::parse(record).value_or(JsonValue()));
+}
+
+std::string incident_news_json(const policies::IncidentNews& news) {
+    parts::Json open = parts::Json::array(), ended = parts::Json::array();
+    for (const auto& [is, seen] : news.open)
+        open.push_back({{"incident", record_fields(is)}, {"seen", sighting_fields(seen)}});
+    for (const StoredIncident& last : news.ended) ended.push_back(record_fields(last));
+    return parts::dump({{"open", std::move(open)}, {"ended", std::move(ended)}});
+}
+
+std::optional<policies::IncidentNews> parse_incident_news(std::string_view json) {
+    const auto j = JsonValue::parse(json);
+    if (!j) return std::nullopt;
+    policies::IncidentNews news;
+    for (const JsonValue& open : j->at("open").items())
+        if (auto is = recorded_incident(open.at("incident")); is && is->shared)
+            news.open.push_back({std::move(*is), recorded_sighting(open.at("seen"))});
+    for (const JsonValue& ended : j->at("ended").items())
+        if (auto last = recorded_incident(ended)) news.ended.push_back(std::move(*last));
+    return news;
 }
 
 } // namespace fairway::daemon

@@ -1,7 +1,7 @@
-// Stored incidents as JSON: for the journal and webhooks, and for state.db.
+// Stored incidents as JSON: for the journal and webhooks, for state.db, and for the other nodes of a cluster.
 #pragma once
 
-#include "policies/incidents/incident_tracker.hpp"
+#include "policies/incidents/stored_incident.hpp"
 
 #include <optional>
 #include <string>
@@ -16,5 +16,8 @@ std::string incident_json(const policies::StoredIncident& incident);
 std::string incident_record(const policies::StoredIncident& incident);
 /// Returns nullopt for a record that is not one of these.
 std::optional<policies::StoredIncident> parse_incident_record(std::string_view record);
+
+std::string incident_news_json(const policies::IncidentNews& news);
+std::optional<policies::IncidentNews> parse_incident_news(std::string_view json);
 
 } // namespace fairway::daemon

@@ -1,5 +1,6 @@
 #include "daemon/json/serialize.hpp"
 
+#include "config/sentence.hpp"
 #include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
 #include "policies/commands.hpp"
@@ -20,12 +21,19 @@ Json lag_ms(const std::optional<Duration>& lag) {
     return lag ? Json(std::chrono::duration<double, std::milli>(*lag).count()) : Json(nullptr);
 }
 
+Json offers_json(const std::vector<Offer>& offers) {
+    Json list = Json::array();
+    for (const Offer& o : offers)
+        list.push_back({{"condition", with_capital(o.condition)}, {"command", o.command}});
+    return list;
+}
+
 Json json(const Alarm& a, Now now) {
     return {{"id", a.id},           {"severity", to_string(a.severity)},
             {"service", a.service}, {"datacenter", a.datacenter},
             {"text", a.text},       {"since", to_string(now.wall_at(a.since))},
             {"drill", a.drill},     {"incident", a.incident},
-            {"planned", a.planned}};
+            {"planned", a.planned}, {"offers", offers_json(a.offers)}};
 }
 
 Json json(const Incident& i, Now now) {
@@ -38,7 +46,8 @@ Json json(const Incident& i, Now now) {
             {"since", to_string(now.wall_at(i.since))},
             {"datacenter", i.datacenter},
             {"services", i.services},
-            {"next", i.next}};
+            {"next", i.next},
+            {"offers", offers_json(i.offers)}};
 }
 
 Json role_word(const std::optional<Role>& role) {
@@ -174,7 +183,7 @@ Json json(const ServiceReport& s, Now now) {
     for (const auto& e : s.endpoints) endpoints.push_back(json(e, now));
     return {{"name", s.name},
             {"policy", s.policy},
-            {"state", s.state},
+            {"state", s.state_text()},
             {"active", s.active},
             {"preferred", s.preferred},
             {"reason", s.reason},

@@ -16,23 +16,19 @@ endpoint_state(const policies::EndpointReport& e); ///< fit, unfit, excluded, br
 
 /// A service's state as people read it, in 20 characters at most. What is answered while all sites are down
 /// does not matter then, and "serving" alone would calm where something critical is wrong.
-inline std::string service_state(const std::string& state, bool critical) {
-    if (state.starts_with("all down")) return "all down";
-    if (state == "switching: awaiting approval") return "needs approval";
-    if (state.starts_with("switching")) return "switching";
-    if (state == "serving" && critical) return "serving, at risk";
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 8> plain{
-        {{"undecided", "starting"},
-         {"held: not judged yet", "no verdict yet"},
-         {"held: two primaries", "split brain"},
-         {"held: no primary", "no primary"},
-         {"partial failure", "application down"},
-         {"awaiting failback", "failback pending"},
-         {"excluded", "out of rotation"},
-         {"diverging", "replicas diverging"}}};
-    for (const auto& [word, words] : plain)
-        if (state == word) return std::string(words);
-    return state;
+inline std::string service_state(policies::ServiceStatus state, bool critical) {
+    using enum policies::ServiceStatus;
+    switch (state) {
+    case undecided: return "starting";
+    case not_judged: return "no verdict yet";
+    case two_primaries: return "split brain";
+    case no_primary: return "no primary";
+    case partial_failure: return "application down";
+    case awaiting_failback: return "failback pending";
+    case excluded: return "out of rotation";
+    case diverging: return "replicas diverging";
+    default: return state == serving && critical ? "serving, at risk" : std::string(to_string(state));
+    }
 }
 
 /// The state of a service in one datacenter, as people read it.

@@ -48,7 +48,7 @@ std::string in_quotes(std::string_view value) {
 /// else in it as "blob data".
 std::string cleaned(std::string value) {
     std::ranges::replace(value, '\n', ' ');
-    return presentable(value);
+    return presentable(unmarked(std::move(value)));
 }
 
 /// sd-daemon(3): <6> informational, <4> warning, <2> critical.
@@ -128,7 +128,8 @@ std::string log_json(std::string_view time, std::string_view level, std::string_
                      const std::vector<LogField>& fields) {
     parts::Json j = {{"time", time}, {"level", level}, {"msg", id}};
     for (const auto& [key, value] : fields)
-        if (!value.empty()) j[std::string(key)] = presentable(value, "\n\t\r"); // JSON escapes these
+        if (!value.empty())
+            j[std::string(key)] = presentable(unmarked(value), "\n\t\r"); // JSON escapes these
     return parts::dump(j);
 }
 

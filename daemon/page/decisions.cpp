@@ -23,7 +23,7 @@ std::string effect(const Facts& f, const Switch& w, const Stake& stake) {
                command("fairwayctl approve " + w.id + " --dry-run");
     std::string lines;
     for (const std::string& line : told->second)
-        if (line.find("fairwayctl approve ") == line.npos && stake.loss.find(line) == line.npos)
+        if (line.find(stake.command) == line.npos && stake.loss.find(line) == line.npos)
             lines += "<li>" + escape(line) + "</li>";
     return "<ul>" + lines + "</ul>";
 }
@@ -43,7 +43,8 @@ std::string decision(const Facts& f, const ServiceReport& s) {
            part("Possible data loss", escape(stake.loss)) +
            part("Steps after approval", effect(f, w, stake)) +
            part("Do this first", stake.first.empty() ? "" : escape(as_sentence(stake.first))) +
-           part(stake.first.empty() ? "To approve" : "Then approve", command(stake.command)) +
+           part(stake.first.empty() ? "To approve" : "Then approve",
+                stake.choices.empty() ? command(stake.command) : offers(stake.choices)) +
            "</dl><p class=\"note\">Pending " + since(w.step_since, f.report.at.wall) + ".</p></article>";
 }
 

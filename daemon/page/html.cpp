@@ -1,6 +1,7 @@
 #include "daemon/page/html.hpp"
 
 #include "config/encoding.hpp"
+#include "config/sentence.hpp"
 #include "config/text.hpp"
 #include "daemon/json/trailing_command.hpp"
 #include "daemon/page/assets.hpp"
@@ -87,6 +88,14 @@ std::string message(const std::string& text) {
     const auto parts = split_trailing_command(text);
     if (parts.command.empty()) return escape(text);
     return escape(parts.prose) + " <code class=\"own-line\">" + escape(parts.command) + "</code>";
+}
+
+std::string offers(const std::vector<Offer>& all) {
+    std::string html;
+    for (const Offer& o : all)
+        html += " " + escape(with_capital(o.condition)) + ": <code class=\"own-line\">" + escape(o.command) +
+                "</code>";
+    return html;
 }
 
 std::string banner(Mood mood, std::string_view headline, std::string_view details) {

@@ -1,6 +1,7 @@
 // HTML as text: everything that was not written here goes through escape().
 #pragma once
 
+#include "config/message.hpp"
 #include "config/time.hpp"
 
 #include <string>
@@ -21,6 +22,8 @@ std::string command(std::string_view text);
 
 /// Escapes a message. A command at its end gets a line of its own.
 std::string message(const std::string& text);
+/// Each command below its condition.
+std::string offers(const std::vector<Offer>& all);
 
 /// How good or bad a word is; also its colour and its sign, for those who see no colours.
 enum class Mood { idle, good, warn, bad };

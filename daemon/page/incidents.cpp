@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace fairway::daemon::page {
 
@@ -20,7 +21,7 @@ std::string alarm_item(const Facts& f, const policies::Alarm& a) {
     const std::string where = link("service", a.service) +
                               (a.service.empty() || a.datacenter.empty() ? "" : " in ") +
                               link("datacenter", a.datacenter);
-    return "<li>" + (where.empty() ? "" : where + ": ") + message(a.text) + " <small>" +
+    return "<li>" + (where.empty() ? "" : where + ": ") + escape(a.prose()) + offers(a.offers) + " <small>" +
            ago(f.report.at.wall_at(a.since), f.report.at.wall) + "</small></li>";
 }
 
@@ -38,20 +39,24 @@ bool is_trouble(const Incident& i) { return !i.planned && i.severity > Severity:
 
 /// The commands that an incident suggests. Approvals have a section of their own, with the possible data
 /// loss.
-std::string next_commands(const Incident& i) {
+std::string next_commands(const Facts& f, const Incident& i) {
     constexpr std::size_t most = 3;
+    if (!is_trouble(i)) return "";
+    std::set<std::string_view> approvals;
+    for (const ServiceReport& s : f.report.services)
+        if (s.stake) approvals.insert(s.stake->command);
     std::string html;
     std::size_t shown = 0;
     for (const std::string& next : i.next)
-        if (is_trouble(i) && !next.starts_with("fairwayctl approve ") &&
-            !next.starts_with("fairwayctl status") && ++shown <= most)
+        if (!approvals.contains(next) && std::ranges::count(i.offers, next, &Offer::command) == 0 &&
+            ++shown <= most)
             html += command(next);
-    return html;
+    return html + (i.waiting.empty() ? offers(i.offers) : "");
 }
 
 /// Planned work stands among the overrides, with what ends it.
 bool is_override(const Incident& i) {
-    return i.planned && (i.id.starts_with("override-") || i.id.starts_with("drill-"));
+    return i.planned && (i.kind == IncidentKind::override_set || i.kind == IncidentKind::drill);
 }
 
 } // namespace
@@ -65,7 +70,7 @@ std::string incidents(const Facts& f) {
         if (is_override(i)) continue;
         const bool first = &i == &f.report.incidents.front() && is_trouble(i); // the headline tells it
         if (first) {
-            top = next_commands(i) + folded(f, i.id, of[i.id]);
+            top = next_commands(f, i) + folded(f, i.id, of[i.id]);
             if (i.text.find(" since ") == i.text.npos) // else the headline tells it
                 begin = "<p class=\"lead\">It began at " +
                         begun(f.report.at.wall_at(i.since), f.report.at.wall) + ".</p>";
@@ -73,7 +78,7 @@ std::string incidents(const Facts& f) {
         else
             items += "<li class=\"" + std::string(i.planned ? "info" : to_string(i.severity)) +
                      "\"><strong>" + escape(as_sentence(i.text)) + "</strong> " + escape(i.outcome) +
-                     next_commands(i) + folded(f, i.id, of[i.id]) + "</li>";
+                     next_commands(f, i) + folded(f, i.id, of[i.id]) + "</li>";
     }
     if (left > 0)
         items += "<li class=\"info\">and " + std::to_string(left) +

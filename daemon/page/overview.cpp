@@ -108,9 +108,8 @@ std::string moment_item(const Facts& f, const Moment& m) {
 /// Its state alone may look well while its alarms do not: two databases that take writes.
 Mood mood_of(const ServiceReport& s) {
     if (s.trouble == Severity::critical) return Mood::bad;
-    const bool answers = s.state == "serving" || s.state == "awaiting failback" || s.state == "frozen";
-    if (answers) return s.trouble == Severity::warning ? Mood::warn : Mood::good;
-    return s.state == "undecided" || s.state == "excluded" ? Mood::warn : Mood::bad;
+    if (answers_normally(s.state)) return s.trouble == Severity::warning ? Mood::warn : Mood::good;
+    return s.state == ServiceStatus::undecided || s.state == ServiceStatus::excluded ? Mood::warn : Mood::bad;
 }
 
 Mood mood_of(const EndpointReport& e) {
@@ -132,7 +131,7 @@ Mood mood_of(const Report& report) {
     for (const Incident& i : report.incidents)
         if (!i.planned) worst = std::max(worst, i.severity);
     if (worst != Severity::info) return worst == Severity::critical ? Mood::bad : Mood::warn;
-    const auto serves = [](const ServiceReport& s) { return s.state != "undecided" && !is_down(s); };
+    const auto serves = [](const ServiceReport& s) { return s.state != ServiceStatus::undecided && !is_down(s); };
     return !report.services.empty() && std::ranges::all_of(report.services, serves) ? Mood::good : Mood::idle;
 }
 

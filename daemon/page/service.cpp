@@ -70,7 +70,7 @@ std::string alarms(const Facts& f, const ServiceReport& s) {
     std::string items;
     for (const policies::Alarm* a : all)
         items += "<li class=\"" + std::string(a->planned ? "info" : to_string(a->severity)) + "\">" +
-                 message(as_sentence(a->text)) + " <small>" +
+                 escape(as_sentence(a->prose())) + offers(a->offers) + " <small>" +
                  since(f.report.at.wall_at(a->since), f.report.at.wall) + "</small></li>";
     return "<div id=\"alarms\" data-live>" + decision(f, s) +
            (items.empty() ? "" : "<ul class=\"alarms\" aria-label=\"Alarms\">" + items + "</ul>") + "</div>";

@@ -170,11 +170,11 @@ std::string state_word(const ServiceReport& s) {
 std::string why(const Facts& f, const ServiceReport& s) {
     if (waits_for_approval(s)) return "The switch to " + escape(s.running->to) + " needs approval.";
     const auto cause = std::ranges::find(f.report.incidents, s.incident, &Incident::id);
-    if (s.state == "held: no primary" || cause == f.report.incidents.end())
+    if (s.state == ServiceStatus::no_primary || cause == f.report.incidents.end())
         return escape(as_sentence(s.reason));
     std::string more;
-    if (s.state.starts_with("all down")) more = " No datacenter is healthy.";
-    else if (s.state == "partial failure") more = " Traffic stays with the primary database.";
+    if (s.state == ServiceStatus::all_down) more = " No datacenter is healthy.";
+    else if (s.state == ServiceStatus::partial_failure) more = " Traffic stays with the primary database.";
     else if (only_one_site(s))
         more = s.followed && std::ranges::count_if(s.endpoints, &EndpointReport::fit) > 1
                    ? " No standby is eligible for failover."

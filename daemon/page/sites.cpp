@@ -15,7 +15,8 @@ namespace {
 /// What of a dead site is known is old: nothing is said of its load.
 std::string load(const Facts& f, const DatacenterReport& d) {
     const auto& all = f.report.incidents;
-    if (std::ranges::find(all, "datacenter-" + d.name, &Incident::id) != all.end()) return "";
+    if (std::ranges::find(all, incident_id(IncidentKind::datacenter, d.name), &Incident::id) != all.end())
+        return "";
     if (d.use) return "Load: " + percents(*d.use) + " of its capacity";
     return d.load ? "Load: " + std::to_string(std::lround(*d.load)) : "Load: not reported";
 }
@@ -67,13 +68,14 @@ std::string ordered(const Facts& f, const std::string& datacenter) {
 } // namespace
 
 SiteState state_of(const Facts& f, const std::string& datacenter) {
-    const auto dead = std::ranges::find(f.report.incidents, "datacenter-" + datacenter, &Incident::id);
+    const auto dead = std::ranges::find(f.report.incidents, incident_id(IncidentKind::datacenter, datacenter),
+                                        &Incident::id);
     if (dead != f.report.incidents.end() && dead->ending) return {Mood::warn, "recovering"};
     if (dead != f.report.incidents.end())
         return {Mood::bad, "down since " + when(f.report.at.wall_at(dead->since), f.report.at.wall)};
     const auto is_database = [&](const Incident& i) {
         return i.datacenter == datacenter && i.severity == Severity::critical &&
-               i.id.starts_with("database-");
+               i.kind == IncidentKind::database;
     };
     if (std::ranges::any_of(f.report.incidents, is_database))
         return {Mood::bad, "database needs an operator"};

@@ -3,6 +3,8 @@
 #include "config/counted.hpp"
 #include "daemon/json/evidence.hpp"
 #include "daemon/json/parts.hpp"
+#include "daemon/report/journal_gaps.hpp"
+#include "policies/incidents/outages.hpp"
 #include "policies/incidents/timeline.hpp"
 
 #include <algorithm>
@@ -126,7 +128,10 @@ class ReportBuilder {
     };
 
     bool is_drill() const { return event_ && event_->drill; }
-    bool is_of_whole_datacenter() const { return parts::text(record_, "id").starts_with("datacenter-"); }
+    bool is_of_whole_datacenter() const {
+        return policies::parse_incident_kind(parts::text(record_, "id")) ==
+               policies::IncidentKind::datacenter;
+    }
 
     bool belongs(const ServiceOutage& o, WallTime stored) const {
         const WallTime end = o.end == ServiceOutage::End::open ? WallTime::max() : o.ended;
@@ -145,6 +150,17 @@ class ReportBuilder {
     void add_outage(const JournalLine& line, bool open) {
         const ServiceOutage o = stored_outage(line.entry);
         if ((o.end == ServiceOutage::End::open) != open || !belongs(o, line.entry.at)) return;
+        // The records of the nodes of a cluster arrive together, so only the latest outage can be the same
+        // one.
+        const bool from_peer = line.entry.what == peer_outage_evidence;
+        const auto [latest, fresh] = uncounted_.try_emplace(o.service, o, from_peer);
+        auto& [known, known_from_peer] = latest->second;
+        if (fresh) return;
+        if ((from_peer || known_from_peer) && overlap(known, o)) latest->second = {combined(known, o), true};
+        else count(std::exchange(latest->second, {o, from_peer}).first);
+    }
+
+    void count(const ServiceOutage& o) {
         Affected& a = affected_[o.service];
         a.downtime.add(o, event_ ? WallTime::min() : since_, event_ ? WallTime::max() : until_, subject_.now);
         a.first = std::min(a.first, o.began);
@@ -154,11 +170,14 @@ class ReportBuilder {
 
     void read_outages() {
         constexpr auto kind = JournalEntry::Kind::evidence;
-        journal_.scan({.since = since_ - report_margin, .kind = kind, .what = outage_evidence},
-                      [&](const JournalLine& line) { add_outage(line, false); });
+        journal_.scan({.since = since_ - report_margin, .kind = kind}, [&](const JournalLine& line) {
+            if (line.entry.what == outage_evidence || line.entry.what == peer_outage_evidence)
+                add_outage(line, false);
+        });
         for (const JournalLine& line : journal_.read(
                  {.kind = kind, .what = outage_evidence, .limit = INT64_MAX, .newest_per_service = true}))
             add_outage(line, true);
+        for (const auto& [name, latest] : uncounted_) count(latest.first);
         for (const auto& [name, a] : affected_) services_.insert(name);
     }
 
@@ -303,6 +322,8 @@ class ReportBuilder {
     }
 
     void note_limits() {
+        std::ranges::move(journal_gaps(journal_, first_, until_, subject_.unwritten_since),
+                          std::back_inserter(notes_));
         if (const auto oldest = journal_.pruned_before(); oldest && *oldest > first_)
             notes_.push_back("The journal has deleted its entries from before " + to_string(*oldest) +
                              ", so this report is incomplete.");
@@ -323,6 +344,8 @@ class ReportBuilder {
     WallTime first_; ///< the earlier of `since_` and the first failed probe of an incident
     std::set<std::string> services_;
     std::map<std::string, Affected> affected_;
+    /// The latest outage of each service, and whether another node has recorded it.
+    std::map<std::string, std::pair<ServiceOutage, bool>> uncounted_;
     std::map<std::string, std::string> waiting_; ///< the record of each service's latest `switch-waiting`
     Timeline timeline_;
     Json actions_ = Json::array();

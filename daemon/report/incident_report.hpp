@@ -13,6 +13,7 @@ struct ReportSubject {
     WallTime since{}, until{};
     WallTime now{};
     std::string node;
+    std::optional<WallTime> unwritten_since{}; ///< set while the journal cannot be written
 };
 
 std::string incident_list_json(const PastEvents& found, WallTime now);

@@ -44,7 +44,7 @@ std::shared_ptr<const std::string> NewestReport::json(const Ptr& report) {
         const std::lock_guard hold(mutex_);
         if (auto text = known()) return text;
     }
-    auto text = std::make_shared<const std::string>(to_json(*report));
+    auto text = std::make_shared<const std::string>(unmarked(to_json(*report)));
     const std::lock_guard hold(mutex_);
     if (auto others = known()) return others;
     std::ranges::rotate(written_, written_.end() - 1);

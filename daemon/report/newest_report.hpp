@@ -24,11 +24,7 @@ class NewestReport {
     NewestReport(ControlThread& control_thread, Make make, Clock clock)
         : control_(control_thread), make_(std::move(make)), clock_(std::move(clock)) {}
 
-    void changed() { ///< something happened; control thread
-        changed_ = true;
-        ++changes_;
-    }
-    std::uint64_t changes() const { return changes_; }                 ///< control thread
+    void changed() { changed_ = true; }                                ///< something happened; control thread
     std::shared_ptr<const policies::Report> here() { return fresh(); } ///< control thread
 
     struct Latest {
@@ -52,9 +48,8 @@ class NewestReport {
     ControlThread& control_;
     Make make_;
     Clock clock_;
-    bool changed_ = true;       ///< control thread's
-    std::uint64_t changes_ = 0; ///< control thread's
-    Ptr made_;                  ///< control thread's
+    bool changed_ = true; ///< control thread's
+    Ptr made_;            ///< control thread's
     std::mutex mutex_;
     Ptr last_;           ///< under the mutex: what was given out last
     Ptr told_of_, told_; ///< under the mutex: a report, and what strangers are told of it

@@ -32,7 +32,7 @@ void scan_past_events(JournalReader& journal, const std::function<void(PastEvent
     const auto parse = [&](const JournalLine& line) {
         const JsonValue record = JsonValue::parse(line.entry.record).value_or(JsonValue());
         PastEvent event = past_event(line.entry, record);
-        const bool repeats_drill = !event.drill && event.planned && record.text("id").starts_with("drill-");
+        const bool repeats_drill = !event.drill && event.planned && record.flag("drill");
         if (!event.id.empty()) visit(repeats_drill ? PastEvent{.id = event.id} : std::move(event), record);
     };
     journal.scan({.kind = JournalEntry::Kind::incident}, parse);

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
+#include <sstream>
 
 namespace fairway::daemon {
 
@@ -12,8 +12,10 @@ using parts::Json;
 
 namespace {
 
-/// These words precede the output of a hook (policies/service/runbook/runbook.cpp and rejoin.cpp), or the
-/// reply of a cluster's API server (daemon/kubernetes_clusters.cpp).
+// Foreign text is marked (config/message.hpp). Records of earlier versions, and the messages of their nodes,
+// have no marks. In those the words of these versions show where it begins, so the lists below never change.
+
+/// These words precede the output of a hook, or the reply of a cluster's API server.
 constexpr std::array<std::string_view, 6> foreign_words{" hook failed: ",
                                                         " hook is not known to have ended: ",
                                                         " hook failed and was not required: ",
@@ -21,8 +23,7 @@ constexpr std::array<std::string_view, 6> foreign_words{" hook failed: ",
                                                         " cannot be watched: ",
                                                         " applier has stopped: "};
 
-/// What a database said stands in brackets behind these: policies/service/unreadable.cpp. The last two are in
-/// records that earlier versions stored.
+/// What a database said stands in brackets behind these.
 constexpr std::array<std::string_view, 6> causes{
     "has blocked its host",      "account or password",   "does not trust Fairway's",
     "cannot parse its response", "has shut out its host", "does not understand its answer"};
@@ -64,29 +65,7 @@ void cut_texts(Json& j) {
     }
 }
 
-/// What targets have said last, wherever a sentence quotes it.
-class Quotes {
-  public:
-    explicit Quotes(const policies::Report& report) {
-        constexpr std::size_t shortest = 4; // "up" stands in many a sentence that quotes nobody
-        for (const auto& m : report.members)
-            if (m.last && m.last->detail.size() >= shortest && m.last->outcome != Outcome::pass)
-                said_.emplace(m.last->detail, to_string(m.last->reason));
-    }
-    std::string without(const std::string& sentence) const {
-        std::string text = for_strangers(sentence);
-        for (const auto& [words, reason] : said_)
-            if (const auto at = text.find(words); at != text.npos) text.replace(at, words.size(), reason);
-        return text;
-    }
-
-  private:
-    std::set<std::pair<std::string, std::string_view>> said_;
-};
-
-}
-
-std::string for_strangers(std::string_view sentence) {
+std::string without_unmarked_quotes(std::string_view sentence) {
     std::size_t end = end_of_reason(sentence);
     for (const std::string_view words : foreign_words)
         if (const auto at = sentence.find(words); at != sentence.npos)
@@ -94,33 +73,51 @@ std::string for_strangers(std::string_view sentence) {
     return without_brackets(std::string(sentence.substr(0, end)));
 }
 
+template<class... Texts> void redact(Texts&... texts) { ((texts = for_strangers(texts)), ...); }
+
+/// One line with unmarked text does not cost the others.
+std::string lines_for_strangers(const std::string& text) {
+    std::istringstream lines(without_foreign_text(text));
+    std::string told;
+    for (std::string line; std::getline(lines, line);)
+        told += (told.empty() ? "" : "\n") + for_strangers(line);
+    return told;
+}
+
+}
+
+std::string for_strangers(std::string_view sentence) {
+    return without_unmarked_quotes(without_foreign_text(sentence));
+}
+
 policies::Report for_strangers(const policies::Report& report) {
     policies::Report told = report;
-    const Quotes quotes(report);
-    for (auto& alarm : told.alarms) alarm.text = quotes.without(alarm.text);
-    for (auto& incident : told.incidents) incident.text = quotes.without(incident.text);
-    for (auto& page : told.pages) page.text = quotes.without(page.text);
+    for (auto& alarm : told.alarms)
+        alarm.text = OperatorMessage(for_strangers(alarm.prose()), alarm.offers).text();
+    for (auto& incident : told.incidents) redact(incident.text, incident.outcome);
+    for (auto& page : told.pages) {
+        redact(page.text, page.outcome);
+        if (!page.borrowed) continue;
+        redact(page.borrowed->summary);
+        page.borrowed->description = lines_for_strangers(page.borrowed->description);
+    }
     for (auto& o : told.ignored) o.why = "one of its annotations is ignored"; // the reason may name files
     for (auto& m : told.members)
         if (m.last && !m.last->detail.empty()) m.last->detail = to_string(m.last->reason);
     if (told.cluster)
         for (auto& n : told.cluster->nodes) n.why.clear(), n.version.clear();
     for (auto& s : told.services) {
-        if (s.stake) s.stake->known = quotes.without(s.stake->known);
-        if (s.stake) s.stake->loss = quotes.without(s.stake->loss);
-        s.reason = for_strangers(s.reason);
-        s.automatic_off = for_strangers(s.automatic_off);
-        if (s.last_switch) s.last_switch->reason = for_strangers(s.last_switch->reason);
+        redact(s.reason, s.automatic_off);
+        if (s.stake) redact(s.stake->known, s.stake->loss);
+        if (s.last_switch) redact(s.last_switch->reason);
         for (auto& p : s.preflights) {
-            p.failure = for_strangers(p.failure);
+            redact(p.failure);
             p.warnings.assign(p.warnings.empty() ? 0 : 1, "the output of hooks needs a token");
         }
-        for (auto& e : s.endpoints) e.reason = for_strangers(e.reason);
-        if (s.running) s.running->failure = for_strangers(s.running->failure);
-        if (s.running) s.running->warnings.clear();
+        for (auto& e : s.endpoints) redact(e.reason);
+        if (s.running) redact(s.running->failure, s.running->reason), s.running->warnings.clear();
         if (s.running) s.running->progress_text.clear();
         s.rejoin_progress.clear();
-        if (s.running) s.running->reason = for_strangers(s.running->reason);
     }
     return told;
 }

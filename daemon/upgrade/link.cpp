@@ -37,6 +37,7 @@ std::vector<Descriptor> descriptors_of(msghdr& message) {
 bool TakeoverLink::tell(std::string_view word, std::vector<JsonField> fields, std::span<const int> beside) {
     fields.insert(fields.begin(), {"word", std::string(word)});
     std::string text = json_object(fields);
+    if (text.size() > longest_message) return false;
     iovec data{text.data(), text.size()};
     alignas(cmsghdr) std::array<char, room> space{};
     msghdr message{};

@@ -5,6 +5,7 @@
 //     new -> old  prepared            the configuration is good, the databases are open
 //     old -> new  yours {...}         I decide no more and write no more: what is on disk is all there is
 //     new -> old  serving             I answer, too
+//     old -> new  unsent {...}        a message that a webhook has not accepted yet; one for each
 //     old -> new  left {counters}     I read no more; again at the very end, with what came by TCP meanwhile
 //     new -> old  failed {why}        at any time before `serving`; as good as its end
 //
@@ -38,7 +39,7 @@ class TakeoverLink {
     static constexpr std::size_t most_descriptors = 100; ///< the kernel takes 253 (unix(7))
 
     explicit TakeoverLink(Descriptor end) : end_(std::move(end)) {}
-    /// False: the other end is gone.
+    /// False: the other end is gone, or the message is too long.
     bool tell(std::string_view word, std::vector<JsonField> fields = {}, std::span<const int> beside = {});
     /// nullopt: nothing in time, the other end is gone, or `stop` was set.
     std::optional<TakeoverMessage> hear(std::chrono::milliseconds patience,

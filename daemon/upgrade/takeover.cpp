@@ -87,10 +87,4 @@ void Takeover::serving() {
         throw std::runtime_error("the fairwayd whose place we take is gone");
 }
 
-bool Takeover::read_counters(std::string& counters) {
-    const auto m = link_.hear(1ms);
-    if (m && m->word() == "left") counters = m->body.text("counters");
-    return m.has_value();
-}
-
 } // namespace fairway::daemon

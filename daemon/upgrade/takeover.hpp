@@ -33,8 +33,8 @@ class Takeover {
     bool control_stays() const { return control_stays_; }
     const Asker& asker() const { return asker_; }
     const std::string& version() const { return version_; } ///< the old one's
-    /// What it had counted, when it last said; waits for nothing. False: it is gone.
-    bool read_counters(std::string& counters);
+    /// Its next message; waits for nothing. Unset: it is gone.
+    std::optional<TakeoverMessage> read() { return link_.hear(std::chrono::milliseconds(1)); }
     int descriptor() const { return link_.descriptor(); } ///< readable: it says something, or is gone
     void part() { link_ = TakeoverLink(Descriptor()); }           ///< it is gone
 

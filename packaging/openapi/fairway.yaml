@@ -501,7 +501,11 @@ components:
     Alarm:
       type: object
       required: [id, severity, service, datacenter, text, since]
-      properties: {id: {type: string}, severity: {enum: [info, warning, critical]}, service: {type: string}, datacenter: {type: string}, text: {type: string}, since: {type: string}, drill: {type: boolean, description: caused by a drill}, incident: {type: string, description: the incident that it belongs to}, planned: {type: boolean, description: caused by planned work}}
+      properties: {id: {type: string}, severity: {enum: [info, warning, critical]}, service: {type: string}, datacenter: {type: string}, text: {type: string}, since: {type: string}, drill: {type: boolean, description: caused by a drill}, incident: {type: string, description: the incident that it belongs to}, planned: {type: boolean, description: caused by planned work}, offers: {$ref: "#/components/schemas/Offers"}}
+    Offers:
+      type: array
+      description: commands, each with the condition under which to run it
+      items: {type: object, required: [condition, command], properties: {condition: {type: string}, command: {type: string}}}
     Cluster:
       type: object
       description: the cluster of name servers; absent on a single node
@@ -545,7 +549,7 @@ components:
       required: [id, severity, planned, text, outcome, since, datacenter, services, next]
       properties:
         id: {type: string, description: "identifies the cause, for example datacenter-east"}
-        uid: {type: string, description: "identifies the stored incident on this name server from its first alarm to its end, through restarts; causes that it has absorbed share it"}
+        uid: {type: string, description: "identifies the stored incident, on all nodes of a cluster, from its first alarm to its end, through restarts; causes that it has absorbed share it"}
         severity: {enum: [info, warning, critical]}
         planned: {type: boolean, description: caused by planned work}
         text: {type: string, description: the cause}
@@ -554,6 +558,7 @@ components:
         datacenter: {type: string, description: empty if the incident concerns no single datacenter}
         services: {type: array, items: {type: string}, description: the affected services}
         next: {type: array, items: {type: string}, description: the commands that an operator should run next}
+        offers: {$ref: "#/components/schemas/Offers"}
     Datacenter:
       type: object
       required: [name, capacity, load, use, services, answers]

@@ -3,6 +3,9 @@
 #
 # It works with `alerts: {alertmanager: [...]}` in fairway.yaml, and with fairway-rules.yml through Prometheus. A page is the
 # alert FairwayIncident with the label `page`, which has the same value on every name server.
+#
+# In an Alertmanager cluster, start each member with --cluster.peer-timeout=3s. A member waits that long for each one before it.
+# With the default of 15s, which is longer than group_interval, it repeats pages that are already resolved.
 route:
   receiver: on_call
   group_by: [incident]

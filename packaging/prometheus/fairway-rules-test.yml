@@ -62,6 +62,23 @@ tests:
           - {labels: '{incident="node-store", instance="ns2"}', value: 1}
           - {labels: '{incident="check-web-a", instance="ns2", summarized="true"}', value: 1}
 
+  - name: "the page of a cluster has one revision at a time, and ends although a node that had it is down"
+    interval: 15s
+    input_series:
+      - {series: 'up{job="fairway", instance="ns1"}', values: "1x2 0x12"}
+      - {series: 'up{job="fairway", instance="ns2"}', values: "1x15"}
+      - {series: 'up{job="fairway", instance="ns3"}', values: "1x15"}
+      - {series: 'fairway_incident_page{job="fairway", instance="ns1", incident="node-node_lost", incident_uid="u1", revision="1", shared="true"}', values: "1x2 stale"}
+      - {series: 'fairway_incident_page{job="fairway", instance="ns2", incident="node-node_lost", incident_uid="u1", revision="1", shared="true"}', values: "1x3 _ stale"}
+      - {series: 'fairway_incident_page{job="fairway", instance="ns3", incident="node-node_lost", incident_uid="u1", revision="2", shared="true"}', values: "_x4 1x3 stale"}
+      - {series: 'fairway_incident_page{job="fairway", instance="ns2", incident="check-web-a", incident_uid="u2", revision="1", shared="held"}', values: "1x15"}
+      - {series: 'fairway_incident_page{job="fairway", instance="ns3", incident="node-cut_off", incident_uid="u3", revision="1", shared="pending"}', values: "_x10 1x5"}
+    promql_expr_test:
+      - {expr: 'count by (incident, instance, revision) (ALERTS{alertname="FairwayIncident"})', eval_time: 30s, exp_samples: [{labels: '{incident="node-node_lost", revision="1"}', value: 1}]}
+      - {expr: 'count by (incident, instance, revision) (ALERTS{alertname="FairwayIncident"})', eval_time: 60s, exp_samples: [{labels: '{incident="node-node_lost", revision="2"}', value: 1}]}
+      - {expr: 'ALERTS{alertname="FairwayIncident"}', eval_time: 150s, exp_samples: []}
+      - {expr: 'count by (incident) (ALERTS{alertname="FairwayIncident"})', eval_time: 165s, exp_samples: [{labels: '{incident="node-cut_off"}', value: 1}]}
+
   - name: "redundancy that is lost to a drain is planned"
     interval: 15s
     input_series:

@@ -13,13 +13,26 @@ groups:
       # A page stays open for five minutes while its name server restarts.
       - record: fairway:incident_page:held
         expr: |
-          fairway_incident_page
+          fairway_incident_page{shared=""}
           or (fairway:incident_page:held and on (job, instance) (up == 0 and max_over_time(up[5m]) == 1))
-      # The name servers of a job are scraped at different times. Their pages are merged, so that the later ones
+      # The page of a cluster has the revision of the node that was scraped last. A `pending` one is from a node that is cut off, and
+      # begins only if it lasts. One that is `held` only continues. It also stays open while all nodes restart.
+      - record: fairway:incident_page:cluster
+        expr: |
+          max without (instance, pod, shared) (
+            (fairway_incident_page{shared="true"}
+              and on (job, incident_uid, revision) topk by (job, incident_uid) (1, timestamp(fairway_incident_page{shared="true"})))
+            or on (job, incident_uid, revision)
+              (fairway_incident_page{shared="pending"} and on (job, instance, incident_uid, revision) fairway_incident_page offset 10s)
+            or on (job, incident_uid)
+              (fairway_incident_page{shared!=""} and on (job, incident_uid, revision) fairway:incident_page:cluster))
+          or (fairway:incident_page:cluster and on (job) (max by (job) (up) == 0 and max by (job) (max_over_time(up[5m])) == 1))
+      # Name servers without a cluster are scraped at different times. Their pages are merged, so that the later ones
       # send no second notification. Faults of a name server itself keep their instance.
       - record: fairway:incident_page:shared
         expr: |
-          max without (instance) (fairway:incident_page:held{incident!~"node-.*"} and on (job) count by (job) (up) > 1)
+          fairway:incident_page:cluster
+          or max without (instance) (fairway:incident_page:held{incident!~"node-.*"} and on (job) count by (job) (up) > 1)
           or (fairway:incident_page:held unless on (job) count by (job) (up) > 1)
           or fairway:incident_page:held{incident=~"node-.*"}
       # The page. Its text changes without a notification, so it moves from the labels to the annotations.
@@ -250,8 +263,11 @@ groups:
         annotations:
           summary: "The configuration of {{ $labels.instance }} has errors, so the old one stays in force."
           description: "To see the errors:\nfairwayctl check-config /etc/fairway/fairway.yaml"
+      # A rollout has its own incident.
       - alert: FairwayNodesDisagree
-        expr: count by (service) (count by (service, datacenter) (fairway_service_active)) > 1
+        expr: |
+          count by (service) (count by (service, datacenter) (fairway_service_active)) > 1
+          unless on () fairway_alarm{incident="node-checks_differ"}
         for: 2m
         labels: {severity: critical}
         annotations:

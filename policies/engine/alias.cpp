@@ -314,21 +314,23 @@ bool Engine::State::let_go_of_deleted(AliasState& a) {
     return ((!answered && !service.keeps_deleted()) || fails) && forget(a.alias);
 }
 
-std::string Engine::State::trouble_text(const AliasKey& key, const AliasState& a) const {
+OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasState& a) const {
     const bool has = !a.alias.addresses().empty();
     const Service& service = model->services[a.service];
-    const std::string confirm = ". To confirm the deletion: fairwayctl kubernetes accept " + key.datacenter;
+    const Offer confirm{"to confirm the deletion", "fairwayctl kubernetes accept " + key.datacenter, true};
     if (a.alias.deleted && has && service.keeps_deleted())
-        return "there is no " + key.name +
-               " for this service any more. Its addresses are kept, and are "
-               "answered only while their checks pass. They may soon be reassigned" +
-               confirm;
+        return {"there is no " + key.name +
+                    " for this service any more. Its addresses are kept, and are "
+                    "answered only while their checks pass. They may soon be reassigned",
+                {confirm}};
+    if (a.alias.deleted && has)
+        return {"there is no " + key.name +
+                    " any more. No other site can take over, so DNS answers its addresses as long as their "
+                    "checks pass. They may soon be reassigned",
+                {confirm}};
     if (a.alias.deleted)
-        return "there is no " + key.name + " any more. " +
-               (has ? "No other site can take over, so DNS answers its addresses as long as their checks "
-                      "pass. They may soon be reassigned" +
-                          confirm
-                    : key.datacenter + " gets no traffic until there is another one");
+        return "there is no " + key.name + " any more. " + key.datacenter +
+               " gets no traffic until there is another one";
     return key.name + (a.alias.object ? ": " : " cannot be resolved: ") + a.alias.error +
            (has ? ". DNS keeps answering with the addresses that it had" : "");
 }
@@ -368,9 +370,9 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
         }
         if (a.alias.failing || now.mono < fails_at(a.alias)) continue;
         a.alias.failing = true;
-        out.transitions.push_back(
-            about(key, Change::alias_failing, Severity::warning,
-                  a.alias.deleted ? "there is no " + key.name + " any more" : trouble_text(key, a), now));
+        out.transitions.push_back(about(
+            key, Change::alias_failing, Severity::warning,
+            a.alias.deleted ? "there is no " + key.name + " any more" : trouble_text(key, a).text(), now));
     }
     if (realiased.empty() || now.mono < rebound + rebind_every) return false;
     rebound = now.mono;

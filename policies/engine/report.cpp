@@ -13,6 +13,7 @@
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
+#include "policies/service/weak_targets.hpp"
 
 #include <algorithm>
 
@@ -20,25 +21,28 @@ namespace fairway::policies {
 
 namespace {
 
+/// The rejoin hook stops an old primary that has started with its machine within this time.
+constexpr Duration rejoin_stops_old_primary = std::chrono::seconds(20);
+
 std::string policy_name(const Service& s) {
     if (s.follows_primary()) return "active_passive, follow primary";
     return to_string(s.policy);
 }
 
-std::string state_word(const ServiceState& s, const ServiceContext& c) {
-    const Service& service = c.service;
+ServiceStatus status_of(const ServiceState& s, const ServiceContext& c) {
+    using enum ServiceStatus;
     const bool late = c.now.mono - s.born >= 10s;
-    if (!s.served) return s.keeps_plan || late ? "held: not judged yet" : "undecided";
-    if (s.frozen) return "frozen";
-    if (!has_family(service)) return "no address";
-    if (s.all_excluded) return "excluded";
-    if (s.all_down) return "all down: " + std::string(to_string(service.on_all_down.mode));
-    if (!s.primaries.empty()) return "held: two primaries";
-    if (s.no_primary) return "held: no primary";
-    if (s.running) return "switching: " + std::string(to_string(s.running->step));
-    if (s.partial_failure || has_not_started(s)) return "partial failure";
-    if (s.diverging_since) return "diverging";
-    return s.awaiting_failback ? "awaiting failback" : "serving";
+    if (!s.served) return s.keeps_plan || late ? not_judged : undecided;
+    if (s.frozen) return frozen;
+    if (!has_family(c.service)) return no_address;
+    if (s.all_excluded) return excluded;
+    if (s.all_down) return all_down;
+    if (!s.primaries.empty()) return two_primaries;
+    if (s.no_primary) return no_primary;
+    if (s.running) return switching;
+    if (s.partial_failure || has_not_started(s)) return partial_failure;
+    if (s.diverging_since) return diverging;
+    return s.awaiting_failback ? awaiting_failback : serving;
 }
 
 /// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
@@ -109,7 +113,8 @@ std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     if (held.empty() && !waits.empty()) return waits;
     add_sentence(held, waits);
     if (!held.empty()) return held;
-    return state_word(s, c) == "awaiting failback" ? return_text(s, c) : s.reason; // why it left may be over
+    // Why it left may be over.
+    return status_of(s, c) == ServiceStatus::awaiting_failback ? return_text(s, c) : s.reason;
 }
 
 MemberReport report_of(const MemberState& m, Instant started) {
@@ -125,6 +130,7 @@ MemberReport report_of(const MemberState& m, Instant started) {
                    .passes = m.health.works.passes,
                    .fails = m.health.works.fails,
                    .since = m.health.since() == Instant{} ? started : m.health.since()};
+    r.recovers = r.verdict == Readiness::unready && m.health.recovers();
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)
         r.verdict = Readiness::undecided; // never shown as up or down
@@ -178,6 +184,7 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
         r.capacity = known->capacity;
         r.use = known->use();
     }
+    r.left_answer = state.left_answer;
     role_of(r, c.bound[e], c.members);
     r.cold = state.cold;
     r.lags = check_lags(s, c, e);
@@ -187,12 +194,14 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
 ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     ServiceReport r{.name = c.service.title(),
                     .policy = policy_name(c.service),
-                    .state = state_word(s, c),
+                    .state = status_of(s, c),
                     .preferred = preferred(c),
                     .reason = as_sentence(reason_text(s, c)),
                     .since = s.plan_since,
                     .ttl = s.plan.ttl,
                     .running = s.running};
+    if (r.state == ServiceStatus::all_down) r.state_detail = to_string(c.service.on_all_down.mode);
+    if (r.state == ServiceStatus::switching) r.state_detail = to_string(s.running->step);
     r.last_switch = s.last_switch;
     if (s.rejoin_running) r.rejoin_progress = s.rejoin_progress;
     r.preflights = preflight_reports(s, c);
@@ -236,9 +245,10 @@ class Alarms {
         }
         if (!s_.fault_of_ours.empty())
             add(AlarmId::internal_fault, internal_fault_text(s_), s_.fault_of_ours_since);
-        if (s_.all_down)
-            add(AlarmId::all_down, outage_text(s_, c_), s_.all_down_since).next = outage_command(s_, c_);
-        else if (!s_.all_excluded && s_.served) strict_branches();
+        if (s_.all_down) {
+            Alarm& a = add(AlarmId::all_down, outage_text(s_, c_), s_.all_down_since);
+            if (!a.offers.empty()) a.next = a.offers.front().command;
+        } else if (!s_.all_excluded && s_.served) strict_branches();
         if (s_.opening.never_passed)
             add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *s_.opening.never_passed);
         if (s_.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), s_.excluded_since);
@@ -251,7 +261,9 @@ class Alarms {
             add(AlarmId::two_primaries, two_primaries_text(s_, c_, s_.primaries), s_.primaries_since);
         if (!s_.refused_claims.empty())
             add(AlarmId::stale_claim, stale_claim_text(s_, c_, s_.refused_claims.front()), s_.refused_since,
-                dc(s_.refused_claims.front()));
+                dc(s_.refused_claims.front()))
+                .quiet = c_.model.cluster.nodes.size() > 1 && c_.service.hooks.contains(Hook::Step::rejoin) &&
+                         c_.now.mono - s_.refused_since < rejoin_stops_old_primary;
         if (s_.another_history) {
             const SiteClaim site = claims_of(s_, c_)[s_.followed->endpoint];
             add(AlarmId::another_history, another_history_text(s_, c_, site), s_.history_since,
@@ -343,7 +355,7 @@ class Alarms {
                 seat(s_, c_) == e || state.superseded ? "" : cannot_be_promoted(s_, c_, e);
             !why.empty())
             add(AlarmId::not_promotable, why, std::max(state.since, s_.born), dc(e));
-        if (state.unfenced && is_replaced(s_, c_, e))
+        if ((state.unfenced || left_unfenced(s_, dc(e))) && is_replaced(s_, c_, e))
             add(AlarmId::unfenced,
                 "the old primary " + database_address(c_, e) +
                     " was not fenced, and may accept writes. Keep it stopped until it has rejoined",
@@ -353,6 +365,7 @@ class Alarms {
             add(AlarmId::lost_ipv6,
                 "too few IPv6 addresses in " + dc(e) + " are healthy, so DNS answers none of them",
                 application_lost_since(e), dc(e));
+        if (auto alarm = dead_address_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
         if (state.braked)
             add(AlarmId::braked,
                 dc(e) + " is unhealthy, but stays in rotation, because too many datacenters would be out",
@@ -420,7 +433,7 @@ class Alarms {
         return took;
     }
     std::string dc(EndpointIndex e) const { return c_.model.datacenter_of(c_.service, e).name; }
-    Alarm& add(AlarmId id, const std::string& text, Instant since, const std::string& datacenter = {}) {
+    Alarm& add(AlarmId id, const OperatorMessage& text, Instant since, const std::string& datacenter = {}) {
         Alarm& a = out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
         const bool needs_operator = id == AlarmId::partial_failure || id == AlarmId::cannot_commit ||
                                     id == AlarmId::approval || id == AlarmId::stale_claim ||
@@ -531,6 +544,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
         (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data: only the answer changes.";
+    if (auto ways = ways_on(w, danger); ways.size() > 1) stake.choices = std::move(ways);
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
     stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : "");
@@ -557,6 +571,8 @@ std::vector<Alarm> Engine::alarms(Now now) const {
     st.report_aliases(r);
     st.report_weights(r, now);
     report_members(st.members, r.alarms, now, [&](ServiceIndex s) { return st.context(s, now); });
+    std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, now.mono),
+                      std::back_inserter(r.alarms));
     if (st.votes) {
         st.report_nodes(r, now);
         st.report_runbook(r);

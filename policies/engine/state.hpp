@@ -183,7 +183,7 @@ struct Engine::State {
     void note(std::span<const NameObservation> seen, Effects& out, Now now);
     void note(const AliasKey& key, AliasState& a, const NameObservation& seen, Effects& out, Now now);
     bool let_go_of_deleted(AliasState& a); ///< once nobody is answered it, or its checks fail
-    std::string trouble_text(const AliasKey& key, const AliasState& a) const;
+    OperatorMessage trouble_text(const AliasKey& key, const AliasState& a) const;
     void report_aliases(Report& r) const;
     bool review_aliases(Effects& out, Now now); ///< true: `model` and members are others now
     void rebind(Now now);

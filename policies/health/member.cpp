@@ -185,6 +185,8 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
 
     if (seen.outcome == Outcome::fail) fall(seen, check.timing, step);
     else rise(seen, check, facts, step);
+    if (works.verdict == Readiness::ready) failure_rate.add(seen.outcome == Outcome::fail, seen.ended);
+    else failure_rate = {};
     step.row = (works.fails > 0) != failed_before;
     step.changed |= step.row || step.ranked || step.moved(Moved::up) || step.moved(Moved::down);
     for (const Run* run : {&works, &meets, &keeps_up}) step.changed |= in_motion(*run, check.timing);
@@ -248,7 +250,7 @@ bool MemberHealth::recovers() const {
         if (agreed == Readiness::ready) return verdict() == Readiness::ready || own.fails == 0;
         // A cluster has agreed on no facts of a target that has been down since its start.
         if (agreed == Readiness::undecided && own.verdict != Readiness::unready) return true;
-        return own.verdict != Readiness::ready && own.passes > 0;
+        return own.passes > 0 && (agreed == Readiness::undecided || own.verdict != Readiness::ready);
     };
     return (verdict() == Readiness::ready || (shared ? shared->recovers : passed())) && holds(met(), meets) &&
            holds(kept_up(), keeps_up);

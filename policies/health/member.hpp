@@ -5,6 +5,7 @@
 // the first pass (L20).
 #pragma once
 
+#include "policies/health/failure_rate.hpp"
 #include "policies/observation.hpp"
 #include "policies/verdict.hpp"
 
@@ -97,6 +98,7 @@ struct MemberHealth {
     bool excused = false;
     std::array<std::string, 3> recent_failures; ///< newest last, for evidence
     std::optional<Shared> shared;               ///< unset: this node is alone
+    FailureRate failure_rate;                   ///< since `works` came up
 
     // ---- what counts: agreed on, or seen by this node where it is alone
     Readiness verdict() const { return shared ? shared->works : works.verdict; }

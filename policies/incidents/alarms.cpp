@@ -38,6 +38,14 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::lost_ipv6, "lost_ipv6", warning,
      "Too few IPv6 addresses of a datacenter are healthy, so DNS answers none of them.",
      "Check the IPv6 routes and listeners there."},
+    {A::dead_address, "dead_address", warning,
+     "An address fails its checks, and the other addresses of its datacenter get its clients. It pages after 10 minutes, or"
+     " when more than half of them are down, but not during a drain or maintenance.",
+     "Fix the server that the alarm names, or drain its address."},
+    {A::flaky_target, "flaky_target", warning,
+     "A target has failed a third of its probes for 5 minutes, but never `fall` in a row. It stays in rotation. It pages"
+     " after 10 minutes, but not during a drain or maintenance.",
+     "Fix the target that the alarm names, or the network to it."},
     {A::alias, "alias", warning,
      "The `alias` of an endpoint cannot be resolved. Its last addresses stay.",
      "Check the name and the resolvers of this machine.", {{C::alias_failing}}, {{C::alias_resolves}}},
@@ -217,7 +225,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Renew it, then `fairwayctl reload`."},
     {A::notifications, "notifications", warning,
      "An Alertmanager or a webhook has refused a message, or has been unreachable for 30 s. The alarm ends "
-     "when it accepts one.",
+     "when it accepts one. Critical while none of the configured Alertmanagers accepts messages.",
      "Check the receiver and its URL. Slack needs `format: incidents`."},
     {A::clock_wrong, "clock_wrong", critical,
      "The clock differs by more than 5 minutes from the `Date` headers of the probed web servers.",
@@ -260,10 +268,12 @@ std::span<const AlarmKind> alarm_kinds() {
      "Some nodes do not reach a target that others reach.",
      "Check the routes and firewalls between them."},
     {A::answers_differ, "answers_differ_", warning,
-     "Another node has given different answers for 10 s.",
+     "Another node has given different answers for 10 s. If its configuration differs, this counts as planned work for"
+     " 10 minutes.",
      "Compare `fairwayctl explain` on both."},
     {A::checks_differ, "checks_differ_", warning,
-     "The configurations have different checks. Nodes vote only on those that they share.",
+     "The configurations have had different checks for a minute. Nodes vote only on those that they share. The id has the"
+     " first node that differs. For 10 minutes it counts as planned work.",
      "Finish the rollout."},
     {A::duplicate_name, "duplicate_name_", critical,
      "Two machines use one `node.name`. The alarm names both addresses.",
@@ -308,10 +318,20 @@ std::string alarm_name(AlarmId id, std::string_view node) {
     return std::string(alarm_kind(id).name).append(node);
 }
 
-Alarm make_alarm(AlarmId id, const std::string& text, Instant since, std::string service,
+Alarm make_alarm(AlarmId id, const OperatorMessage& message, Instant since, std::string service,
                  std::string datacenter) {
-    return {alarm_name(id),        alarm_kind(id).severity, std::move(service),
-            std::move(datacenter), as_sentence(text),       since};
+    return {.id = alarm_name(id),
+            .severity = alarm_kind(id).severity,
+            .service = std::move(service),
+            .datacenter = std::move(datacenter),
+            .text = message.offers.empty() ? as_sentence(message.prose) : message.text(),
+            .since = since,
+            .offers = message.offers};
+}
+
+std::string Alarm::prose() const {
+    const std::string tail = " " + to_string(offers);
+    return !offers.empty() && text.ends_with(tail) ? text.substr(0, text.size() - tail.size()) : text;
 }
 
 } // namespace fairway::policies

@@ -15,7 +15,8 @@ namespace fairway::policies {
 /// In the order of the table.
 enum class AlarmId : std::uint8_t {
     // Services
-    all_down, all_excluded, strict_branch_down, checks_never_passed, endpoint_unfit, braked, suppressed, lost_ipv6, alias, cname, kubernetes,
+    all_down, all_excluded, strict_branch_down, checks_never_passed, endpoint_unfit, braked, suppressed, lost_ipv6, dead_address, flaky_target,
+    alias, cname, kubernetes,
     redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
     // Databases and failover
     no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
@@ -60,8 +61,12 @@ const AlarmKind* find_alarm_kind(std::string_view name);
 std::string alarm_name(AlarmId id, std::string_view node = {});
 inline bool operator==(std::string_view name, AlarmId id) { return name == alarm_kind(id).name; }
 
+inline Offer reload_offer(std::string condition = "correct it and reload") {
+    return {std::move(condition), "fairwayctl reload"};
+}
+
 /// An alarm with the table's severity.
-Alarm make_alarm(AlarmId id, const std::string& text, Instant since = {}, std::string service = {},
+Alarm make_alarm(AlarmId id, const OperatorMessage& message, Instant since = {}, std::string service = {},
                  std::string datacenter = {});
 
 } // namespace fairway::policies

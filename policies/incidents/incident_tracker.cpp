@@ -1,6 +1,7 @@
 #include "policies/incidents/incident_tracker.hpp"
 
 #include "policies/incidents/alarm_book.hpp"
+#include "policies/incidents/page_text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,10 +19,8 @@ constexpr Duration site_settles = 10s;
 constexpr Duration urgent_limit = 10s, further_limit = 20s, warning_limit = 45s;
 /// A critical page becomes a warning after this time, so that Alertmanager's reminders wake nobody.
 constexpr Duration calms_down = 1h;
-/// After a restart, the alarms of services are back at the latest this long after the first probes.
-constexpr Duration first_verdicts = 15s;
 
-bool is_whole_site(std::string_view id) { return id.starts_with("datacenter-"); }
+template<class T> bool is_whole_site(const T& incident) { return incident.kind == IncidentKind::datacenter; }
 
 bool is_recent(const std::optional<Instant>& t, Instant now) {
     return t && now - *t < IncidentTracker::absorbs;
@@ -41,33 +40,46 @@ std::string uid_stamp(WallTime t) {
 struct IncidentTracker::View {
     const Incident* lead = nullptr;    ///< the dead datacenter, or else the worst cause
     const Incident* in_site = nullptr; ///< the worst unplanned cause that belongs to a datacenter
-    std::size_t causes = 0;
     Severity severity = Severity::info;
-    bool planned = true, unreachable = false;
-    std::set<std::string> services, failing, waiting, urgent;
+    bool planned = true, unreachable = false, pages = false, ending = true, own = true;
+    std::set<std::string> services, failing, waiting;
     std::vector<std::string> next;
+    Sighting seen{.level = Sighting::Level::quiet};
 
     void add(const Incident& i) {
-        if (!lead || is_whole_site(i.id)) lead = &i;
-        if (!in_site && !i.planned && i.group.starts_with("site-")) in_site = &i;
-        ++causes;
+        const bool follows = i.follows == Incident::Follows::loss;
+        if (!lead || is_whole_site(i) || (lead->follows == Incident::Follows::loss && !follows)) lead = &i;
+        if (!in_site && !i.planned && i.in_site) in_site = &i;
         severity = std::max(severity, i.severity);
         planned = planned && i.planned;
         unreachable = unreachable || i.unreachable;
+        own = own && i.own;
+        if (!i.planned && !i.quiet && i.severity > Severity::info) {
+            pages = true;
+            ending = ending && (i.ending || i.follows == Incident::Follows::service);
+        }
         services.insert(i.services.begin(), i.services.end());
         failing.insert(i.failing.begin(), i.failing.end());
         waiting.insert(i.waiting.begin(), i.waiting.end());
-        urgent.insert(i.urgent.begin(), i.urgent.end());
         next.insert(next.end(), i.next.begin(), i.next.end());
+        seen.causes.insert(i.id);
+        seen.urgent.insert(i.urgent.begin(), i.urgent.end());
+        seen.site_down = seen.site_down || is_whole_site(i);
+        seen.node_lost = seen.node_lost || i.node_lost;
+        if (pages)
+            seen.level =
+                severity == Severity::critical ? Sighting::Level::critical : Sighting::Level::warning;
     }
 
     /// Does not depend on which cause came first, because that differs between name servers.
-    const std::string& group() const { return (in_site && !is_whole_site(lead->id) ? in_site : lead)->group; }
+    const std::string& group() const { return (in_site && !is_whole_site(*lead) ? in_site : lead)->group; }
 
-    bool pages() const { return !planned && severity > Severity::info; }
+    /// Only the recovery is left, and what follows from the failure until then.
+    bool is_ending() const { return ending && lead->ending && severity < Severity::critical; }
 
     std::string outcome() const {
-        if (causes == 1) return lead->outcome;
+        const std::size_t causes = seen.causes.size();
+        if (causes == 1 || services.empty()) return lead->outcome;
         return lead->outcome + (lead->outcome.empty() ? "" : " ") + "With " + std::to_string(causes - 1) +
                (causes == 2 ? " related failure" : " related failures") + ", the incident affects " +
                std::to_string(services.size()) + (services.size() == 1 ? " service" : " services") +
@@ -79,48 +91,67 @@ struct IncidentTracker::View {
     /// The text of the cause is left out, because it has times and the output of probes in it.
     std::string digest() const {
         std::string text = lead->id + (planned ? " planned " : " ") + std::string(to_string(severity)) +
-                           (lead->ending ? " ending " : " ") + outcome();
-        for (const std::string& key : urgent) text += " " + key;
+                           (pages ? " pages" : "") + (lead->ending ? " ending " : " ") + outcome();
+        for (const std::string& key : seen.urgent) text += " " + key;
         for (const std::string& command : next) text += " " + command;
         return text + std::to_string(services.size());
     }
+
+    /// Whether the page is more severe than the incident has been for long enough.
+    bool calms(const Entry& e, Instant now) const {
+        return e.is.page && e.is.page->severity > severity &&
+               now - e.critical >= (lead->of_delivery ? settles : calms_down);
+    }
 };
 
-IncidentTracker::IncidentTracker(std::vector<StoredIncident> open, Instant now) {
+IncidentTracker::IncidentTracker(std::vector<StoredIncident> open, Instant now)
+    : joined_(now), regrouped_(now) {
     for (StoredIncident& stored : open) {
         Entry e{.is = std::move(stored), .grown = now, .critical = now};
-        for (const std::string& id : e.is.causes) e.causes_seen[id] = now;
-        for (const std::string& key : e.is.paged) e.urgent_seen[key] = now;
-        if (is_whole_site(e.is.id)) e.site_down = now;
+        remember(e, {.causes = e.is.causes, .urgent = e.is.paged, .site_down = is_whole_site(e.is)}, now);
+        e.confirmed = !e.is.shared;
         const std::string uid = e.is.uid;
         open_.emplace(uid, std::move(e));
         restored_ = now;
     }
 }
 
+void IncidentTracker::remember(Entry& e, const Sighting& seen, Instant now) {
+    for (const std::string& id : seen.causes) e.causes_seen[id] = now;
+    for (const std::string& key : seen.urgent) e.urgent_seen[key] = now;
+    if (seen.site_down) e.site_down = now;
+    if (seen.node_lost) e.node_lost = now;
+    if (seen.level == Sighting::Level::critical) e.critical = now;
+}
+
 /// The incident that a cause continues or joins, or null.
 IncidentTracker::Entry* IncidentTracker::entry_of(const Incident& cause, Instant now) {
-    const bool consequence = cause.group == "alarm-replication_relaxed" ||
-                             cause.group == "alarm-redundancy_lost" || cause.group == "alarm-objectives";
+    const bool shared = membership_.nodes > 1 && !cause.own;
+    Entry* const loss = cause.follows == Incident::Follows::loss ? entry_of_loss(now) : nullptr;
     Entry *related = nullptr, *of_service = nullptr;
     for (auto& [uid, e] : open_) {
-        if (e.causes_seen.contains(cause.id)) return &e;
-        if (related || e.is.planned != cause.planned) continue;
-        const bool together = !e.is.announced && !e.site_down && !is_whole_site(cause.id);
+        if (e.causes_seen.contains(cause.id)) return loss && !e.is.announced ? loss : &e;
+        if (related || e.is.planned != cause.planned || e.is.shared != shared) continue;
+        const bool together = !e.is.announced && !e.site_down && !is_whole_site(cause);
+        const bool consequence = cause.follows == Incident::Follows::service && e.is.page;
         const auto affects = [&is = e.is](const std::string& service) {
             return is.services.contains(service);
         };
-        if ((together || (consequence && e.is.page)) && std::ranges::any_of(cause.services, affects))
-            of_service = &e;
+        if ((together || consequence) && std::ranges::any_of(cause.services, affects)) of_service = &e;
         if (e.is.group != cause.group) continue;
         const bool dying = cause.unreachable && now - e.grown < absorbs;
-        if (!e.is.announced || dying || is_recent(e.site_down, now)) related = &e;
+        const bool returns = cause.ending && is_recent(e.node_lost, now);
+        if (!e.is.announced || dying || returns || is_recent(e.site_down, now)) related = &e;
     }
-    return related ? related : of_service;
+    return related ? related : loss ? loss : of_service;
 }
 
 IncidentTracker::Entry& IncidentTracker::open(const Incident& cause, Now now) {
-    const auto next_uid = [&] { return uid_stamp(now.wall) + "-" + std::to_string(++opened_); };
+    // Each node has its own numbers.
+    const auto next_uid = [&] {
+        return uid_stamp(previous_step_.value_or(now.wall)) + "-" +
+               std::to_string(opened_++ * membership_.nodes + membership_.self + 1);
+    };
     std::string uid = next_uid();
     while (open_.contains(uid)) uid = next_uid();
     Entry& e = open_[uid];
@@ -130,12 +161,15 @@ IncidentTracker::Entry& IncidentTracker::open(const Incident& cause, Now now) {
             .datacenter = cause.datacenter,
             .planned = cause.planned,
             .text = cause.text,
-            .since = now.wall_at(cause.since)};
+            .since = now.wall_at(cause.since),
+            .kind = cause.kind,
+            .shared = membership_.nodes > 1 && !cause.own};
     return e;
 }
 
 void IncidentTracker::absorb(Entry& e, const Incident& cause, Now now) {
-    if (is_whole_site(cause.id)) e.site_down = now.mono;
+    if (is_whole_site(cause)) e.site_down = now.mono;
+    if (cause.node_lost) e.node_lost = now.mono;
     const bool same_outage =
         is_recent(e.site_down, now.mono) || (cause.unreachable && now.mono - e.grown < absorbs);
     if (e.is.causes.insert(cause.id).second) e.grown = now.mono;
@@ -147,13 +181,29 @@ void IncidentTracker::absorb(Entry& e, const Incident& cause, Now now) {
     }
 }
 
+IncidentTracker::Views IncidentTracker::assign(Report& report, Changes& out) {
+    // What follows from a lost node comes last, so that it finds that incident.
+    for (const bool follows : {false, true})
+        for (Incident& cause : report.incidents) {
+            if ((cause.follows == Incident::Follows::loss) != follows) continue;
+            Entry* known = entry_of(cause, report.at.mono);
+            out.store = out.store || !known;
+            Entry& e = known ? *known : open(cause, report.at);
+            absorb(e, cause, report.at);
+            cause.uid = e.is.uid;
+        }
+    Views views;
+    for (const Incident& cause : report.incidents) views[cause.uid].add(cause);
+    return views;
+}
+
 /// Whether the incident differs from its last event, and has settled or cannot wait any longer.
-bool IncidentTracker::is_due(Entry& e, const View& view, Instant now, bool redetecting) {
+bool IncidentTracker::is_due(Entry& e, const View& view, Instant now) const {
     if (std::string state = view.digest(); state != e.state) {
         e.state = std::move(state);
         e.changed = now;
     }
-    const bool urgent = !std::ranges::includes(e.is.paged, view.urgent);
+    const bool urgent = !std::ranges::includes(e.is.paged, view.seen.urgent);
     if (!urgent) e.urgent_since.reset();
     else if (!e.urgent_since) e.urgent_since = now;
     if (!urgent && !e.spread && e.state == e.reported) {
@@ -161,29 +211,32 @@ bool IncidentTracker::is_due(Entry& e, const View& view, Instant now, bool redet
         return false;
     }
     if (!e.unreported) e.unreported = now;
+    if (view.pages && delays_page(e, now)) return false;
     if (urgent) {
         const bool further = e.is.page && e.is.page->severity == Severity::critical &&
                              std::ranges::includes(e.is.waiting, view.waiting);
         return now - e.changed >= settles ||
                now - *e.urgent_since >= (further ? further_limit : urgent_limit);
     }
-    if (redetecting && e.is.announced) return false;
-    const bool may_be_dying = view.unreachable && !is_whole_site(view.lead->id) && !e.is.page;
+    if (restored_ && e.is.announced) return false;
+    const bool may_be_dying = view.unreachable && !is_whole_site(*view.lead) && !e.is.page;
     return now - e.changed >= (may_be_dying ? site_settles : settles) || now - *e.unreported >= warning_limit;
 }
 
 /// Begins, withdraws or revises the page. Returns whether the pager is notified.
-bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) {
+bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) const {
     std::optional<IncidentPage>& page = e.is.page;
     const bool spread = std::exchange(e.spread, false);
-    const bool urgent = !std::ranges::includes(e.is.paged, view.urgent);
-    e.is.paged.insert(view.urgent.begin(), view.urgent.end());
-    if (!view.pages()) return std::exchange(page, std::nullopt).has_value();
-    const bool calm = page && page->severity > view.severity && now.mono - e.critical >= calms_down;
-    const bool whole_site = page && is_whole_site(view.lead->id) && !is_whole_site(page->id);
-    if (page && !urgent && !spread && !calm && view.severity <= page->severity &&
+    const bool urgent = !std::ranges::includes(e.is.paged, view.seen.urgent);
+    e.is.paged.insert(view.seen.urgent.begin(), view.seen.urgent.end());
+    if (!view.pages)
+        return level_elsewhere(e) < Sighting::Level::warning && std::exchange(page, std::nullopt).has_value();
+    if (e.is.shared && view.is_ending() && !view.calms(e, now.mono)) return false;
+    const bool whole_site = page && is_whole_site(*view.lead) && !is_whole_site(*page);
+    if (page && !urgent && !spread && !view.calms(e, now.mono) && view.severity <= page->severity &&
         !(whole_site && page->severity < Severity::critical))
         return false;
+    e.decided_alone = !e.confirmed;
     page = {.uid = e.is.uid,
             .id = e.is.id,
             .group = e.is.group,
@@ -191,32 +244,33 @@ bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) {
             .service = view.services.size() == 1 ? *view.services.begin() : "",
             .severity = view.severity,
             .revision = page ? page->revision + 1 : 1,
-            .since = now.wall};
+            .since = now.wall,
+            .kind = e.is.kind,
+            .instance = e.is.shared && e.confirmed ? membership_.cluster : ""};
     return true;
 }
 
 void IncidentTracker::advance(Entry& e, const View& view, Now now, Changes& out) const {
-    e.absent.reset();
     if (!e.is.page) e.is.group = view.group();
-    if (view.severity == Severity::critical) e.critical = now.mono;
-    for (const std::string& key : view.urgent) e.urgent_seen[key] = now.mono;
     const auto is_old = [&](const auto& seen) { return now.mono - seen.second >= absorbs; };
     std::erase_if(e.causes_seen, is_old);
     std::erase_if(e.urgent_seen, is_old);
     std::erase_if(e.is.paged, [&](const std::string& key) { return !e.urgent_seen.contains(key); });
-    if (e.is.page && e.is.page->severity > view.severity && now.mono - e.critical >= calms_down)
-        e.reported.clear();
-    if (!is_due(e, view, now.mono, restored_.has_value())) return;
+    const bool unwanted = e.is.page && !view.pages && level_elsewhere(e) < Sighting::Level::warning;
+    const bool withdrawn = !e.is.page && view.pages && !(e.is.shared && view.is_ending());
+    if (unwanted || withdrawn || (view.pages && view.calms(e, now.mono))) e.reported.clear();
+    if (!is_due(e, view, now.mono)) return;
 
     // The loss of a site stays the cause while the site recovers.
-    const bool recovers =
-        e.is.announced && is_whole_site(e.is.id) && (view.lead->ending || !is_whole_site(view.lead->id));
+    const bool of_site = e.is.announced && is_whole_site(e.is);
+    const bool recovers = of_site && (view.lead->ending || !is_whole_site(*view.lead));
     const std::string text = recovers ? e.is.text : view.lead->text;
-    const std::string outcome = recovers && view.urgent.empty() ? e.is.outcome : view.outcome();
+    const std::string outcome = recovers && view.seen.urgent.empty() ? e.is.outcome : view.outcome();
     const bool same = e.is.outcome == outcome && e.is.next == view.next && e.is.text == text &&
                       e.is.planned == view.planned && e.is.severity >= view.severity;
-    if (!is_whole_site(e.is.id) || !e.is.announced) {
+    if (!of_site) {
         e.is.id = view.lead->id;
+        e.is.kind = view.lead->kind;
         e.is.datacenter = view.lead->datacenter;
     }
     e.is.severity = std::max(e.is.severity, view.severity);
@@ -230,9 +284,12 @@ void IncidentTracker::advance(Entry& e, const View& view, Now now, Changes& out)
     e.unreported.reset();
     e.urgent_since.reset();
     const bool revised = revise_page(e, view, now);
+    if (revised) ++e.is.page_version;
     const bool began = !std::exchange(e.is.announced, true);
-    if (began || revised || !same)
+    if (began || revised || !same) {
+        ++e.is.version;
         out.events.push_back({began ? Event::Kind::began : Event::Kind::changed, e.is, revised || e.is.page});
+    }
     out.store = true;
 }
 
@@ -246,54 +303,92 @@ void IncidentTracker::review_redetection(const Report& r) {
         restored_.reset();
 }
 
-IncidentTracker::Changes IncidentTracker::update(Report& report) {
-    const Now now = report.at;
-    Changes out;
-    std::map<std::string, View> views;
-    std::set<std::string> dead_sites;
-    for (Incident& cause : report.incidents) {
-        Entry* known = entry_of(cause, now.mono);
-        out.store = out.store || !known;
-        Entry& e = known ? *known : open(cause, now);
-        absorb(e, cause, now);
-        cause.uid = e.is.uid;
-        views[cause.uid].add(cause);
-        if (is_whole_site(cause.id)) dead_sites.insert(cause.group);
-    }
-    for (auto& [uid, e] : open_) {
-        if (const auto view = views.find(uid); view != views.end()) advance(e, view->second, now, out);
-        // An earlier failure in a site is only hidden while the whole site is down.
-        else if (e.is.announced && dead_sites.contains(e.is.group) && !is_whole_site(e.is.id))
-            e.absent.reset();
-        else if (!e.absent) e.absent = now.mono;
-    }
-    review_redetection(report);
+void IncidentTracker::end_absent(Now now, Changes& out) {
     std::erase_if(open_, [&](auto& item) {
         const Entry& e = item.second;
-        if (!e.absent || restored_ || now.mono - *e.absent < settles) return false;
+        if (!e.absent || restored_ || now.mono - *e.absent < settles || awaits_cluster(e, now.mono))
+            return false;
         out.store = true;
         if (!e.is.announced) return true;
         StoredIncident& last =
             out.events.emplace_back(Event{Event::Kind::ended, e.is, e.is.page.has_value()}).incident;
         last.ended = now.wall_at(*e.absent);
         last.failing = last.waiting = last.next = {};
+        if (e.is.shared && e.confirmed) keep_end(last, now.mono);
         return true;
     });
+}
+
+void IncidentTracker::list_pages(Report& report, const Views& views) const {
     report.redetecting = restored_.has_value();
     report.pages.clear();
     for (const auto& [uid, e] : open_) {
         if (!e.is.page) continue;
-        IncidentPage& page = report.pages.emplace_back(*e.is.page);
-        const auto view = views.find(uid);
-        page.text = view == views.end() ? e.is.text : view->second.lead->text;
-        page.outcome = view == views.end() ? e.is.outcome : view->second.outcome();
+        IncidentPage page = *e.is.page;
+        const auto found = views.find(uid);
+        const View* view = found == views.end() ? nullptr : &found->second;
+        page.text = view ? view->lead->text : e.is.text;
+        page.outcome = view ? view->outcome() : e.is.outcome;
+        page.shared = e.is.shared;
+        page.delivery = delivery_of(e);
+        if (e.of_delivery && page.delivery == IncidentPage::Delivery::always)
+            page.delivery = IncidentPage::Delivery::when_steady;
+        page.borrowed = better_text(e);
+        report.pages.push_back(page);
+        for (IncidentPage earlier : e.replaced) {
+            earlier.text = page.text;
+            earlier.shared = true;
+            earlier.delivery = IncidentPage::Delivery::if_delivered;
+            report.pages.push_back(std::move(earlier));
+        }
     }
+}
+
+IncidentTracker::Changes IncidentTracker::update(Report& report) {
+    const Now now = report.at;
+    Changes out = std::exchange(heard_, {});
+    const Views views = assign(report, out);
+    std::set<std::string> dead_sites;
+    for (const Incident& cause : report.incidents)
+        if (is_whole_site(cause)) dead_sites.insert(cause.group);
+    for (auto& [uid, e] : open_) {
+        const auto found = views.find(uid);
+        const View* view = found == views.end() ? nullptr : &found->second;
+        // An earlier failure in a site is only hidden while the whole site is down.
+        const bool hidden = e.is.announced && dead_sites.contains(e.is.group) && !is_whole_site(e.is);
+        // The other nodes have to wait for what only this node can detect again.
+        const bool awaited = restored_ && now.mono - *restored_ < first_verdicts;
+        e.own =
+            view ? view->seen : Sighting{hidden || awaited ? Sighting::Level::quiet : Sighting::Level::none};
+        if (view) e.of_delivery = view->lead->of_delivery;
+        if (view && !e.is.announced) e.is.shared = membership_.nodes > 1 && !view->own;
+        remember(e, e.own, now.mono);
+        review_sharing(e, now.mono);
+        if (view) advance(e, *view, now, out);
+        if (view || hidden || level_elsewhere(e) != Sighting::Level::none) e.absent.reset();
+        else if (!e.absent) e.absent = now.mono;
+    }
+    review_redetection(report);
+    end_absent(now, out);
+    list_pages(report, views);
+    for (auto& [uid, text] : membership_.nodes > 1 ? page_texts(report) : std::map<std::string, PageText>())
+        if (const auto e = open_.find(uid);
+            e != open_.end() && views.contains(uid) && !better_text(e->second))
+            e->second.own.text = std::move(text);
+    idle(now);
     return out;
 }
 
+void IncidentTracker::annotate(Report& report) const {
+    IncidentTracker ahead = *this;
+    Changes ignored;
+    list_pages(report, ahead.assign(report, ignored));
+}
+
 bool IncidentTracker::waits() const {
-    return restored_ ||
-           std::ranges::any_of(open_, [](const auto& e) { return e.second.unreported || e.second.absent; });
+    return restored_ || heard_.store || std::ranges::any_of(open_, [](const auto& item) {
+               return item.second.unreported || item.second.absent || !item.second.confirmed;
+           });
 }
 
 std::vector<StoredIncident> IncidentTracker::stored() const {

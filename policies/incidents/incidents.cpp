@@ -1,7 +1,10 @@
 #include "policies/incidents/incidents.hpp"
 
+#include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/incidents/alarms.hpp"
+#include "policies/incidents/dead_sites.hpp"
+#include "policies/incidents/outcome.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/when.hpp"
 
@@ -19,8 +22,6 @@ namespace {
 
 using namespace std::literals;
 
-/// Targets that failed within this time of the last one failed together with it.
-constexpr Duration together = 1min;
 /// Work that lasts longer is no longer planned: a forgotten freeze is how a failover does not happen.
 constexpr auto planned_for = 24h;
 
@@ -28,8 +29,8 @@ constexpr auto planned_for = 24h;
 constexpr Duration tolerated_outage = 20s;
 /// After a switchover, the old primary has this long to become a healthy standby.
 constexpr Duration time_to_rejoin = 5min;
-/// Within this time the checks with the default interval have all been repeated.
-constexpr Duration probe_round = 3s;
+/// How long the configurations of the nodes may differ before that pages.
+constexpr Duration time_for_rollout = 10min;
 
 /// While one of these is critical, the clients of the service are failing.
 constexpr std::array of_outage{
@@ -46,64 +47,59 @@ constexpr std::array of_switchover{AlarmId::no_primary, AlarmId::redundancy_lost
 constexpr std::array of_runbook{AlarmId::preflight, AlarmId::replication_relaxed, AlarmId::unfenced,
                                 AlarmId::not_promotable};
 /// What a name server raises when it loses its network.
-constexpr std::array of_isolation{AlarmId::node_lost,  AlarmId::cut_off,        AlarmId::old_state,
-                                  AlarmId::self_doubt, AlarmId::shared_records, AlarmId::notifications};
+constexpr std::array of_isolation{
+    AlarmId::node_lost,  AlarmId::cut_off,           AlarmId::old_state,
+    AlarmId::self_doubt, AlarmId::shared_records,    AlarmId::notifications,
+    AlarmId::own_fault,  AlarmId::references_silent, AlarmId::transfer_withheld};
+/// Alarms without a service that all nodes of a cluster raise for one cause.
+constexpr std::array of_cluster{
+    AlarmId::node_lost,   AlarmId::etcd_member,      AlarmId::shared_records,       AlarmId::notifications,
+    AlarmId::old_state,   AlarmId::answers_differ,   AlarmId::checks_differ,        AlarmId::runbook,
+    AlarmId::hold_window, AlarmId::secondary_behind, AlarmId::secondary_unreachable};
+/// What the loss or the return of a name server's machine brings about on the other nodes and on itself.
+constexpr std::array of_lost_node{AlarmId::etcd_member, AlarmId::shared_records,   AlarmId::notifications,
+                                  AlarmId::old_state,   AlarmId::seen_differently, AlarmId::answers_differ};
+/// What follows from most other faults of a service.
+constexpr std::array of_any_fault{AlarmId::replication_relaxed, AlarmId::redundancy_lost,
+                                  AlarmId::objectives};
 
-/// Without the sentence that ends with a command: that one is for whoever has read the whole alarm.
-std::string without_command(const std::string& text) {
-    const std::size_t command = text.find("fairwayctl ");
-    if (command == text.npos) return text;
-    const std::size_t end = std::max(text.rfind(". ", command) + 1, text.rfind("; ", command) + 1);
-    return end == 0 ? text : text.substr(0, text[end - 1] == '.' ? end : end - 1);
-}
-
-std::string services(std::size_t n) { return std::to_string(n) + (n == 1 ? " service" : " services"); }
-
-/// Nothing answers there: neither the application nor the machine under it.
-bool is_gone(const MemberReport& m) {
-    return m.verdict == Readiness::unready && m.last && m.last->outcome == Outcome::fail &&
-           (m.last->reason == Reason::refused || is_silence(m.last->reason));
-}
-
-/// What a third party says of a datacenter is no look at it.
-bool looks_itself(const MemberReport& m) {
-    return !m.datacenter.empty() && !m.cold && m.kind != "push" && m.kind != "prometheus" && m.kind != "exec";
-}
-
+/// The row of the table, also for the alarms whose id ends with the name of a node.
 bool is_one_of(const Alarm& a, std::span<const AlarmId> ids) {
-    return std::ranges::any_of(ids, [&](AlarmId id) { return a.id == id; });
+    return std::ranges::any_of(ids, [&](AlarmId id) {
+        const std::string_view name = alarm_kind(id).name;
+        return name.ends_with('_') ? a.id.starts_with(name) : a.id == name;
+    });
 }
 
 /// Whether the alarm is the one that is raised for as long as a service is in this state.
-bool is_of_state(const Alarm& a, std::string_view state) {
-    constexpr std::array<std::pair<std::string_view, AlarmId>, 8> alarms{
-        {{"all down", AlarmId::all_down},
-         {"frozen", AlarmId::frozen},
-         {"excluded", AlarmId::all_excluded},
-         {"held: two primaries", AlarmId::two_primaries},
-         {"held: no primary", AlarmId::no_primary},
-         {"partial failure", AlarmId::partial_failure},
-         {"diverging", AlarmId::diverging},
-         {"awaiting failback", AlarmId::awaiting_failback}}};
-    return std::ranges::any_of(
-        alarms, [&](const auto& of) { return state.starts_with(of.first) && a.id == of.second; });
+bool is_of_state(const Alarm& a, ServiceStatus state) {
+    switch (state) {
+    case ServiceStatus::all_down: return a.id == AlarmId::all_down;
+    case ServiceStatus::frozen: return a.id == AlarmId::frozen;
+    case ServiceStatus::excluded: return a.id == AlarmId::all_excluded;
+    case ServiceStatus::two_primaries: return a.id == AlarmId::two_primaries;
+    case ServiceStatus::no_primary: return a.id == AlarmId::no_primary;
+    case ServiceStatus::partial_failure: return a.id == AlarmId::partial_failure;
+    case ServiceStatus::diverging: return a.id == AlarmId::diverging;
+    case ServiceStatus::awaiting_failback: return a.id == AlarmId::awaiting_failback;
+    default: return false;
+    }
 }
 
 class Grouping {
   public:
-    explicit Grouping(Report& r) : r_(r), acts_(r.overrides.size()) {
+    explicit Grouping(Report& r) : r_(r), dead_(find_dead_sites(r)), acts_(r.overrides.size()) {
         services_.reserve(r.services.size());
         for (ServiceReport& s : r.services) {
             Standing& standing = services_.emplace(s.name, Standing{&s}).first->second;
-            standing.state_known = s.running && s.state.starts_with("switching");
+            standing.state_known = s.running && s.state == ServiceStatus::switching;
             if (standing.state_known) s.state_since = r.at.at(s.running->step_since);
-            else if (s.state != "serving") s.state_since = s.since;
+            else if (s.state != ServiceStatus::serving) s.state_since = s.since;
         }
         for (const MemberReport& m : r.members)
             if (!m.cold && (m.verdict == Readiness::unready || m.requirements == Readiness::unready))
                 for (const std::string& name : m.services)
                     if (Standing* s = standing(name)) s->failing.push_back(&m);
-        find_dead();
         for (DatacenterReport& d : r.datacenters)
             if (const auto dead = dead_.find(d.name); dead != dead_.end()) d.down = !dead->second.returns;
         for (std::size_t o = 0; o < r.overrides.size(); ++o) act(o);
@@ -126,11 +122,16 @@ class Grouping {
             std::set<std::string> commands;
             std::erase_if(i.next,
                           [&](const std::string& command) { return !commands.insert(command).second; });
-            i.outcome = outcome_of(i);
+            std::vector<const ServiceReport*> affected;
+            for (const std::string& name : i.services) affected.push_back(standing(name)->report);
+            i.outcome = outcome_of(i, affected, r_);
             list.push_back(std::move(i));
         }
-        std::ranges::stable_sort(list, std::greater<>(),
-                                 [](const Incident& i) { return std::pair(!i.planned, i.severity); });
+        // A failure to deliver does not hide what could not be delivered.
+        std::ranges::stable_sort(list, std::greater<>(), [](const Incident& i) {
+            const bool trouble = !i.planned && i.severity > Severity::info;
+            return std::tuple(!i.planned, trouble && !i.of_delivery, i.severity);
+        });
         return list;
     }
 
@@ -143,15 +144,11 @@ class Grouping {
         std::pair<int, Instant::duration> worst{}; ///< of its alarms: how bad, and how old
         bool state_known = false;                  ///< since when it is in its state
     };
-    struct Dead {
-        Instant since;
-        bool returns = false; ///< it answers again
-        Incident* incident = nullptr;
-    };
 
     void belongs(Alarm& a, Incident& i) {
         a.incident = i.id;
         a.planned = i.planned;
+        i.quiet = i.quiet && (a.quiet || a.severity == Severity::info);
         Standing* s = standing(a.service);
         if (!i.planned) note_urgency(a, i, s);
         if (!s) return;
@@ -169,7 +166,7 @@ class Grouping {
         if (e == s.endpoints.end() || !e->in_plan || e->share <= 0 || is_down(s)) return false;
         if (e->application != Readiness::unready && (e->stateful != Readiness::unready || e->fit))
             return false;
-        const bool held = s.state == "frozen" || e->braked || !e->ordered.empty();
+        const bool held = s.state == ServiceStatus::frozen || e->braked || !e->ordered.empty();
         return held || r_.at.mono - a.since >= tolerated_outage;
     }
 
@@ -222,6 +219,12 @@ class Grouping {
         return is_one_of(a, of_outage) && std::ranges::none_of(s.endpoints, &EndpointReport::in_plan);
     }
 
+    /// A switch that waits again after a failed step needs a new approval. The nodes of a cluster each have
+    /// their own times.
+    std::string request_key(const Switch& w) const {
+        return r_.cluster ? w.id + " " + std::to_string(w.progress) : fairway::to_string(w.step_since);
+    }
+
     void note_urgency(const Alarm& a, Incident& i, Standing* s) const {
         const bool fails = s && clients_fail(a, *s->report);
         i.severity = std::max(i.severity, fails ? Severity::critical : a.severity);
@@ -230,11 +233,9 @@ class Grouping {
             i.failing.push_back(a.service);
             i.urgent.push_back(a.service + " failing");
         } else if (s && a.id == AlarmId::approval) {
-            // A switch that waits again after a failed step needs a new approval.
             const auto& running = s->report->running;
             i.waiting.push_back(a.service);
-            i.urgent.push_back(a.service + " approval " +
-                               (running ? fairway::to_string(running->step_since) : ""));
+            i.urgent.push_back(a.service + " approval " + (running ? request_key(*running) : ""));
         } else if (a.severity == Severity::critical) {
             i.urgent.push_back(a.service + " " + a.id + " " + a.subject);
         }
@@ -262,11 +263,10 @@ class Grouping {
         }
     }
 
-    /// The approval, or what has to be done before it is safe (policies/service/runbook/danger.cpp).
-    void next_act(Incident& i, const Stake& stake) {
+    /// An approval that is not safe yet is not offered.
+    static void next_act(Incident& i, const Stake& stake) {
         if (stake.first.empty()) i.next.push_back(stake.command);
-        else first_[&i].insert(stake.first);
-        if (stake.runs_elsewhere) first_[&i].insert("check that the name server that runs the hooks is down");
+        i.offers.insert(i.offers.end(), stake.choices.begin(), stake.choices.end());
     }
 
     /// The worst alarm tells how a service stands, of several the oldest. The state has an alarm of its own.
@@ -285,72 +285,31 @@ class Grouping {
 
     // ---- causes
 
-    /// Targets of one datacenter that were down.
-    struct Looks {
-        std::vector<Instant> gone, back; ///< since when; `back` answers again, and is not believed yet
-        std::vector<const MemberReport*> up;
-        bool steady = false; ///< one works, or at least answers, and has done so for a while
-        bool any = false;    ///< one works
-    };
-
-    /// Once most targets are gone, a slow check that has not been repeated since then proves nothing.
-    void weigh_passing(Looks& site) const {
-        const bool most = site.gone.size() > std::max<std::size_t>(site.up.size(), 1);
-        const Instant first = most ? std::ranges::min(site.gone) : Instant{};
-        for (const MemberReport* m : site.up) {
-            if (most && m->last->begun < first && r_.at.mono - first >= probe_round) continue;
-            site.steady |= r_.at.mono - m->since > together;
-            site.any = true;
-        }
-    }
-
-    /// Datacenters in which nothing answers that is looked at, or does so only again, and since when.
-    void find_dead() {
-        std::map<std::string_view, Looks> sites;
-        for (const MemberReport& m : r_.members) {
-            if (!looks_itself(m) || !m.last || (m.last->outcome == Outcome::unknown && !m.last->about_us()))
-                continue;
-            Looks& site = sites[m.datacenter];
-            if (is_gone(m)) site.gone.push_back(m.since);
-            else if (m.verdict == Readiness::unready && m.last->outcome == Outcome::pass)
-                site.back.push_back(m.since);
-            else if (m.verdict == Readiness::ready) site.up.push_back(&m);
-            else site.steady = true;
-        }
-        for (auto& [datacenter, site] : sites) {
-            weigh_passing(site);
-            std::vector<Instant> all = site.gone;
-            all.insert(all.end(), site.back.begin(), site.back.end());
-            const bool dead = !site.gone.empty() && !site.any;
-            const bool returns = !site.back.empty() && (all.size() > 1 || site.any);
-            if (site.steady || (!dead && !returns)) continue;
-            const Instant last = std::ranges::max(all);
-            const bool played = r_.drill && r_.drill->running && r_.drill->datacenter == datacenter &&
-                                last >= r_.drill->begun;
-            if (played) continue;
-            Instant since = last;
-            for (const Instant t : all)
-                if (last - t <= together) since = std::min(since, t);
-            dead_.emplace(datacenter, Dead{since, !dead});
-        }
-    }
-
-    Incident& open(const std::string& id, const std::string& text, Instant since,
+    Incident& open(IncidentKind kind, const std::string& name, const std::string& text, Instant since,
                    const std::string& datacenter = {}) {
+        const std::string id = incident_id(kind, name);
         auto [at, fresh] = found_.try_emplace(id);
         if (fresh)
-            at->second = {.id = id, .text = text, .since = since, .datacenter = datacenter, .group = id};
+            at->second = {.id = id,
+                          .text = text,
+                          .since = since,
+                          .datacenter = datacenter,
+                          .group = id,
+                          .kind = kind,
+                          .quiet = kind == IncidentKind::check}; // until one of its alarms is not
         return at->second;
     }
 
     static Incident& in_site(Incident& i, const std::string& datacenter, bool unreachable) {
-        if (!datacenter.empty()) i.group = "site-" + datacenter;
+        i.in_site = !datacenter.empty();
+        if (i.in_site) i.group = "site-" + datacenter;
         i.unreachable = unreachable;
         return i;
     }
 
     static Incident& of_kind(Incident& i, const Alarm& a) {
         i.group = "alarm-" + a.id;
+        if (is_one_of(a, of_any_fault)) i.follows = Incident::Follows::service;
         return i;
     }
 
@@ -367,8 +326,9 @@ class Grouping {
     Incident& act(std::size_t index) {
         if (acts_[index]) return *acts_[index];
         const Override& o = r_.overrides[index];
+        const bool drill = o.kind == Override::Kind::drill;
         Incident& i =
-            open(o.kind == Override::Kind::drill ? "drill-" + o.scope.datacenter : "override-" + o.id,
+            open(drill ? IncidentKind::drill : IncidentKind::override_set, drill ? o.scope.datacenter : o.id,
                  deed(o, o.scope.to_string(), r_.at.wall), r_.at.at(o.since), o.scope.datacenter);
         const bool forced = o.kind == Override::Kind::force_up || o.kind == Override::Kind::force_down;
         i.planned = !forced && (o.kind == Override::Kind::weight || r_.at.wall - o.since < planned_for);
@@ -397,27 +357,26 @@ class Grouping {
         });
     }
 
-    Incident& site(const std::string& datacenter, Dead& dead) {
-        if (dead.incident) return *dead.incident;
+    Incident& site(const std::string& datacenter, const DeadSite& dead) {
+        Incident*& known = sites_[&dead];
+        if (known) return *known;
         const std::string begun = when(r_.at.wall_at(dead.since), r_.at.wall);
-        dead.incident =
-            &open("datacenter-" + datacenter,
+        known =
+            &open(IncidentKind::datacenter, datacenter,
                   datacenter + (dead.returns ? " is recovering from its failure at " + begun +
                                                    ". Its services return when its checks have passed for "
                                                    "long enough."
                                              : " has been down since " + begun + "."),
                   dead.since, datacenter);
-        dead.incident->ending = dead.returns;
-        dead.incident->planned = taken_out_before(datacenter, dead.since) ||
-                                 std::ranges::all_of(r_.members, [&](const MemberReport& m) {
-                                     return m.datacenter != datacenter || m.verdict != Readiness::unready ||
-                                            is_fenced_by_switchover(m, m.since);
-                                 });
-        return in_site(*dead.incident, datacenter, true);
+        known->ending = dead.returns;
+        known->planned = taken_out_before(datacenter, dead.since) ||
+                         std::ranges::all_of(r_.members, [&](const MemberReport& m) {
+                             return m.datacenter != datacenter || m.verdict != Readiness::unready ||
+                                    is_fenced_by_switchover(m, m.since);
+                         });
+        return in_site(*known, datacenter, true);
     }
 
-    /// What a target printed is quoted only of a failure, and behind its reason: whoever may not read it is
-    /// shown the reason alone (daemon/report/strangers.hpp).
     static std::string state_of(const MemberReport& m, const std::string& since) {
         if (m.verdict != Readiness::unready)
             return " has not met its requirements since " + since +
@@ -431,18 +390,19 @@ class Grouping {
     Incident& target(const MemberReport& m) {
         Incident*& known = targets_[&m];
         if (known) return *known;
-        known = &open("check-" + m.check + "-" + m.target,
+        known = &open(IncidentKind::check, m.check + "-" + m.target,
                       "The check " + m.check + " of " + m.target +
                           (m.datacenter.empty() ? "" : " in " + m.datacenter) +
                           state_of(m, when(r_.at.wall_at(m.since), r_.at.wall)),
                       m.since, m.datacenter);
         known->planned = is_fenced_by_switchover(m, m.since);
+        known->ending = m.recovers;
         return in_site(*known, m.datacenter, is_gone(m));
     }
 
     /// Its checks pass, and it is kept out because they have failed too often.
     Incident& unsteady(const EndpointReport& e) {
-        return in_site(open("unsteady-" + e.datacenter,
+        return in_site(open(IncidentKind::unsteady, e.datacenter,
                             "Checks in " + e.datacenter + " have been flapping since " +
                                 when(r_.at.wall_at(e.since), r_.at.wall) +
                                 ". It returns to rotation after 10 minutes without a failure.",
@@ -479,7 +439,7 @@ class Grouping {
     Incident& cause_of(const Alarm& a) {
         Standing* s = standing(a.service);
         if (a.drill && !(s && is_real_in_drill(a, *s->report))) {
-            Incident& i = open("drill-" + (r_.drill ? r_.drill->datacenter : a.datacenter),
+            Incident& i = open(IncidentKind::drill, r_.drill ? r_.drill->datacenter : a.datacenter,
                                as_sentence(a.text), a.since, a.datacenter);
             i.planned = true;
             return i;
@@ -500,22 +460,58 @@ class Grouping {
         if (const auto primary = unreadable_.find(a.datacenter);
             a.id == AlarmId::unreadable && primary != unreadable_.end())
             return *primary->second;
-        const bool fenced = is_pooler_of_fenced(a);
-        const bool of_node = a.datacenter.empty() || a.id == AlarmId::etcd_member;
-        const std::string id = with_node                     ? "node-" + alarm_name(AlarmId::node_lost)
-                               : of_node                     ? "node-" + a.id
-                               : fenced                      ? "database-" + a.datacenter + "-fenced"
-                               : a.id == AlarmId::kubernetes ? a.id + "-" + a.datacenter
-                                                             : "database-" + a.datacenter + "-" + a.id;
-        Incident& i = open(id, as_sentence(a.text), a.since, a.datacenter);
-        i.planned = fenced || a.id == AlarmId::hold_window;
-        if (!a.subject.empty() && i.text.find(as_sentence(a.text)) == i.text.npos)
-            add_sentence(i.text, a.text);
+        Incident& i = open_beside_services(a, with_node);
+        if (i.text.find(as_sentence(a.prose())) == i.text.npos &&
+            (!a.subject.empty() || is_one_of(a, of_cluster)))
+            add_sentence(i.text, a.prose());
+        for (const Offer& offer : a.offers) {
+            if (std::ranges::count(i.offers, offer.command, &Offer::command) > 0) continue;
+            i.offers.push_back(offer);
+            if (!offer.accepts_risk) i.next.push_back(offer.command);
+        }
+        i.node_lost = with_node;
+        i.of_delivery = a.id == AlarmId::notifications;
+        if (!with_node && is_one_of(a, of_lost_node)) i.follows = Incident::Follows::loss;
         // A name server that is lost with its datacenter is a part of that outage, also in its own view.
         if (is_one_of(a, of_isolation) && is_alone()) in_site(i, datacenter_of_node(r_.cluster->self), true);
         else if (!home.empty() && !i.unreachable) in_site(i, home, true);
-        else if (i.group != "site-" + home) i.group = i.id;
+        else if (i.group != "site-" + home) i.group = i.id, i.in_site = false;
+        i.own = i.kind == IncidentKind::node && !i.in_site && !is_one_of(a, of_cluster);
         return i;
+    }
+
+    Incident& open_beside_services(const Alarm& a, bool with_node) {
+        using enum IncidentKind;
+        const auto open_as = [&](IncidentKind kind, const std::string& name,
+                                 bool planned = false) -> Incident& {
+            Incident& i = open(kind, name, as_sentence(a.prose()), a.since, a.datacenter);
+            i.planned = planned;
+            return i;
+        };
+        if (with_node) return open_as(node, alarm_name(AlarmId::node_lost));
+        if (is_of_rollout(a)) {
+            Incident& i = open_as(node, "checks_differ");
+            i.since = std::min(i.since, a.since);
+            i.planned = r_.at.mono - i.since < time_for_rollout;
+            if (!i.planned) i.severity = Severity::warning;
+            return i;
+        }
+        if (is_one_of(a, std::array{AlarmId::answers_differ})) return open_as(node, "answers_differ");
+        if (a.datacenter.empty() || a.id == AlarmId::etcd_member)
+            return open_as(node, a.id, a.id == AlarmId::hold_window);
+        if (a.id == AlarmId::flaky_target) return open_as(check, a.id + "-" + a.datacenter);
+        if (a.id == AlarmId::kubernetes) return open_as(kubernetes, a.datacenter);
+        if (is_pooler_of_fenced(a)) return open_as(database, a.datacenter + "-fenced", true);
+        return open_as(database, a.datacenter + "-" + a.id);
+    }
+
+    /// The alarm is about a node whose configuration differs from that of this one.
+    bool is_of_rollout(const Alarm& a) const {
+        const auto explains = [&](const ClusterReport::Node& n) {
+            return a.id == alarm_name(AlarmId::answers_differ, n.name) && n.differs && !n.differs->empty();
+        };
+        return is_one_of(a, std::array{AlarmId::checks_differ}) ||
+               (r_.cluster && std::ranges::any_of(r_.cluster->nodes, explains));
     }
 
     /// Whether this node reaches none of several others, so that the fault is probably its own.
@@ -543,15 +539,18 @@ class Grouping {
                     r_.at.at(r_.overrides[o].since) == a.since)
                     return act(o);
         if (a.id == AlarmId::awaiting_failback)
-            return open("failback-" + r.preferred, r.preferred + " can serve again.", a.since, r.preferred);
+            return open(IncidentKind::failback, r.preferred, r.preferred + " can serve again.", a.since,
+                        r.preferred);
         if (is_one_of(a, of_database)) {
             const std::string known = r.followed ? r.followed->system : "";
-            std::string text = as_sentence(without_command(a.text));
+            std::string text = as_sentence(a.prose());
             constexpr std::string_view split_brain = "Split brain:";
             if (text.starts_with(split_brain)) text.insert(split_brain.size() - 1, " in " + r.name);
-            s.database = &open("database-" + (known.empty() ? r.name : known) + "-" + a.id, text, a.since,
-                               a.datacenter);
+            s.database = &open(IncidentKind::database, (known.empty() ? r.name : known) + "-" + a.id, text,
+                               a.since, a.datacenter);
             if (a.id == AlarmId::database_unreadable) unreadable_.try_emplace(a.datacenter, s.database);
+            // The page for the loss of its site is still open.
+            if (a.id == AlarmId::stale_claim) s.database->quiet = dead_.contains(a.datacenter);
             return of_kind(*s.database, a);
         }
         if (!is_one_of(a, of_runbook)) {
@@ -560,57 +559,10 @@ class Grouping {
             if (Incident* cause = cause_in(s, where, is_urgent(a, r))) return *cause;
             if (s.database) return *s.database;
         }
-        Incident& i = open("service-" + r.name + "-" + a.id,
-                           as_sentence(r.name + ": " + without_command(a.text)), a.since, a.datacenter);
+        Incident& i = open(IncidentKind::service, r.name + "-" + a.id, as_sentence(r.name + ": " + a.prose()),
+                           a.since, a.datacenter);
         i.planned = is_one_of(a, of_switchover) && !is_urgent(a, r) && !switchover_from(r, a.since).empty();
         return of_kind(i, a);
-    }
-
-    // ---- what came of it
-
-    /// What returns by itself needs nobody.
-    static std::string return_of(const Incident& i) {
-        const bool one = i.services.size() == 1;
-        const char* how = i.next.empty() ? " will fail back automatically."
-                                         : (one ? " has not failed back yet." : " have not failed back yet.");
-        return services(i.services.size()) + how;
-    }
-
-    std::string outcome_of(const Incident& i) {
-        if (i.id.starts_with("failback-")) return return_of(i);
-        std::size_t moved = 0, elsewhere = 0, waiting = 0, down = 0, kept = 0;
-        std::set<std::string> fences;
-        for (const std::string& name : i.services) {
-            const ServiceReport* s = standing(name)->report;
-            if (s->running && !fence_text(*s->running).empty()) fences.insert(fence_text(*s->running));
-            if (waits_for_approval(*s)) ++waiting;
-            else if (is_down(*s) || s->failing) ++down;
-            else if (i.datacenter.empty()) continue;
-            else if (const auto e =
-                         std::ranges::find(s->endpoints, i.datacenter, &EndpointReport::datacenter);
-                     e != s->endpoints.end() && !e->fit)
-                ++(e->in_plan ? kept : !i.planned && s->since >= i.since - probe_round ? moved : elsewhere);
-        }
-        std::string text;
-        const auto add = [&](std::size_t n, const char* one, const char* many) {
-            if (n == 0) return;
-            text += text.empty() ? services(n) : ", " + std::to_string(n);
-            text += n == 1 ? one : many;
-        };
-        add(down, " is down", " are down");
-        add(waiting, " needs approval", " need approval");
-        add(kept, " is still served from there", " are still served from there");
-        add(moved, " failed over", " failed over");
-        add(elsewhere, " is served elsewhere", " are served elsewhere");
-        if (!text.empty()) text += ".";
-        for (const std::string& fence : fences) add_sentence(text, fence);
-        constexpr std::size_t most_acts = 3;
-        std::size_t acts = 0;
-        for (const std::string& act : first_[&i])
-            if (++acts <= most_acts) add_sentence(text, "first " + act);
-        if (acts > most_acts)
-            add_sentence(text, "more databases need this: " + std::to_string(acts - most_acts));
-        return text;
     }
 
     Standing* standing(std::string_view service) {
@@ -620,18 +572,19 @@ class Grouping {
 
     Report& r_;
     std::unordered_map<std::string_view, Standing> services_; ///< by name
-    std::map<std::string, Dead, std::less<>> dead_;           ///< by datacenter
+    const std::map<std::string, DeadSite, std::less<>> dead_; ///< by datacenter
     std::vector<Incident*> acts_;                             ///< as Report::overrides
+    std::unordered_map<const DeadSite*, Incident*> sites_;
     std::unordered_map<const MemberReport*, Incident*> targets_;
     std::map<std::string, Incident*> unreadable_; ///< by datacenter: a primary that rejects the probes
-    std::map<const Incident*, std::set<std::string>> first_; ///< what has to be done before an approval
-    std::map<std::string, Incident> found_;                  ///< by id
+    std::map<std::string, Incident> found_;       ///< by id
 };
 
 } // namespace
 
 bool is_down(const ServiceReport& s) {
-    return s.state.starts_with("all down") || s.state == "held: no primary" || s.state == "partial failure";
+    return s.state == ServiceStatus::all_down || s.state == ServiceStatus::no_primary ||
+           s.state == ServiceStatus::partial_failure;
 }
 
 bool waits_for_approval(const ServiceReport& s) {
@@ -647,12 +600,12 @@ std::string headline(const Report& r) {
     if (worst != r.incidents.end())
         return as_sentence(worst->text) + (worst->outcome.empty() ? "" : " " + worst->outcome);
     const auto well = static_cast<std::size_t>(std::ranges::count_if(r.services, [](const ServiceReport& s) {
-        return s.state != "undecided" && !is_down(s) && !s.failing;
+        return s.state != ServiceStatus::undecided && !is_down(s) && !s.failing;
     }));
     if (well < r.services.size())
-        return std::to_string(well) + " of " + services(r.services.size()) +
+        return std::to_string(well) + " of " + counted(r.services.size(), "service") +
                (well == 1 ? " is up." : " are up.");
-    return well == 1 ? "The service is up." : "All " + services(well) + " are up.";
+    return well == 1 ? "The service is up." : "All " + counted(well, "service") + " are up.";
 }
 
 } // namespace fairway::policies

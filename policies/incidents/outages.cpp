@@ -3,9 +3,38 @@
 #include "config/sentence.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace fairway::policies {
+
+namespace {
+
+WallTime end_of_outage(const ServiceOutage& o) {
+    return o.end == ServiceOutage::End::open ? WallTime::max() : o.ended;
+}
+
+} // namespace
+
+bool overlap(const ServiceOutage& a, const ServiceOutage& b) {
+    return a.began <= end_of_outage(b) && b.began <= end_of_outage(a);
+}
+
+ServiceOutage combined(const ServiceOutage& a, const ServiceOutage& b) {
+    const auto order = [](const ServiceOutage& o) {
+        return std::tuple(end_of_outage(o), o.end, o.to, o.cause);
+    };
+    const ServiceOutage &last = order(a) > order(b) ? a : b, &other = &last == &a ? b : a;
+    ServiceOutage both = last;
+    both.began = std::min(a.began, b.began);
+    both.partial &= other.partial;
+    both.planned |= other.planned;
+    both.spans_restart |= other.spans_restart;
+    if (last.end != ServiceOutage::End::failed_over || other.end != last.end) return both;
+    both.ttl = std::max(last.ttl, other.ttl - (last.ended - other.ended));
+    both.data_loss = std::max(last.data_loss, other.data_loss);
+    return both;
+}
 
 void OutageTracker::resume(ServiceOutage outage, Now now) {
     Tracked& t = services_[outage.service];

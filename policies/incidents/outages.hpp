@@ -11,6 +11,11 @@
 
 namespace fairway::policies {
 
+/// Whether two nodes of a cluster have recorded the same outage of a service.
+bool overlap(const ServiceOutage& a, const ServiceOutage& b);
+/// The outage from its earliest start to its latest end on any node. The order of the two does not matter.
+ServiceOutage combined(const ServiceOutage& a, const ServiceOutage& b);
+
 class OutageTracker {
   public:
     /// Outages that have begun or ended, or whose data loss has become known. One that begins and ends in the

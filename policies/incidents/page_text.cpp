@@ -48,9 +48,12 @@ int importance_of(const Alarm& a) {
     return a.severity == Severity::warning ? 1 : 0;
 }
 
-std::string command_on_own_line(std::string text) {
-    const std::size_t at = text.rfind(": fairwayctl ");
-    return at == text.npos ? text : text.replace(at, 2, ":\n");
+/// Each command stands below its condition.
+std::string lines_of(const Alarm& a) {
+    std::string text = a.prose();
+    for (const Offer& offer : a.offers)
+        text += (a.offers.size() > 1 ? "\n" : " ") + with_capital(offer.condition) + ":\n" + offer.command;
+    return text;
 }
 
 /// Every critical alarm up to the limit, and beyond it one alarm of each kind.
@@ -63,7 +66,7 @@ void add_details(std::string& text, const PageContent& c) {
             ++left_out[a->id];
             continue;
         }
-        text += (a->service.empty() ? "" : a->service + ": ") + command_on_own_line(a->text) + "\n";
+        text += (a->service.empty() ? "" : a->service + ": ") + lines_of(*a) + "\n";
     }
     std::vector<std::string> rest;
     rest.reserve(left_out.size());
@@ -99,27 +102,26 @@ std::string description_of(const PageContent& c) {
 
 std::string command_of(const IncidentPage& page, const PageContent& c,
                        const std::vector<std::string>& services) {
-    const Alarm* worst = c.alarms.empty() ? nullptr : c.alarms.front();
+    const bool choice = std::ranges::any_of(c.alarms, [](const Alarm* a) { return a->offers.size() > 1; });
     for (const Incident* cause : c.causes)
-        if (!cause->next.empty() && c.acts.empty()) return cause->next.front();
+        if (!cause->next.empty() && c.acts.empty() && !choice) return cause->next.front();
     const bool urgent = !c.failing.empty() || !c.critical.empty();
     if (services.size() == 1 || (urgent && !services.empty())) {
         const std::string& title = services.front();
         return "fairwayctl status " + title.substr(0, title.find(' '));
     }
-    if (worst && services.empty() && worst->text.ends_with("fairwayctl reload")) return "fairwayctl reload";
-    return page.id.starts_with("datacenter-") ? "fairwayctl status " + page.datacenter : "fairwayctl status";
+    return "fairwayctl status" + (page.kind == IncidentKind::datacenter ? " " + page.datacenter : "");
 }
 
 PageText text_of_page(const Report& r, const IncidentPage& page, PageContent& c) {
     std::ranges::stable_sort(c.alarms, std::greater<>(), [](const Alarm* a) { return importance_of(*a); });
     const std::vector<std::string> services = services_by_urgency(c);
-    PageText t{.summary = page.id.starts_with("node-") && !r.node.empty() ? r.node + ": " : "",
+    PageText t{.summary = page.kind == IncidentKind::node && !r.node.empty() ? r.node + ": " : "",
                .description = description_of(c),
                .command = command_of(page, c, services),
                .status_url = r.status_url,
                .runbook_url = r.status_url + "docs/alarms.md"};
-    t.summary += page.text.substr(0, page.text.rfind(": fairwayctl "));
+    t.summary += page.text;
     if (!t.summary.ends_with('.')) t.summary += '.';
     if (!page.outcome.empty()) t.summary += " " + page.outcome;
     if (!services.empty() && !(services.size() == 1 && page.text.starts_with(services.front())))
@@ -159,7 +161,9 @@ std::map<std::string, PageText> page_texts(const Report& r) {
         c->second->alarms.push_back(&a);
         if (a.severity == Severity::critical && !a.service.empty()) c->second->critical.insert(a.service);
     }
-    for (const IncidentPage& page : r.pages) texts[page.uid] = text_of_page(r, page, by_uid[page.uid]);
+    for (const IncidentPage& page : r.pages)
+        if (!texts.contains(page.uid))
+            texts[page.uid] = page.borrowed ? *page.borrowed : text_of_page(r, page, by_uid[page.uid]);
     return texts;
 }
 

@@ -3,6 +3,8 @@
 
 #include "policies/answer_plan.hpp"
 #include "policies/command.hpp"
+#include "policies/incidents/incident.hpp"
+#include "policies/incidents/service_status.hpp"
 #include "policies/observation.hpp"
 #include "policies/transition.hpp"
 #include "policies/verdict.hpp"
@@ -26,6 +28,7 @@ struct MemberReport {
     unsigned passes = 0, fails = 0;
     Instant since{};
     std::vector<Vote> votes{}; ///< in a cluster, by node; empty: all pass it
+    bool recovers = false;     ///< it is down, and its latest probes pass
     bool cold = false;         ///< it is in a cold standby, where it may be down
 };
 
@@ -65,6 +68,7 @@ struct Stake {
     std::string first;   ///< what to do before: "stop the database in east"; empty: nothing
     std::string command; ///< that lets it go on
     bool runs_elsewhere = false; ///< it must be approved here only if the node that runs the hooks is down
+    std::vector<Offer> choices{}; ///< where the operator has to choose between several commands
 };
 
 /// The latest run of the preflight hook with one datacenter as the target.
@@ -105,13 +109,14 @@ struct EndpointReport {
     /// and their share.
     std::uint64_t answers = 0;
     std::optional<double> observed_share{}; ///< unset: the service was not queried
+    std::optional<Instant> left_answer{};   ///< when the service last moved away from it
     bool cold = false; ///< a cold standby, which is `fit` by its copy alone, or one that has not started yet
     std::vector<CheckLag> lags{};
 };
 
 struct ServiceReport {
     std::string name, policy;
-    std::string state;     ///< "serving", "undecided", "held: no primary", "all down: last_good", ...
+    ServiceStatus state = ServiceStatus::serving;
     std::string active;    ///< the datacenter that answers, where it is one; else empty
     std::string preferred; ///< where it would be if all were fit; empty where there is no such thing
     std::string reason;
@@ -142,6 +147,12 @@ struct ServiceReport {
     Severity trouble = Severity::info;    ///< of the worst one that is no planned work
     std::string incident{};               ///< that of the worst one; empty: it has no alarm
     std::optional<Instant> state_since{}; ///< when its state began; unset: it is well, however long
+    std::string state_detail{};           ///< the mode of `on_all_down`, or the step of the switch
+
+    /// The released words: "serving", "all down: last_good".
+    std::string state_text() const {
+        return std::string(to_string(state)) + (state_detail.empty() ? "" : ": " + state_detail);
+    }
 };
 
 /// A site as a whole.
@@ -171,36 +182,6 @@ struct DrillReport {
     std::string ended;                                ///< why it is over
     std::optional<Duration> seen, decided, published; ///< from its begin to the first that ...
     std::vector<std::string> held;                    ///< services that did not move, and why
-};
-
-/// What has one cause, told as one thing (policies/incidents/incidents.hpp).
-struct Incident {
-    std::string id; ///< stays the same as long as the cause does: "datacenter-east"
-    Severity severity = Severity::info;
-    bool planned = false;              ///< an operator's work
-    std::string text;                  ///< a sentence: "East is down since 15:43 UTC."
-    std::string outcome{};             ///< what came of it: "9 services are answered elsewhere, 2 wait for you."
-    Instant since{};
-    std::string datacenter{};          ///< empty: it is not about one
-    std::vector<std::string> services{}; ///< that it touches
-    std::vector<std::string> next{};   ///< commands that wait for a person
-    bool ending = false;               ///< its cause is gone, and not yet all that came of it
-    std::string uid{};                 ///< of the stored incident (policies/incidents/incident_tracker.hpp)
-    /// Equal for causes that may belong together, and on all nodes: "site-east", "alarm-stale_claim".
-    std::string group{};
-    bool unreachable = false;          ///< its cause is a refused connection or a timeout
-    std::vector<std::string> failing{}, waiting{}; ///< services whose clients fail, or that need approval
-    std::vector<std::string> urgent{}; ///< a key for each condition that has to reach the pager at once
-};
-
-/// The alert that pages for a stored incident. Only `text` and `outcome` change within a revision.
-struct IncidentPage {
-    std::string uid, id, group, datacenter;
-    std::string service; ///< empty unless it is about exactly one
-    Severity severity = Severity::warning;
-    unsigned revision = 0; ///< rises whenever the pager has to be notified again
-    WallTime since{};      ///< of this revision
-    std::string text{}, outcome{};
 };
 
 /// What locates clients, and how well it does.

@@ -75,7 +75,7 @@ class Explainer {
             return line("policy", "", "dropped",
                         "no site has an address of this family, so the answer is empty (NODATA)");
         if (s_.all_excluded) return line("policy", "", "dropped", all_excluded_text());
-        if (s_.all_down) return line("policy", "", "kept", outage_text(s_, c_));
+        if (s_.all_down) return line("policy", "", "kept", outage_text(s_, c_).text());
         if (const Override* o = weighing(c_.model, c_.service, c_.overrides, c_.now.wall))
             line("override", "", "kept", deed(*o, "the service", c_.now.wall));
         if (c_.service.follows_primary()) return followed();

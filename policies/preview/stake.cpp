@@ -90,7 +90,7 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     if (w.stepped && std::ranges::count(lines, as_sentence(w.failure)) == 0) add_line(lines, w.failure);
     std::ranges::move(steps_ahead(w, c.service), std::back_inserter(lines));
     if (!danger.act().empty()) add_line(lines, "first " + danger.act());
-    add_line(lines, to_go_on(w, danger));
+    for (const Offer& offer : ways_on(w, danger)) lines.push_back(fairway::to_string(std::vector{offer}));
     return lines;
 }
 

@@ -37,14 +37,14 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
         line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->reason);
         // With `lost_share: spread` the answer has left already.
         if (still || after.followed || line.after.size() < 2) line.after = {{r->to, 1.0}};
-    } else if (after.state.starts_with("all down") || line.after.empty()) line.fate = nowhere;
+    } else if (after.state == ServiceStatus::all_down || line.after.empty()) line.fate = nowhere;
     else if (still) {
         line.fate = held;
         if (r) {
             line.why = as_sentence(r->failure.empty() ? r->reason : r->failure);
             if (r->step == SwitchStep::awaiting_approval && line.why.find("approval") == std::string::npos)
                 line.why += " The failover needs approval.";
-        } else if (after.state != "serving") line.why = after.reason;
+        } else if (after.state != ServiceStatus::serving) line.why = after.reason;
     } else if (line.before == line.after || !touched) line.fate = stays;
     else line.fate = moves;
     if (line.fate == stays) line.why.clear();
@@ -80,7 +80,8 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& af
             WhatIf::ServiceLine& line = lines[index.at(name)];
             const ServiceReport& s = after.services[index.at(name)];
             const auto target = std::ranges::find(s.endpoints, m.datacenter, &EndpointReport::datacenter);
-            const bool waits = line.fate != WhatIf::Fate::runbook && s.state != "frozen" && s.followed &&
+            const bool waits = line.fate != WhatIf::Fate::runbook && s.state != ServiceStatus::frozen &&
+                               s.followed &&
                                s.followed->datacenter == after.services[index.at(*promoter)].running->from;
             if (!waits || target == s.endpoints.end()) continue;
             const bool serves =

@@ -37,6 +37,7 @@ void move_place(Turn& t, EndpointIndex to, bool binds) {
         s.provisional = {*s.active, s.moves, order && order->this_node}; // the others are to stay
     }
     take_place(t, to);
+    forget_failed_preflights(s);
     ++s.moves;
     s.backers = 0;
     if (s.provisional && s.provisional->agreed == to)

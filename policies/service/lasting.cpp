@@ -79,6 +79,7 @@ template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
     a("trail", s.trail);
     a("node", s.node);
     a("serial", s.serial);
+    a("unfenced", s.unfenced);
 }
 
 template<class A, Is<ProvisionalMove> S> void describe(A& a, S& s) {

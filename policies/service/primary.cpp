@@ -79,7 +79,8 @@ void report_refused_claims(Notes& notes, const ServiceState& s, const ServiceCon
                            const FollowDecision& d, std::span<const SiteClaim> claims) {
     for (EndpointIndex e : d.refused) {
         if (std::ranges::find(s.refused_claims, e) != s.refused_claims.end()) continue;
-        Transition& said = notes.say(c, Change::stale_claim, Severity::critical, stale_claim_text(s, c, e));
+        Transition& said =
+            notes.say(c, Change::stale_claim, Severity::critical, stale_claim_text(s, c, e).text());
         said.datacenter = c.datacenter(e);
         said.evidence = {difference(claims[e], *s.followed)};
     }
@@ -91,7 +92,7 @@ void report_another_history(Notes& notes, const ServiceState& s, const ServiceCo
                             const FollowDecision& d, std::span<const SiteClaim> claims) {
     if (d.another_history && !s.another_history) {
         const SiteClaim& site = claims[s.followed->endpoint];
-        notes.say(c, Change::another_history, Severity::critical, another_history_text(s, c, site))
+        notes.say(c, Change::another_history, Severity::critical, another_history_text(s, c, site).text())
             .datacenter = c.datacenter(site.endpoint);
     }
     if (!d.another_history && s.another_history)
@@ -256,7 +257,9 @@ void judge_unreadable(FollowedSiteHealth& d, const ServiceState& s, const Servic
     if (since && c.now.mono < told) d.notes.due.push_back(told);
     d.unreadable = since && c.now.mono >= told;
     if (d.unreadable && !s.unreadable)
-        d.notes.say(c, Change::database_unreadable, Severity::critical, unreadable_text(s, c, site.endpoint))
+        d.notes
+            .say(c, Change::database_unreadable, Severity::critical,
+                 unreadable_text(s, c, site.endpoint).text())
             .datacenter = c.datacenter(site.endpoint);
     if (!d.unreadable && s.unreadable)
         d.notes.say(c, Change::database_readable, Severity::info,

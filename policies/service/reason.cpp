@@ -94,8 +94,9 @@ Cause reason_of(const Turn& t, const AnswerPlan& before, const AnswerPlan& after
     else if (t.s.all_excluded) cause.why = all_excluded_text();
     else if (t.s.all_down) {
         const std::string came_of = found ? found->why : t.why;
-        const std::string outage = outage_text(t.s, t.c);
-        const bool commands = !outage_command(t.s, t.c).empty(); // a command comes last
+        const OperatorMessage message = outage_text(t.s, t.c);
+        const std::string outage = message.text();
+        const bool commands = !message.offers.empty(); // a command comes last
         cause.why = as_sentence(commands ? came_of : outage);
         add_sentence(cause.why, commands ? outage : came_of);
     } else if (decided(t)) cause.why = t.why;

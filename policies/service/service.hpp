@@ -41,6 +41,7 @@ struct EndpointState : LastingEndpoint {
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
 
     bool preflight_asked = false; ///< by a command, and not ended yet
+    std::optional<Instant> left_answer{}; ///< when the service last moved away from it
 
     // What the services it moves with say of this datacenter; `ready` where there is no such service.
     Readiness group_verdict = Readiness::ready;
@@ -120,6 +121,7 @@ struct ServiceState : Lasting {
 
     std::optional<SwitchEnd> last_switch;
     std::string preflight_running; ///< the id of its hook; empty: none runs outside of a switch
+    bool preflight_outdated = false; ///< the primary has changed since that hook began
     std::string cannot_commit;     ///< what was reported of the primary; empty: it completes writes
     Instant cannot_commit_since{};
 
@@ -315,6 +317,8 @@ std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext
 void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out);
 std::string relaxed_text(const ServiceState& s);
 void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult& result, Effects& out);
+/// The service has moved, so a failed preflight says nothing about its next switch.
+void forget_failed_preflights(ServiceState& s);
 std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to); ///< of its failure
 std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c);
 /// Why the database that is the primary in `e`, or was until it became read-only, completes no write; empty: it does.

@@ -118,14 +118,20 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
     return text;
 }
 
-std::string stale_claim_text(const ServiceState& s, const ServiceContext& c, EndpointIndex second) {
+OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c, EndpointIndex second) {
     const SiteClaim claim = claim_of(second, c.bound[second], c.members, c.now.mono);
     const bool unrelated =
         !claim.system.empty() && !s.followed->system.empty() && claim.system != s.followed->system;
-    return std::string("Split brain: the ") + (unrelated ? "database " : "old primary ") +
-           database_address(c, second) + " accepts writes. Stop it. Traffic stays on " +
-           c.datacenter(s.followed->endpoint) + ". To use it as the primary instead: fairwayctl failover " +
-           c.service.title() + " --to " + c.datacenter(second) + " --accept-claim";
+    return {std::string("Split brain: the ") + (unrelated ? "database " : "old primary ") +
+                database_address(c, second) + " accepts writes. Stop it. Traffic stays on " +
+                c.datacenter(s.followed->endpoint),
+            {accept_claim_offer("to use it as the primary instead", c, second)}};
+}
+
+Offer accept_claim_offer(std::string condition, const ServiceContext& c, EndpointIndex e) {
+    return {std::move(condition),
+            "fairwayctl failover " + c.service.title() + " --to " + c.datacenter(e) + " --accept-claim",
+            true};
 }
 
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
@@ -180,7 +186,7 @@ static const Override* avoidable_drain(const ServiceState& s, const ServiceConte
     return nullptr;
 }
 
-std::string outage_command(const ServiceState& s, const ServiceContext& c) {
+static std::string outage_command(const ServiceState& s, const ServiceContext& c) {
     const std::string passing = s.frozen ? " --while-frozen" : "";
     if (const Override* o = avoidable_drain(s, c)) return end_command(*o) + passing;
     Override::Weights weights;
@@ -192,19 +198,20 @@ std::string outage_command(const ServiceState& s, const ServiceContext& c) {
            " --reason outage" + passing;
 }
 
-std::string outage_text(const ServiceState& s, const ServiceContext& c) {
-    const std::string command = outage_command(s, c);
+OperatorMessage outage_text(const ServiceState& s, const ServiceContext& c) {
+    const Offer offer{"to send the traffic there", outage_command(s, c)};
     if (const Override* o = avoidable_drain(s, c))
-        return "all sites that get traffic are down. The checks of " + o->scope.to_string() +
-               " pass, but it is " +
-               (o->kind == Override::Kind::maintenance ? "under maintenance" : "drained") +
-               ". To send the traffic there: " + command;
+        return {"all sites that get traffic are down. The checks of " + o->scope.to_string() +
+                    " pass, but it is " +
+                    (o->kind == Override::Kind::maintenance ? "under maintenance" : "drained"),
+                {offer}};
     const std::vector<std::string> idle = idle_sites(s, c);
     if (idle.empty()) return all_down_text(c.service);
-    return "all sites that get traffic are down. " + listed(idle) +
-           (idle.size() == 1 ? " is healthy, but has" : " are healthy, but have") + " weight 0. " +
-           (command.empty() ? "Raise the weight in the configuration, and reload"
-                            : "To send the traffic there: " + command);
+    const std::string text = "all sites that get traffic are down. " + listed(idle) +
+                             (idle.size() == 1 ? " is healthy, but has" : " are healthy, but have") +
+                             " weight 0";
+    if (offer.command.empty()) return text + ". Raise the weight in the configuration, and reload";
+    return {text, {offer}};
 }
 
 std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s, const ServiceContext& c) {

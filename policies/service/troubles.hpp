@@ -21,7 +21,9 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
                                std::span<const EndpointIndex> primaries);
 
 /// The database of another site than the followed one takes writes.
-std::string stale_claim_text(const ServiceState& s, const ServiceContext& c, EndpointIndex second);
+OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c, EndpointIndex second);
+/// The command that makes the service follow the database in `e`.
+Offer accept_claim_offer(std::string condition, const ServiceContext& c, EndpointIndex e);
 
 /// No database takes writes: where users go, and who could take over.
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c);
@@ -36,9 +38,7 @@ const Override* drain_of_address(const ServiceState& s, const ServiceContext& c,
 
 /// No endpoint in rotation is healthy: what DNS answers, or the healthy ones that are drained or have weight
 /// 0.
-std::string outage_text(const ServiceState& s, const ServiceContext& c);
-/// The command that sends the traffic to those; empty: there are none, or the policy takes no weights.
-std::string outage_command(const ServiceState& s, const ServiceContext& c);
+OperatorMessage outage_text(const ServiceState& s, const ServiceContext& c);
 
 /// The endpoints of the first strict branch that has no healthy one; unset: each has one.
 std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s, const ServiceContext& c);

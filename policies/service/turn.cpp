@@ -103,6 +103,10 @@ void say_plan(Turn& t, std::string from, const Cause& cause) {
 /// After a restart within 60 s a plan that is what was answered before is no change.
 void tell_plan(Turn& t, const AnswerPlan& before, const Cause& cause) {
     if (t.s.plan.undecided) return t.out.plans.push_back(t.s.index); // nobody is to go by it
+    for (const Choice& was : before.choices)
+        if (was.endpoint < t.s.endpoints.size() &&
+            std::ranges::count(t.s.plan.choices, was.endpoint, &Choice::endpoint) == 0)
+            t.s.endpoints[was.endpoint].left_answer = t.c.now.mono;
     const bool resumes = t.s.served && std::exchange(t.s.resumes, false);
     if (resumes || !same_but_ttl(before, t.s.plan)) {
         const std::string was = std::exchange(t.s.answered, answer_text(t.s.plan, t.c));

@@ -3,6 +3,7 @@
 #include "config/sentence.hpp"
 #include "policies/health/hidden_role.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/troubles.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -77,7 +78,7 @@ std::string refusal_text(const MemberState& m) {
            std::string(refusal.cure) + " (check " + m.spec.check->name + ", " + m.spec.target_text() + ")";
 }
 
-std::string unreadable_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const std::string& dc = c.datacenter(e);
     const MemberState* m = unreadable_member(c, e);
     if (!m) return "the database in " + dc + " cannot be read";
@@ -98,17 +99,17 @@ std::string unreadable_text(const ServiceState& s, const ServiceContext& c, Endp
     const SiteClaim* other = followed ? claims_elsewhere(s, claims) : nullptr;
     if (!other) return text;
     const std::string& there = c.datacenter(other->endpoint);
-    return "The database in " + there + " reports that it is primary. " + text + " If " + there +
-           " is right: fairwayctl failover " + c.service.title() + " --to " + there + " --accept-claim";
+    return {"The database in " + there + " reports that it is primary. " + text,
+            {accept_claim_offer("If " + there + " is right", c, other->endpoint)}};
 }
 
-std::string another_history_text(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
+OperatorMessage another_history_text(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     const std::string& dc = c.datacenter(site.endpoint);
-    return "the database in " + dc + " has a different history than before (" +
-           difference(site, *s.followed) +
-           "). Likely causes are a major upgrade, a restored backup, or an empty volume. Traffic stays on " +
-           dc + ", and automatic failover is off. If its data is correct: fairwayctl failover " +
-           c.service.title() + " --to " + dc + " --accept-claim";
+    return {
+        "the database in " + dc + " has a different history than before (" + difference(site, *s.followed) +
+            "). Likely causes are a major upgrade, a restored backup, or an empty volume. Traffic stays on " +
+            dc + ", and automatic failover is off",
+        {accept_claim_offer("if its data is correct", c, site.endpoint)}};
 }
 
 } // namespace fairway::policies

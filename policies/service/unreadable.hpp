@@ -29,9 +29,9 @@ std::string refusal_cause(const MemberState& m);
 std::string refusal_text(const MemberState& m);
 
 /// The cause, what is not known, what does not work meanwhile, and the cure.
-std::string unreadable_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
 /// The followed site's claim tells another history: what it may be, and what to do (L13).
-std::string another_history_text(const ServiceState& s, const ServiceContext& c, const SiteClaim& site);
+OperatorMessage another_history_text(const ServiceState& s, const ServiceContext& c, const SiteClaim& site);
 
 } // namespace fairway::policies

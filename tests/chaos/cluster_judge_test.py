@@ -9,7 +9,8 @@ sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from chaos.anchors import HOOK_STEPS  # noqa: E402
 from chaos.case import END, Case  # noqa: E402
 from chaos.cluster_schedule import NODES, ROLLOUTS, draw_cluster  # noqa: E402
-from chaos.history import SERVICES, Fault, Sample  # noqa: E402
+from chaos.history import SERVICES, Fault, Page, Sample  # noqa: E402
+from chaos.page_rules import single_faults_page_once  # noqa: E402
 from chaos.schedule import CLUSTER_FAULTS, FAULTS  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, check, equal, story, tell  # noqa: E402
@@ -206,6 +207,22 @@ def _(lab: Lab) -> None:
     paged("add_node reaches ns1").is_found("", "one page")
     paged("add_node reaches ns1").paged(21, group="two").paged(25, "", "two").is_found("PAGES", "two pages")
     paged("upgrade reaches ns1").is_found("PAGES", "an upgrade")
+
+
+@story("PAGES: a single fault has one incident, and pages again only with a new revision or from a node that was cut off")
+def _(lab: Lab) -> None:
+    def repeats(kind: str, end: float, *messages: tuple[tuple[str, str, int], ...]) -> bool:
+        history = healthy().fault(kind, "west", 10, end).history
+        history.pages += [Page(20 + 10 * n, "site-west", "warning" if firing else "", revisions=firing) for n, firing in enumerate(messages)]
+        return any(single_faults_page_once(history))
+
+    first, second, own = ("prod", "a", 1), ("prod", "a", 2), ("ns2", "b", 1)
+    check(not repeats("power", 50, (first,), (second,), ()), "a revision")
+    check(repeats("power", 50, (first,), (first,), ()), "the same page twice")
+    check(repeats("power", 50, (first,), (first, own), ()), "a page from the node that returns")
+    check(repeats("power", 50, (first,), (), (second,)), "a page after the resolution")
+    check(not repeats("partition", 50, (first,), (first, own), ()), "a page from the node that was cut off")
+    check(repeats("partition", 25, (first,), (first, own), ()), "the same after a short partition")
 
 
 @story("the operator does not run a switch without the cluster")

@@ -145,6 +145,7 @@ class Page:
     services: tuple[str, ...] = ()  # those that a critical alert names
     approve: bool = False           # a critical alert has the command `fairwayctl approve`
     summary: str = ""
+    revisions: tuple[tuple[str, str, int], ...] = ()  # `instance`, `incident_uid` and `revision` of its firing alerts
 
 
 @dataclass

@@ -55,7 +55,8 @@ def judge(history: History) -> Verdict:
         violations += _g4(history, promotions)
     emergencies = page_rules.find_emergencies(history, history.end)
     healed = recovery_rules.has_healed(history)
-    violations += [*page_rules.emergencies_page(emergencies), *page_rules.pages_are_few(history), *recovery_rules.traffic_returns(history, primary)]
+    violations += [*page_rules.emergencies_page(emergencies), *page_rules.pages_are_few(history), *page_rules.single_faults_page_once(history),
+                   *recovery_rules.traffic_returns(history, primary)]
     if history.on_call and healed and final_rules.has_resumed(history) and not (notes or history.withheld or recovery_rules.flapped(history)):
         violations += page_rules.pages_are_resolved(history)
     times = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT), history.end]

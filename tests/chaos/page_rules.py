@@ -5,11 +5,12 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from .history import CLIENT, CLIENT_TIMEOUT, History, Page
+from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, Page
 from .violation import NODE_DOWN, SLACK, Violation, long_stalls
 
 DEADLINE = 60.0  # of G7, and for a resolution
 LATEST = 20.0    # a switch has ended this long after its fence, and a page that is under way has arrived
+ALONE = 25.0     # a node that is cut off for this long sends a page of its own
 
 
 @dataclass(frozen=True)
@@ -89,6 +90,35 @@ def pages_are_few(history: History) -> Iterator[Violation]:
         if opened > allowed or sent > 2 * allowed:
             yield Violation("PAGES", page.at, f"{allowed} faults, failed hooks and approvals opened {opened} incidents with {sent} pages")
             return
+
+
+def _single_faults(history: History) -> Iterator[tuple[Fault, float]]:
+    """The losses and partitions of one location that nothing else comes near, each with the time until which pages are due to it."""
+    for fault in history.faults:
+        together = [f for f in history.faults if f.site == fault.site and (abs(f.start - fault.start) < 1 or f.kind == "cut_off" and fault.overlaps(f.start, f.start))]
+        if fault is not together[0] or fault.kind not in ("power", "node_power", "partition") or open_pages(history, fault.start):
+            continue
+        end = max(f.end for f in together)
+        others = sorted(at for at in _causes(history) if all(at != f.start for f in together))
+        if not any(f.overlaps(fault.start, end) for f in history.faults if f not in together) and not any(fault.start - LATEST < at < end for at in others):
+            yield fault, next((at for at in others if at >= end), math.inf)
+
+
+def single_faults_page_once(history: History) -> Iterator[Violation]:
+    """In a cluster. The repeats that docs/incidents.md lists are the revisions of the page, and the page of a node that was cut off."""
+    for fault, until in _single_faults(history) if history.machines else ():
+        cut_off = {node for node, site in history.machines.items() if site == fault.site and fault.kind == "partition" and fault.end - fault.start >= ALONE}
+        pages = [page for page in history.pages if fault.start < page.at < until]
+        seen: set[tuple[str, str, int]] = set()
+        for number, page in enumerate(pages):
+            new = set(page.revisions) - seen
+            seen |= new
+            incidents = {(instance, uid) for instance, uid, _ in seen if instance not in cut_off}
+            repeats = bool(page.severity) and not new and not any(instance in cut_off for instance, _, _ in seen)
+            reopens = number > 0 and not pages[number - 1].severity and not cut_off
+            if len(incidents) > 1 or repeats or reopens:
+                yield Violation("PAGES", page.at, f"the single fault {fault.kind} of {fault.site} has paged again: {page.summary}")
+                break
 
 
 def pages_are_resolved(history: History) -> Iterator[Violation]:

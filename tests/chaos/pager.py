@@ -28,7 +28,8 @@ def page_of(message: dict[str, Any], at: float) -> Page:
     severity = max((alert["labels"].get("severity", "warning") for alert in firing), key=SEVERITIES.index, default="")
     summaries = dict.fromkeys(f"{alert['labels'].get('incident', '')}: {alert['annotations'].get('summary', '')}" for alert in firing or message["alerts"])
     services = tuple(service for service in SERVICES if re.search(rf"\b{service}\b", critical))
-    return Page(at, message["groupKey"], severity, services, "fairwayctl approve" in critical, " | ".join(summaries))
+    revisions = tuple((labels.get("instance", ""), labels.get("incident_uid", ""), int(labels.get("revision", 0))) for labels in (a["labels"] for a in firing))
+    return Page(at, message["groupKey"], severity, services, "fairwayctl approve" in critical, " | ".join(summaries), revisions)
 
 
 def start(store: Store, configuration: pathlib.Path, pages: list[Page]) -> None:

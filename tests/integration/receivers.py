@@ -117,7 +117,7 @@ class World:
 @story("every file names its minimum version, and routes as alertmanager.yml does")
 def _(world: World) -> None:
     for vendor in READERS:
-        check(re.search(r"Needs Alertmanager 0\.\d+ or later", (SHIPPED / f"alertmanager-{vendor}.yml").read_text()), f"{vendor} names no version")
+        check(re.search(r"Needs Alertmanager 0\.\d+(\.\d+)? or later", (SHIPPED / f"alertmanager-{vendor}.yml").read_text()), f"{vendor} names no version")
         own, common = shipped(f"alertmanager-{vendor}"), shipped("alertmanager")
         for route in (common["route"], *common["route"]["routes"]) if vendor == "pagerduty" else ():
             if "group_by" in route:

@@ -7,6 +7,7 @@ import os
 import re
 import subprocess
 import urllib.request
+from collections.abc import Iterable
 from typing import Any
 
 from .web import Request, WebServer
@@ -71,12 +72,12 @@ class Alertmanager:
 class Prometheus:
     """With the shipped rules."""
 
-    def __init__(self, lab: Lab, target: tuple[str, int], alertmanager: Alertmanager, interval: str) -> None:
+    def __init__(self, lab: Lab, target: tuple[str, int], alertmanager: Alertmanager, interval: str, others: Iterable[tuple[str, int]] = ()) -> None:
         host, file = lab.address(90), lab.directory / "prometheus.yml"
         self.address = f"{host}:{lab.free_port(host)}"
         file.write_text(json.dumps({
             "global": {"scrape_interval": interval, "evaluation_interval": interval}, "rule_files": [str(SHIPPED / "fairway-rules.yml")],
-            "scrape_configs": [{"job_name": "fairway", "static_configs": [{"targets": ["{}:{}".format(*target)]}]}],
+            "scrape_configs": [{"job_name": "fairway", "static_configs": [{"targets": ["{}:{}".format(*each) for each in (target, *others)]}]}],
             "alerting": {"alertmanagers": [{"static_configs": [{"targets": [alertmanager.address]}]}]}}))
         Process(lab, "prometheus", ["prometheus", f"--config.file={file}", f"--web.listen-address={self.address}", f"--storage.tsdb.path={lab.directory}/prometheus"])
         wait_until("Prometheus scrapes", lambda: (get(self.address, "/api/v1/query?query=fairway_build_info") or {}).get("data", {}).get("result"), 60, every=0.2)

@@ -4,6 +4,7 @@
 #include "daemon/cluster/peers.hpp"
 #include "daemon/cluster/runbook_right.hpp"
 #include "daemon/cluster/shared_records.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "probes/push.hpp"
 
 #include <algorithm>
@@ -82,7 +83,7 @@ struct ClusterStory::Node::Process {
               records(p.loop, shared,
                       {[&p]() -> const Engine& { return p.controller->engine(); },
                        [&p, self = c.self](const RecordSet& r) { p.controller->told(self, {.records = r}); },
-                       [&p](const std::string& problem) { p.controller->records_answer(problem.empty()); },
+                       [&p](const std::string& problem) { p.records_problem(problem); },
                        [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); },
                        [&p](const auto& failing) { p.controller->etcd_members(failing); }}) {
             shared.cut = p.n.no_etcd || !p.n.eye.uplink;
@@ -112,13 +113,22 @@ struct ClusterStory::Node::Process {
                 {n.name, [&s, &node](const std::string& site) { return hook_reaches(s, node, site); }}),
           right(loop, hooks, n.name + std::to_string(++n.starts), n.disk.restored().token,
                 right_callbacks()) {
-        controller.emplace(loop, reports, store, right, outlets(), n.model, n.disk.restored());
+        controller.emplace(loop, reports, store, right, outlets(), n.model, n.disk.restored(),
+                           n.disk.incidents);
         if (n.model->cluster) links.emplace(*this, n.model->cluster);
         hooks.begins = [this](const Service& service, const HookRequest& request) {
             if (story.invariants_) story.invariants_->hook_begins(story.views(), n.machine, service, request);
         };
         controller->start();
         if (links) links->start();
+        if (story.stepped) review();
+    }
+
+    /// As Daemon::State::reap().
+    void review() {
+        controller->review_alarms();
+        controller->review_incidents();
+        reviewer = loop.after(2s, [this] { review(); });
     }
 
     /// In the order of Adoption::reload().
@@ -131,6 +141,11 @@ struct ClusterStory::Node::Process {
             links->start();
         }
         controller->reload(n.model);
+    }
+
+    void records_problem(const std::string& problem) {
+        if (story.stepped) controller->alarm(make_alarm(AlarmId::shared_records, problem));
+        controller->records_answer(problem.empty());
     }
 
     static bool hook_reaches(const ClusterStory& story, const Node& n, const std::string& site) {
@@ -146,8 +161,8 @@ struct ClusterStory::Node::Process {
 
     daemon::Peers::Callbacks peer_callbacks() {
         return {*controller, right,
-                [this](const std::string& id, const std::string& text) {
-                    controller->alarm({.id = id, .severity = Severity::warning, .text = text});
+                [this](const std::string& id, const OperatorMessage& message) {
+                    controller->alarm({.id = id, .severity = Severity::warning, .text = message.text()});
                 },
                 "simulated", [this](const Command& c) { return controller->command(c); }};
     }
@@ -186,6 +201,12 @@ struct ClusterStory::Node::Process {
         out.members = [this](auto all) {
             if (links) links->peers.members(all);
         };
+        out.incidents = [this](auto events, const Report&) {
+            if (story.stepped) story.stepped(n.name, events);
+        };
+        out.incident_news = [this](const IncidentNews& news) {
+            if (links) links->peers.tell_incidents(news);
+        };
         return out;
     }
 
@@ -208,6 +229,7 @@ struct ClusterStory::Node::Process {
     std::optional<Links> links;
     daemon::RunbookRight right;
     std::optional<daemon::Controller> controller;
+    Loop::HandlePtr reviewer;
 };
 
 ClusterStory::ClusterStory(const std::string& yaml, std::vector<Stands> nodes, const std::string& more,

@@ -9,6 +9,7 @@
 // Every story is held to the invariants of cluster_invariants.hpp, and fails at its end if it has broken one.
 #pragma once
 
+#include "policies/incidents/incident_tracker.hpp"
 #include "tests/sim/cluster_invariants.hpp"
 #include "tests/sim/drill.hpp"
 #include "tests/sim/etcd.hpp"
@@ -64,6 +65,8 @@ class ClusterStory {
     /// It is called whenever a node publishes an answer.
     std::function<void(const std::string& node, const std::string& service, const std::string& answer)>
         answered;
+    /// If it is set when a node starts, the node tracks incidents, and calls it after each step.
+    std::function<void(const std::string& node, std::span<const policies::IncidentTracker::Event>)> stepped;
     /// They are called before a node's process starts, for each plan that it publishes, and for each
     /// transition.
     std::function<void(const std::string& node)> starts;

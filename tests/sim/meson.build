@@ -9,7 +9,7 @@ sim_dep = declare_dependency(link_with: [sim_cluster_lib, sim_lib], dependencies
 
 # What reports to doctest.
 drill_dep = declare_dependency(dependencies: sim_dep,
-  link_whole: static_library('sim_drill', 'drill.cpp', dependencies: [sim_dep, doctest_dep]))
+  link_whole: static_library('sim_drill', 'drill.cpp', 'cluster/pager.cpp', dependencies: [sim_dep, doctest_dep]))
 
 # The generator of random worlds, and their judges.
 swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library('sim_swarm',
@@ -41,9 +41,9 @@ scenarios = files(
   'drills/features_together.cpp', 'drills/l06_no_address.cpp', 'drills/second_events.cpp',
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
   'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
-  'drills/why.cpp', 'drills/wrong_places.cpp',
+  'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
-  'cluster/operation.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
+  'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)

@@ -39,6 +39,7 @@ void Disk::apply(daemon::StateWrite write) {
         overrides_ = texts(*write.overrides);
     }
     if (write.aliases) aliases_ = texts(*write.aliases);
+    if (write.incidents) incidents = *write.incidents;
     if (write.generation) rest_.generation = *write.generation;
     if (write.alive) rest_.alive = *write.alive;
     if (write.token) rest_.token = *write.token;

@@ -16,11 +16,13 @@ class Disk {
     Duration latency = 2ms; ///< an fsync of a decent disk
     std::string failure;    ///< not empty: every write ends with it
     bool hangs = false;     ///< writes do not end before this does
+    std::vector<std::string> incidents; ///< as in StateWrite
 
     void apply(daemon::StateWrite write);
     policies::Restored restored() const;
     void lose() {
         services_.clear(), members_.clear(), learned_.clear(), overrides_.clear(), aliases_.clear(), rest_ = {};
+        incidents.clear();
     } ///< a new disk: the next start is a first start
     std::uint64_t writes() const { return writes_; }
 

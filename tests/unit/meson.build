@@ -69,7 +69,7 @@ units = {
     'sources': files(
       'daemon/alerts_test.cpp', 'daemon/client_test.cpp', 'daemon/command_line_test.cpp', 'daemon/controller_test.cpp', 'daemon/ctl_test.cpp',
       'daemon/delegation_test.cpp', 'daemon/events_test.cpp', 'daemon/guests_test.cpp', 'daemon/history_test.cpp',
-      'daemon/hooks_test.cpp', 'daemon/http_test.cpp', 'daemon/idempotency_test.cpp', 'daemon/incident_book_test.cpp',
+      'daemon/hooks_test.cpp', 'daemon/http_test.cpp', 'daemon/idempotency_test.cpp', 'daemon/incident_line_test.cpp',
       'daemon/key_steps_test.cpp', 'daemon/loader_test.cpp', 'daemon/lost_share_test.cpp', 'daemon/metrics_test.cpp',
       'daemon/page_test.cpp', 'daemon/publisher_test.cpp', 'daemon/response_queue_test.cpp', 'daemon/secondaries_test.cpp', 'daemon/served_test.cpp',
       'daemon/storage_test.cpp', 'daemon/strangers_test.cpp', 'daemon/tokens_test.cpp', 'daemon/upgrade_test.cpp',

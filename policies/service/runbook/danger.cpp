@@ -66,22 +66,26 @@ std::string Danger::flags() const {
            (needs(without_cluster) ? " --without-cluster" : "");
 }
 
-std::string to_go_on(const Switch& s, const Danger& danger) {
-    const char* what = !s.given_up.empty()     ? "To run the unfence hook: "
-                       : !danger.act().empty() ? "To continue anyway: "
-                       : danger.fence_again    ? "If you know that the old primary is off, "
-                                                 "--accept-two-primaries skips the fence. To retry the fence: "
-                                               : "To continue: ";
-    return what + ("fairwayctl approve " + s.id) + danger.flags();
+std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
+    const std::string flags = danger.flags(), command = "fairwayctl approve " + s.id + flags;
+    const bool risky = !flags.empty();
+    if (!s.given_up.empty()) return {{"To run the unfence hook", command, risky}};
+    if (!danger.act().empty()) return {{"To continue anyway", command, true}};
+    if (!danger.fence_again) return {{"To continue", command, risky}};
+    const bool skips = danger.needs(Blocker::Flag::accept_two_primaries);
+    return {{"If you have corrected the cause, run the fence again", command, risky},
+            {"If you know that the old primary is off, skip the fence",
+             command + (skips ? "" : " --accept-two-primaries"), true}};
 }
 
-std::string waiting_text(const Switch& s, const Danger& danger) {
+std::string to_go_on(const Switch& s, const Danger& danger) { return fairway::to_string(ways_on(s, danger)); }
+
+OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
     std::string text = danger.text();
     for (const std::string& why : {s.reason, s.failure})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
-    add_sentence(text, to_go_on(s, danger));
-    return text;
+    return {text, ways_on(s, danger)};
 }
 
 } // namespace fairway::policies

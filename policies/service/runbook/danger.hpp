@@ -2,6 +2,7 @@
 // then the next right act and the command.
 #pragma once
 
+#include "config/message.hpp"
 #include "policies/service/runbook/blocker.hpp"
 #include "policies/switch.hpp"
 
@@ -26,10 +27,12 @@ struct Danger {
     std::string flags() const;
 };
 
-/// The command that lets a waiting switch go on, in a sentence.
+/// The commands that let a waiting switch go on. There are two after a failed fence.
+std::vector<Offer> ways_on(const Switch& s, const Danger& danger);
+/// The same in sentences.
 std::string to_go_on(const Switch& s, const Danger& danger);
 
 /// Why a waiting switch waits, with its danger in front and the command that goes on at the end.
-std::string waiting_text(const Switch& s, const Danger& danger);
+OperatorMessage waiting_text(const Switch& s, const Danger& danger);
 
 } // namespace fairway::policies

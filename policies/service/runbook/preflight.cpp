@@ -53,7 +53,7 @@ void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult&
     const bool alone = result.switch_id == s.preflight_running;
     if (alone) s.preflight_running.clear();
     const auto to = c.endpoint_in(result.switch_id.substr(result.switch_id.rfind(':') + 1));
-    if (!to) return;
+    if ((alone && std::exchange(s.preflight_outdated, false)) || !to) return;
     EndpointState& state = s.endpoints[*to];
     const bool failed_before = !state.preflight_failure.empty(), asked = alone && state.preflight_asked;
     state.preflight_asked &= !alone;
@@ -73,6 +73,16 @@ void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult&
                                .reason = result.ok ? "the preflight hook has passed for " + c.datacenter(*to)
                                                    : preflight_text(s, c, *to),
                                .decided = c.now.mono});
+}
+
+void forget_failed_preflights(ServiceState& s) {
+    s.preflight_outdated = !s.preflight_running.empty();
+    for (EndpointState& e : s.endpoints) {
+        if (e.preflight_failure.empty()) continue;
+        e.preflight_failure.clear();
+        e.preflight_warnings.clear();
+        e.preflight_ended.reset();
+    }
 }
 
 std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {

@@ -60,6 +60,7 @@ bool expect_promotion(ServiceState& s, EndpointIndex e, bool begun) {
 void leave_primary(ServiceState& s, EndpointIndex to, Instant now) {
     const bool moves = s.followed && s.followed->endpoint != to;
     if (moves) s.followed_since = now;
+    if (moves) forget_failed_preflights(s);
     for (EndpointState& e : s.endpoints) e.rejoined &= !moves;
     if (s.endpoints[to].promoted)
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)

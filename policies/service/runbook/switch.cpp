@@ -315,7 +315,7 @@ class Stage {
         d_.durable = true;
         const Switch& running = *d_.running;
         const std::string text =
-            wait.empty() ? running.reason : waiting_text(running, danger_of(s_, c_, running, claims_));
+            wait.empty() ? running.reason : waiting_text(running, danger_of(s_, c_, running, claims_)).text();
         auto& said = d_.notes.say(c_, wait.empty() ? Change::switch_started : Change::switch_waiting,
                                   Severity::critical, text);
         said.subject = running.id;

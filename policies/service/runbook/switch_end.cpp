@@ -62,7 +62,15 @@ SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
             .progress = w.progress,
             .started = w.started,
             .at = now,
-            .trail = w.trail};
+            .trail = w.trail,
+            .unfenced = w.step == SwitchStep::done && !fence_text(w).empty()};
+}
+
+bool left_unfenced(const ServiceState& s, const std::string& datacenter) {
+    const auto last = std::find_if(s.ends.rbegin(), s.ends.rend(), [&](const SwitchEnd& end) {
+        return end.done && !end.of_rejoin && (end.from == datacenter || end.to == datacenter);
+    });
+    return last != s.ends.rend() && last->from == datacenter && last->unfenced;
 }
 
 void note_end(ServiceState& s, SwitchEnd end) {

@@ -41,4 +41,7 @@ void drop_void_switch(Turn& t);
 /// For the history of a node that did not run it: who asked for it, its steps, and how it ended.
 std::string account_of(const SwitchEnd& end);
 
+/// Whether the latest switch of any node of the cluster has left this datacenter without a fence.
+bool left_unfenced(const ServiceState& s, const std::string& datacenter);
+
 } // namespace fairway::policies

@@ -23,7 +23,7 @@ from ..scripted_operator import accepts_risk, offers_in
 from ..store import Store
 from ..tables import record_tables
 from ..violation import Violation
-from . import cold
+from . import cold, on_call
 from .application import TABLE, Applications
 from .clients import DelegatedClients
 from .layout import Layout
@@ -78,6 +78,11 @@ class Scenario:
                 self._verify()
                 for location in self.layout.locations:
                     self._disaster(location)
+                    if self.layout.is_cluster:
+                        on_call.expect_resolution(self, f"the loss of {location}")
+                if self.layout.is_cluster:
+                    on_call.cut_off_location(self)
+                    on_call.roll_out(self)
                 self._come_to_rest()
             history.after, history.end = self._survey(), time.time()
             self.clients.stopped.set()
@@ -272,12 +277,14 @@ class Scenario:
             self._follow_pages()
 
     def _follow_pages(self) -> None:
-        """Runs each approval that a page gives, once, on the name server that has sent it. If that is no hook runner, only while none is up."""
+        """Runs each approval that a page gives, once, on the name server that has sent it. If that is no hook runner, only while none is up.
+        Any node of a cluster passes it on."""
         running = {node.name: node for node in self._running()}
         runners = {name: node for name, node in running.items() if name in self.layout.hook_runners}
         while self.world.messages:
             for alert in self.world.messages.pop(0)["alerts"]:
                 node = (runners or running).get(alert["labels"].get("instance"))
+                node = node or (next(iter(running.values()), None) if self.layout.is_cluster else None)
                 for words in offers_in(alert["annotations"]) if alert["status"] == "firing" else ():
                     if node and words[0] == "approve" and not accepts_risk(words) and not any(c.words == words for c in self.history.commands):
                         node.command(*words, offered=True)

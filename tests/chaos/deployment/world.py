@@ -62,14 +62,14 @@ class World:
             (folder / name).write_text(text)
         return folder
 
-    def _namespace(self, name: str) -> str:
+    def namespace(self, name: str) -> str:
         """That of an application has the name of its datacenter, where the local writers of clients.py run."""
         return next((site for site, host in self.layout.applications.items() if host.name == name), name)
 
     def _connect(self, host: Host) -> None:
-        self.network.add(self._namespace(host.name), *host.addresses)
+        self.network.add(self.namespace(host.name), *host.addresses)
         if private := next((address for address in host.addresses if address.startswith("10.")), None):
-            with inside(self._namespace(host.name)):
+            with inside(self.namespace(host.name)):
                 run("ip", "route", "add", "10.0.0.0/8", "via", TEST, "dev", "uplink", "onlink", "src", private)
 
     def install(self) -> None:
@@ -99,11 +99,11 @@ class World:
             for name in names:
                 if name in self.machines:
                     self.machines[name].cut_power()
-                with inside(self._namespace(name)):  # a machine without power forgets its connections, and what they had yet to send
+                with inside(self.namespace(name)):  # a machine without power forgets its connections, and what they had yet to send
                     run("ss", "--kill", "--tcp", "state", "connected")
 
     def _filter(self) -> None:
-        self.network.filter("power", disconnect([self._namespace(name) for name in self.off]))
+        self.network.filter("power", disconnect([self.namespace(name) for name in self.off]))
 
     def lose(self, location: str) -> list[Fault]:
         """The judge knows the name servers of a cluster as machines of their own."""

@@ -158,7 +158,7 @@ TEST_CASE("a drill promotes nothing and runs no hook: what would need them is to
     REQUIRE(r.held.size() == 1);
     CHECK(r.held[0].find("The runbook would now move the service to west") != std::string::npos);
     s.runs(6min);
-    CHECK(s.report("shop").state == "serving");
+    CHECK(s.report("shop").state == fairway::policies::ServiceStatus::serving);
     CHECK(s.moves("shop", begin) == 0);
 }
 

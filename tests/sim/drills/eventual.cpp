@@ -46,7 +46,7 @@ TEST_CASE("the link between the stores is cut: both keep serving, and that they 
     CHECK(s.moves("shop", cut) == 0);
     CHECK(s.count(Change::diverging, cut) == 1);
     CHECK(s.alarm("diverging"));
-    CHECK(s.report("shop").state == "diverging");
+    CHECK(s.report("shop").state == fairway::policies::ServiceStatus::diverging);
     REQUIRE(s.report("shop").diverging_since);
     const auto since = *s.report("shop").diverging_since;
     SUBCASE("a restart does not begin the time anew") {

@@ -338,6 +338,24 @@ TEST_CASE("L18: a preflight that fails warns, stops a planned switch, and delays
     }
 }
 
+TEST_CASE("L18: a preflight that failed before a change of the primary raises nothing afterwards") {
+    Verified s(2, runbook_with(and_preflight + and_rejoin));
+    s.program(Hook::Step::preflight).failure = "exit status 1: east is unreachable";
+    REQUIRE(s.preflight("shop").accepted);
+    s.kill("east");
+    s.runs(1min);
+    REQUIRE(s.answers("shop") == "west");
+    s.program(Hook::Step::preflight).failure.clear();
+    s.revive("east");
+    s.runs(2min);
+    REQUIRE(s.move("shop", "east").accepted);
+    for (int second = 0; second < 90; ++second) {
+        s.runs(1s);
+        REQUIRE(alarm_text(s, "preflight").empty());
+    }
+    CHECK(s.answers("shop") == "east");
+}
+
 TEST_CASE("L18: the warning of the promote hook stands until the old primary has rejoined") {
     Verified s(2, runbook_with(and_rejoin));
     s.program(Hook::Step::promote).warning = "Synchronous replication is off.";

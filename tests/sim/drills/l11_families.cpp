@@ -64,8 +64,8 @@ TEST_CASE("L11, L12: each family of an active/passive service has a latch and a 
     s.target_works("[fd00:1::1]:8080");
     s.runs(10min);
     CHECK(s.answers("www AAAA") == "west");
-    CHECK(s.report("www AAAA").state == "awaiting failback");
-    CHECK(s.report("www A").state == "serving");
+    CHECK(s.report("www AAAA").state == fairway::policies::ServiceStatus::awaiting_failback);
+    CHECK(s.report("www A").state == fairway::policies::ServiceStatus::serving);
     // a restart keeps each where it is
     s.restart();
     s.runs(1min);

@@ -32,7 +32,7 @@ TEST_CASE("L14: no primary and nobody to promote one: the answer is held without
     auto critical = *s.first(Change::no_primary_critical) - death;
     CHECK(critical >= 60s);
     CHECK(critical <= 60s + 9s);
-    CHECK(s.report("shop").state == "held: no primary");
+    CHECK(s.report("shop").state == fairway::policies::ServiceStatus::no_primary);
     CHECK(s.alarm("no_primary"));
     CHECK(s.database("west").role() == fairway::Role::standby); // never promoted by us
     // and when a person promotes, it moves

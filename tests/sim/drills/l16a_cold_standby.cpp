@@ -193,7 +193,7 @@ TEST_CASE("L16a: the answer moves at the first passing probe, and a switchover l
         CHECK(s.runbook().text() == "fence east, promote west");
         CHECK_FALSE(s.named("shop", "west", death, serves));
         CHECK(*s.first("shop", "west", death) - serves <= 2500ms);
-        CHECK(s.report("shop").state == "serving");
+        CHECK(s.report("shop").state == fairway::policies::ServiceStatus::serving);
         CHECK_FALSE(s.failback("shop").accepted);
 
         s.revive("east");

@@ -26,7 +26,7 @@ TEST_CASE("L19: under a freeze nothing changes an answer: deaths, a new primary,
     CHECK(s.answers("shop") == "east");
     CHECK(s.runbook().runs().empty());
     CHECK(s.alarm("frozen"));
-    CHECK(s.report("www").state == "frozen");
+    CHECK(s.report("www").state == fairway::policies::ServiceStatus::frozen);
     // and thawed, everything is decided anew at once
     auto thawed = s.now();
     REQUIRE(s.ends(Kind::freeze, "").accepted);
@@ -87,7 +87,7 @@ TEST_CASE("L19: a switch that waits is not run under a freeze; one approved in s
     s.runs(1min);
     CHECK(s.runbook().text() == "fence east, promote west");
     CHECK(s.answers("shop") == "west");
-    CHECK(s.report("shop").state == "frozen");
+    CHECK(s.report("shop").state == fairway::policies::ServiceStatus::frozen);
 }
 
 TEST_CASE("what an operator did under a freeze, and what opened under it, is frozen through restarts") {
@@ -193,9 +193,9 @@ TEST_CASE("L19: a freeze ends on time where nothing is looked at, too") {
     s.runs(1min);
     REQUIRE(s.sets(Kind::freeze, "", "").accepted);
     s.runs(24h - 1s);
-    CHECK(s.report("www").state == "frozen");
+    CHECK(s.report("www").state == fairway::policies::ServiceStatus::frozen);
     s.runs(2s);
-    CHECK(s.report("www").state != "frozen");
+    CHECK(s.report("www").state != fairway::policies::ServiceStatus::frozen);
 }
 
 TEST_CASE("L19: a freeze of one service is no reason to refuse a drain where it has no endpoint") {

@@ -145,10 +145,10 @@ TEST_CASE("a service that waits for its return, and gets another policy, waits f
     s.runs(1min);
     REQUIRE(s.undrain("www", "east").accepted);
     s.runs(5s);
-    REQUIRE(s.report("www").state == "awaiting failback");
+    REQUIRE(s.report("www").state == fairway::policies::ServiceStatus::awaiting_failback);
     CHECK(s.report("www").reason.starts_with("east is healthy again."));
     s.reload(sites(2, {{"www", weighted}}));
     s.runs(1min);
-    CHECK(s.report("www").state == "serving");
+    CHECK(s.report("www").state == fairway::policies::ServiceStatus::serving);
     CHECK_FALSE(s.alarm("awaiting_failback"));
 }

@@ -56,7 +56,7 @@ TEST_CASE("L20: without any primary a standby is served after 10 s, with an alar
     Drill s{by_order("east, west")};
     s.database("east").crash();
     s.runs(9s);
-    CHECK(s.report("shop").state == "undecided");
+    CHECK(s.report("shop").state == fairway::policies::ServiceStatus::undecided);
     s.runs(20s);
     CHECK(s.answers("shop") == "west");
     CHECK(severity_of(s, "only_standbys") == policies::Severity::warning);

@@ -14,7 +14,7 @@ TEST_CASE("a site whose web tier answers 200 over a database that refuses writes
     s.runs(a_quiet_day());
     // then not even that makes west eligible
     CHECK_FALSE(s.named("shop", "west", {}));
-    CHECK(s.report("shop").state == "held: no primary");
+    CHECK(s.report("shop").state == fairway::policies::ServiceStatus::no_primary);
 }
 
 TEST_CASE("and when the role moves while both web tiers are well, the answer follows") {

@@ -57,7 +57,7 @@ TEST_CASE("where nothing is fit and the answer stays, the reason does not") {
     s.runs(4min);
     s.application("west", saying::refused());
     s.runs(1min);
-    REQUIRE(s.report("batch").state.starts_with("all down"));
+    REQUIRE(s.report("batch").state == fairway::policies::ServiceStatus::all_down);
     CHECK(why(s, "batch")
               .starts_with("All sites are down. DNS keeps answering as if they were up (on_all_down). west "
                            "is unhealthy"));

@@ -174,7 +174,7 @@ void AnswerJudge::judge_group(const Subject& s) {
     if (!lasts(s.server.name + " group", 2s)) return;
     const policies::Report report = stage_.report(s.server);
     for (const std::string& title : {s.title(), leader.title()})
-        if (report_of(report, title).state.starts_with("all down")) return;
+        if (report_of(report, title).state == policies::ServiceStatus::all_down) return;
     stage_.violated("group", s.answers() + ", and " + led->second.text + " for its group");
 }
 

@@ -13,7 +13,7 @@ inline Report a_report() {
     r.alarms = {{"no_primary", Severity::critical, "shop.test", "", "no primary", t}};
     ServiceReport shop{.name = "shop.test",
                        .policy = "active_passive",
-                       .state = "held: no primary",
+                       .state = ServiceStatus::no_primary,
                        .active = "east",
                        .preferred = "west",
                        .reason = "no primary",
@@ -35,7 +35,7 @@ inline Report a_report() {
     shop.running =
         Switch{.id = "shop/3/west", .from = "east", .to = "west", .reason = "gone", .failure = "\xff bytes"};
     shop.followed = ClaimRecord{"east", "sys", 3};
-    r.services = {shop, {.name = "www.test", .policy = "weighted", .state = "all down: last_good"}};
+    r.services = {shop, {.name = "www.test", .policy = "weighted", .state = ServiceStatus::all_down, .state_detail = "last_good"}};
     Observation seen{
         .member = 1, .outcome = Outcome::pass, .reason = Reason::ok, .begun = t, .ended = t + 3ms};
     r.members = {

@@ -269,4 +269,43 @@ TEST_CASE("nobody listens: transitions are accepted, and a reload ends the deliv
     w.alerts.configure({.webhooks = {{"http://" + hook.host, "", ""}}}, "ns1");
     w.happen(30'001);
     CHECK(told(hook.until_taken("30001")) == std::vector<std::string>{"30001"});
+    CHECK(w.counts().dropped >= 30'000);
+}
+
+TEST_CASE("a queued message survives a reload, and goes to the next process") {
+    Listener hook;
+    hook.say(500);
+    const std::string url = "http://" + hook.host;
+    World w;
+    w.alerts.configure({.webhooks = {{url, "", ""}}}, "ns1");
+    w.happen(1);
+    hook.after(1);
+    w.alerts.configure({.webhooks = {{url, "", "/dev/null"}}, .repeat = 30s}, "ns1");
+    w.happen(2);
+    World next;
+    next.alerts.configure({.webhooks = {{url, "", ""}}}, "ns1");
+    const auto unsent = w.alerts.hand_over();
+    CHECK(unsent.size() == 2);
+    CHECK(w.counts().dropped == 0);
+    for (const auto& message : unsent) next.alerts.inherit(parsed(json_object(message)));
+    hook.say(200);
+    CHECK(told(hook.until_taken("2")).back() == "2");
+}
+
+TEST_CASE("the end of a page says that it is over, unless a revision replaces it") {
+    const auto page = [](const char* revision) {
+        return Alert{{{"alertname", "FairwayIncident"}, {"page", "site-east"}, {"incident_uid", "u"}, {"revision", revision}},
+                     {{"summary", "east is down."}}};
+    };
+    const auto last_summary = [](const AlarmLedger& ledger) {
+        return parsed(ledger.messages(noon, 4min).at(0)).items().back().at("annotations").text("summary");
+    };
+    AlarmLedger ledger("ns1");
+    ledger.update({}, noon, {page("1")});
+    ledger.heard();
+    ledger.update({}, noon, {page("2")});
+    CHECK(last_summary(ledger) == "east is down.");
+    ledger.heard();
+    ledger.update({}, noon);
+    CHECK(last_summary(ledger) == "This is over. The page was: east is down.");
 }

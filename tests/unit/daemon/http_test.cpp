@@ -396,7 +396,7 @@ TEST_CASE("not ready while a service is undecided") {
         [] {
             Report r;
             r.at = now();
-            r.services = {{.name = "a.test", .state = "serving"}, {.name = "b.test", .state = "undecided"}};
+            r.services = {{.name = "a.test", .state = policies::ServiceStatus::serving}, {.name = "b.test", .state = policies::ServiceStatus::undecided}};
             return r;
         },
         now);

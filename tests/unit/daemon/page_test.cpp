@@ -27,7 +27,7 @@ Report worst_moment() {
     for (std::size_t i = 0; i < services; ++i) {
         ServiceReport s{.name = name_of(i),
                         .policy = i % 2 ? "weighted" : "latency",
-                        .state = "serving",
+                        .state = policies::ServiceStatus::serving,
                         .reason = "east is not fit"};
         s.tags = {i % 100 == 0 ? "payments" : "others"};
         for (const std::string& site : sites) {
@@ -59,7 +59,7 @@ Report worst_moment() {
             r.alarms.push_back(
                 {"approval", Severity::critical, s.name, "west", "nothing in east answers any more", fault});
         } else if (i % 10 == 2) {
-            s.state = "all down: last_good";
+            s.state = policies::ServiceStatus::all_down;
             r.alarms.push_back({"all_down", Severity::critical, s.name, "", "all sites are down", fault});
         }
         r.services.push_back(std::move(s));
@@ -130,16 +130,16 @@ TEST_CASE("two databases that take writes never look well") {
     Report r;
     r.at = {Instant(10h), WallTime(std::chrono::milliseconds(1'760'000'000'000))};
     r.services = {{.name = "shop.test",
-                   .state = "serving",
+                   .state = policies::ServiceStatus::serving,
                    .active = "west",
                    .followed = ClaimRecord{"west", "sys", 2}}};
     r.services.front().endpoints = {{.datacenter = "east", .fit = true, .role = Role::primary},
                                     {.datacenter = "west", .fit = true, .role = Role::primary}};
-    r.alarms = {{"stale_claim", Severity::critical, "shop.test", "east",
-                 "The database in east accepts writes, but users still go to west. Stop the one in east. If "
-                 "it is the "
-                 "right one: fairwayctl failover shop.test --to east --accept-claim",
-                 r.at.mono - 1min}};
+    r.alarms = {make_alarm(
+        policies::AlarmId::stale_claim,
+        {"The database in east accepts writes, but users still go to west. Stop the one in east",
+         {{"if it is the right one", "fairwayctl failover shop.test --to east --accept-claim", true}}},
+        r.at.mono - 1min, "shop.test", "east")};
     group_incidents(r);
     CHECK(headline(r) ==
           "The database in east accepts writes, but users still go to west. Stop the one in east.");
@@ -156,7 +156,7 @@ TEST_CASE("two databases that take writes never look well") {
 
 TEST_CASE("the headline has the colour and the icon of the worst unplanned incident") {
     Report r;
-    r.services = {{.name = "shop.test", .state = "serving"}};
+    r.services = {{.name = "shop.test", .state = policies::ServiceStatus::serving}};
     const auto shows = [&](const std::string& mood, const std::string& label) {
         const std::string html = page::incidents({r, "ns1", false, {}, {}});
         return times(html, "class=\"headline " + mood + "\"") == 1 &&
@@ -171,7 +171,7 @@ TEST_CASE("the headline has the colour and the icon of the worst unplanned incid
     r.incidents.front().severity = Severity::critical;
     CHECK(shows("bad", "Critical"));
     r.incidents.clear();
-    r.services.front().state = "undecided";
+    r.services.front().state = policies::ServiceStatus::undecided;
     CHECK(shows("idle", "No status"));
 }
 

@@ -7,6 +7,9 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
+#include <random>
+
 using namespace fairway;
 using namespace fairway::daemon;
 
@@ -61,12 +64,33 @@ TEST_CASE(
     REQUIRE_FALSE(report.members.empty());
     report.members[0].last =
         Observation{.outcome = Outcome::fail, .reason = Reason::refused, .detail = "hunter2 says no"};
-    report.alarms.push_back({.id = "x", .text = "east cannot be read: it said hunter2 says no; look"});
+    report.alarms.push_back(
+        {.id = "x", .text = "east cannot be read, it said: " + foreign_text("hunter2 says no") + "; look"});
     const std::string told = to_json(for_strangers(report));
     CHECK(told.find("hunter2") == told.npos);
     CHECK(told.find(R"("detail":"refused")") != told.npos);
-    CHECK(told.find("east cannot be read: it said refused; look") != told.npos);
+    CHECK(told.find("east cannot be read, it said; look") != told.npos);
     CHECK(to_json(report).find("hunter2") != told.npos); // operators have it
+}
+
+TEST_CASE("foreign text is hidden in any wording, and cannot end its own quotation") {
+    const std::string secret = foreign_text("postgres://fw:hunter2@db");
+    CHECK(for_strangers("the script printed: " + secret + ". Retry it") == "the script printed. Retry it");
+    CHECK(for_strangers("it says no (" + secret + "): ask again, " + secret) == "it says no: ask again");
+    CHECK(for_strangers(("it says: " + secret).substr(0, 30)) == "it says"); // truncated
+    CHECK(unmarked("it says: " + secret) == "it says: postgres://fw:hunter2@db");
+    CHECK(foreign_text("").empty());
+    CHECK(foreign_text("No.").ends_with('.'));
+
+    const std::string mark = secret.substr(secret.size() - 3);
+    const std::array<std::string, 6> pieces{
+        "x", mark, mark.substr(0, 1), mark.substr(0, 2), mark.substr(1), mark.substr(2)};
+    std::mt19937 random(1);
+    for (int round = 0; round < 2000; ++round) {
+        std::string output;
+        for (int n = 0; n < 8; ++n) output += pieces.at(random() % pieces.size());
+        REQUIRE(without_foreign_text("a: " + foreign_text(output) + ". b") == "a. b");
+    }
 }
 
 TEST_CASE("refused tokens are counted, and told of once a minute for each address") {

@@ -64,7 +64,7 @@ TEST_CASE("failback manual changes nothing while the active site is fit, and say
     CHECK(d.answer() == "west");
     CHECK(d.said(Change::plan_changed) == 0);
     CHECK(d.alarmed("awaiting_failback"));
-    CHECK(d.engine.report(d.now).services[0].state == "awaiting failback");
+    CHECK(d.engine.report(d.now).services[0].state == ServiceStatus::awaiting_failback);
 
     SUBCASE("the operator returns it") {
         CHECK(d.command(Failback{"www.test"}).accepted);

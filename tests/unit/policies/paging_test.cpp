@@ -41,7 +41,9 @@ struct OnCall {
                                             .datacenter = "east",
                                             .services = {service},
                                             .group = "site-east",
-                                            .unreachable = unreachable});
+                                            .unreachable = unreachable,
+                                            .kind = parse_incident_kind(id),
+                                            .in_site = true});
     }
     void restart() { tracker = IncidentTracker(tracker.stored(), at(elapsed).mono); }
 };
@@ -209,13 +211,14 @@ TEST_CASE("paging: a site that is switched off after it was taken out pages nobo
 TEST_CASE(
     "paging: a page names the service, the database to stop and the failed step, and approves nothing") {
     Report r{.at = at(1h), .status_url = "http://ns1/"};
-    ServiceReport shop{.name = "shop.test", .state = "switching: awaiting approval"};
+    ServiceReport shop{.name = "shop.test", .state = ServiceStatus::switching};
     shop.running = Switch{.id = "shop.test:e1:west", .from = "east", .to = "west"};
     shop.stake =
         Stake{.first = "stop 10.1.0.7:5432 (east)", .command = "fairwayctl approve shop.test:e1:west"};
     r.services.push_back(shop);
-    r.alarms = {{"approval", Severity::critical, "shop.test", "west",
-                 "The fence hook failed. To continue: fairwayctl approve shop.test:e1:west", dawn}};
+    r.alarms = {make_alarm(AlarmId::approval,
+                           {"The fence hook failed", {{"to continue", shop.stake->command}}}, dawn,
+                           "shop.test", "west")};
     group_incidents(r);
     IncidentTracker tracker({}, r.at.mono);
     tracker.update(r);
@@ -235,7 +238,8 @@ TEST_CASE("paging: the fenced primary of a switchover and its pooler are planned
     const auto severity = [](SwitchCause cause, Duration age, Duration rejected_after = 1s) {
         const Now began = at(1h), now = at(1h + age);
         Report r{.at = now};
-        ServiceReport& shop = r.services.emplace_back(ServiceReport{.name = "shop.test", .state = "serving"});
+        ServiceReport& shop =
+            r.services.emplace_back(ServiceReport{.name = "shop.test", .state = ServiceStatus::serving});
         shop.has_database = true;
         shop.endpoints = {{.datacenter = "east"}};
         shop.last_switch = SwitchEnd{.cause = cause, .done = true, .from = "east"};
@@ -262,6 +266,7 @@ TEST_CASE("paging: causes of one service that begin together, and their conseque
     o.fail("database-1-cannot_commit", "shop", false).group = "alarm-cannot_commit";
     o.wait(20s);
     o.fail("service-shop-replication_relaxed", "shop", false).group = "alarm-replication_relaxed";
+    o.causes.back().follows = Incident::Follows::service;
     o.wait(20s);
     CHECK(o.pages.size() == 1);
 }
@@ -271,6 +276,7 @@ TEST_CASE("paging: the key of a page does not depend on which cause a name serve
     Incident consequence = site;
     consequence.id = "service-shop-redundancy_lost";
     consequence.group = "alarm-redundancy_lost";
+    consequence.in_site = false;
     for (const Incident& first : {site, consequence}) {
         OnCall o;
         o.causes = {first};
@@ -316,4 +322,28 @@ TEST_CASE("paging: two lost nodes are both named, and are not reported again aft
     after.inherit(lost, dawn);
     for (const Transition& t : before.review(r.alarms, dawn)) after.inherit(t, dawn);
     CHECK(after.review(r.alarms, dawn + 20s).empty());
+}
+
+TEST_CASE("paging: a failure to deliver is never the headline of an outage") {
+    Desk d = two_healthy_sites();
+    d.now_sees(site_name(0), Sight::refuse);
+    d.beats(10);
+    Report r = d.engine.report(d.now);
+    r.alarms.push_back(make_alarm(AlarmId::notifications, "no Alertmanager accepts"));
+    r.alarms.back().severity = Severity::critical;
+    group_incidents(r);
+    CHECK(headline(r).starts_with(site_name(0) + " has been down since"));
+}
+
+TEST_CASE("paging: only a service that has left the datacenter has failed over") {
+    for (const unsigned lost : {0U, 1U}) {
+        Desk d = two_healthy_sites();
+        d.now_sees(site_name(lost), Sight::refuse);
+        d.beats(10);
+        Report r = d.engine.report(d.now);
+        r.services.front().since = d.now.mono; // as after any other change of its answer
+        group_incidents(r);
+        CHECK(r.incidents.front().outcome ==
+              (lost == 0 ? "1 service failed over." : "1 service is served elsewhere."));
+    }
 }

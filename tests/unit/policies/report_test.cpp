@@ -288,7 +288,7 @@ TEST_CASE("the report names policy, state, the active and the preferred site") {
     CHECK(r.services[1].policy == "weighted");
     CHECK(r.services[2].policy == "latency");
     CHECK(r.services[3].policy == "active_passive, follow primary");
-    CHECK(r.services[0].state == "serving");
+    CHECK(r.services[0].state == ServiceStatus::serving);
     CHECK(r.services[0].active == "east");
     CHECK(r.services[0].preferred == "east");
     CHECK(r.services[1].active.empty());

@@ -399,5 +399,5 @@ TEST_CASE("L19: a frozen plan whose freeze is no more is not held") {
     d.everywhere(Desk::Sight::pass);
     d.beats(3);
     CHECK(d.answer() == "east+west");
-    CHECK(d.engine.report(d.now).services[0].state == "serving");
+    CHECK(d.engine.report(d.now).services[0].state == ServiceStatus::serving);
 }

@@ -42,7 +42,7 @@ TEST_CASE("L14: a primary that is gone is held and told; the answer stays whatev
     CHECK(d.last(Change::no_primary).severity == Severity::warning);
     CHECK(d.said(Change::no_primary_critical) == 0);
     CHECK(d.alarmed("no_primary"));
-    CHECK(d.engine.report(d.now).services[0].state == "held: no primary");
+    CHECK(d.engine.report(d.now).services[0].state == ServiceStatus::no_primary);
     d.beats(20);
     CHECK(d.said(Change::no_primary_critical) == 1);
     d.beats(1800);

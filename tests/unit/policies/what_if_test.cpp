@@ -47,7 +47,7 @@ TEST_CASE("offline all is assumed to work: primaries are at the first of their o
     const Engine engine = assumed_well(std::make_shared<const Model>(m), {}, at(0s));
     const Report r = engine.report(at(1min));
     CHECK(r.services[0].active == "east");
-    CHECK(r.services[0].state == "serving");
+    CHECK(r.services[0].state == ServiceStatus::serving);
     CHECK(r.services[1].endpoints[2].share == doctest::Approx(1 / 3.0));
 }
 

@@ -1,0 +1,101 @@
+#include "daemon/alerts/alertmanager.hpp"
+
+#include "daemon/base/clock.hpp"
+
+namespace fairway::daemon {
+
+namespace {
+
+/// An Alertmanager that hears nothing more of us lets an alarm go after as many intervals, as it does with
+/// Prometheus.
+constexpr int intervals_until_over = 4;
+/// News that come together go together; a report is good for so long anyway.
+constexpr auto gather_news = 200ms;
+constexpr Duration until_redetected = 2s;
+/// A process without stored incidents has raised the alarms of a continuing outage by then.
+constexpr Duration first_alarms = 15s;
+/// The longest pause leaves a page most of G7's 60 s once Alertmanager is back.
+constexpr client::Backoff alertmanager_backoff{1s, 10s};
+/// When a network returns, the nodes of a cluster have exchanged their incidents after this time.
+constexpr Duration steady_after = 10s;
+/// `Date` has whole seconds, and a response may take as long as the timeout of its request.
+constexpr auto clock_tolerance = 10s;
+
+} // namespace
+
+AlertmanagerSender::AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat)
+    : Sender(context, std::move(setup)),
+      ledger_(setup_.node),
+      adopts_(context.loop.now().mono + first_alarms),
+      repeat_(repeat) {
+    task_.start();
+}
+
+Instant AlertmanagerSender::next_repetition(Instant now) const {
+    Instant next = now + repeat_;
+    if (adopts_) next = std::min(next, std::max(*adopts_, now + until_redetected));
+    return steady_from_ > now ? std::min(next, steady_from_) : next;
+}
+
+Task<void> AlertmanagerSender::run() {
+    for (Loop& loop = context_.loop;;) {
+        news_.clear();
+        const Instant begun = loop.now().mono;
+        Task<bool> sending = send_alarms();
+        const bool sent = co_await sending;
+        if (!sent) steady_from_ = Instant::max();
+        else if (steady_from_ == Instant::max()) steady_from_ = loop.now().mono + steady_after;
+        if (sent) co_await news_.until(next_repetition(begun) - gather_news);
+        const Duration pause = sent ? gather_news : alertmanager_backoff.after(failures_);
+        co_await sleep(loop, pause);
+    }
+}
+
+/// Alertmanager compares the times of an alert with its own clock, and takes one whose `endsAt` has passed as
+/// resolved. Returns whether the times that were just sent were wrong.
+bool AlertmanagerSender::follow_clock(const client::Response& response) {
+    if (!response.date) return false;
+    const WallTime::duration ahead = *response.date - clock_now().wall;
+    if (std::chrono::abs(ahead - ahead_) <= clock_tolerance) return false;
+    ahead_ = std::chrono::abs(ahead) <= clock_tolerance ? WallTime::duration{} : ahead;
+    return true;
+}
+
+Task<bool> AlertmanagerSender::send_alarms() {
+    co_await update_report();
+    if (!report_) co_return true;
+    if (adopts_ && context_.loop.now().mono >= *adopts_ && !report_->redetecting) {
+        adopts_.reset();
+        co_await adopt_inherited();
+    }
+    ledger_.update(report_->alarms, report_->at, incident_alerts(*report_),
+                   context_.loop.now().mono >= steady_from_);
+    bool again = true;
+    for (int round = 0; again && round < 2; ++round) {
+        again = false;
+        Now there = clock_now();
+        there.wall += ahead_;
+        // Of a message that is refused Alertmanager has taken all alarms that are valid (api/v2,
+        // postAlertsHandler).
+        for (std::string& body : ledger_.messages(there, intervals_until_over * repeat_)) {
+            Task<client::Response> sending = session_.perform(post("/api/v2/alerts", std::move(body)));
+            const client::Response response = co_await sending;
+            if (record(response) == Result::failed) co_return false;
+            again = follow_clock(response) || again;
+        }
+    }
+    ledger_.heard();
+    co_return true;
+}
+
+/// Finds the alerts of the previous process. If this fails, they expire in Alertmanager.
+Task<void> AlertmanagerSender::adopt_inherited() {
+    client::Request request = post("/api/v2/alerts?filter=alertname%3D~%22Fairway.%2B%22", "");
+    request.body.reset();
+    request.size_limit = std::size_t{16} << 20; // some 20,000 alerts
+    Task<client::Response> asking = session_.perform(std::move(request));
+    const client::Response response = co_await asking;
+    if (response.failure().empty()) ledger_.adopt(response.body, report_->at);
+}
+
+} // namespace fairway::daemon

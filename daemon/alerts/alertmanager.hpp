@@ -1,0 +1,34 @@
+// Sends the alarms of the newest report to one Alertmanager when something has happened, and all of them
+// again at an interval.
+#pragma once
+
+#include "daemon/alerts/alarm_ledger.hpp"
+#include "daemon/alerts/sender.hpp"
+#include "probes/async/wait.hpp"
+
+namespace fairway::daemon {
+
+class AlertmanagerSender : Sender {
+  public:
+    AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat);
+
+    void happened() { news_.ring(); }
+
+  private:
+    Task<void> run();
+    Task<bool> send_alarms();
+    Task<void> adopt_inherited();
+    Instant next_repetition(Instant now) const;
+    bool follow_clock(const client::Response& response);
+
+    AlarmLedger ledger_;
+    /// The previous process may have left alerts that have ended since, even if the state has no incident.
+    std::optional<Instant> adopts_;
+    Instant steady_from_{}; ///< when the connection will have worked for long enough after its last failure
+    WallTime::duration ahead_{}; ///< how far Alertmanager's clock is ahead of ours
+    const Duration repeat_;
+    fairway::Alarm news_{context_.loop};
+    Task<void> task_ = run();
+};
+
+} // namespace fairway::daemon

@@ -1,0 +1,75 @@
+#include "policies/incidents/dead_sites.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// Targets that failed within this time of the last one failed together with it.
+constexpr Duration failed_together = std::chrono::minutes(1);
+
+/// What a third party says of a datacenter is no look at it.
+bool looks_itself(const MemberReport& m) {
+    return !m.datacenter.empty() && !m.cold && m.kind != "push" && m.kind != "prometheus" && m.kind != "exec";
+}
+
+/// Targets of one datacenter that were down.
+struct SiteTargets {
+    std::vector<Instant> gone, back; ///< since when; `back` answers again, and is not believed yet
+    std::vector<const MemberReport*> up;
+    bool steady = false; ///< one works, or at least answers, and has done so for a while
+    bool any = false;    ///< one works
+};
+
+/// Once most targets are gone, a slow check that has not been repeated since then proves nothing.
+void weigh_passing(SiteTargets& site, Instant now) {
+    const bool most = site.gone.size() > std::max<std::size_t>(site.up.size(), 1);
+    const Instant first = most ? std::ranges::min(site.gone) : Instant{};
+    for (const MemberReport* m : site.up) {
+        if (most && m->last->begun < first && now - first >= probe_round) continue;
+        site.steady |= now - m->since > failed_together;
+        site.any = true;
+    }
+}
+
+} // namespace
+
+bool is_gone(const MemberReport& m) {
+    return m.verdict == Readiness::unready && m.last && m.last->outcome == Outcome::fail &&
+           (m.last->reason == Reason::refused || is_silence(m.last->reason));
+}
+
+std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
+    std::map<std::string, DeadSite, std::less<>> found;
+    std::map<std::string_view, SiteTargets> sites;
+    for (const MemberReport& m : r.members) {
+        if (!looks_itself(m) || !m.last || (m.last->outcome == Outcome::unknown && !m.last->about_us()))
+            continue;
+        SiteTargets& site = sites[m.datacenter];
+        if (is_gone(m)) site.gone.push_back(m.since);
+        else if (m.verdict == Readiness::unready && m.last->outcome == Outcome::pass)
+            site.back.push_back(m.since);
+        else if (m.verdict == Readiness::ready) site.up.push_back(&m);
+        else site.steady = true;
+    }
+    for (auto& [datacenter, site] : sites) {
+        weigh_passing(site, r.at.mono);
+        std::vector<Instant> all = site.gone;
+        all.insert(all.end(), site.back.begin(), site.back.end());
+        const bool dead = !site.gone.empty() && !site.any;
+        const bool returns = !site.back.empty() && (all.size() > 1 || site.any);
+        if (site.steady || (!dead && !returns)) continue;
+        const Instant last = std::ranges::max(all);
+        const bool played =
+            r.drill && r.drill->running && r.drill->datacenter == datacenter && last >= r.drill->begun;
+        if (played) continue;
+        Instant since = last;
+        for (const Instant t : all)
+            if (last - t <= failed_together) since = std::min(since, t);
+        found.emplace(datacenter, DeadSite{since, !dead});
+    }
+    return found;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,24 @@
+// Finds the datacenters that are down as a whole.
+#pragma once
+
+#include "policies/incidents/report.hpp"
+
+#include <map>
+
+namespace fairway::policies {
+
+/// Within this time the checks with the default interval have all been repeated.
+inline constexpr Duration probe_round = std::chrono::seconds(3);
+
+struct DeadSite {
+    Instant since;
+    bool returns = false; ///< it answers again
+};
+
+/// Datacenters in which no probed target answers, or does so only again, by name.
+std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& report);
+
+/// Nothing answers there: neither the application nor the machine under it.
+bool is_gone(const MemberReport& member);
+
+} // namespace fairway::policies

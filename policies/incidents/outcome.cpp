@@ -1,0 +1,91 @@
+#include "policies/incidents/outcome.hpp"
+
+#include "config/counted.hpp"
+#include "config/sentence.hpp"
+#include "policies/incidents/dead_sites.hpp"
+#include "policies/incidents/incidents.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace fairway::policies {
+
+namespace {
+
+using AffectedServices = std::span<const ServiceReport* const>;
+
+/// What returns by itself needs nobody.
+std::string failback_outcome(const Incident& i) {
+    const bool one = i.services.size() == 1;
+    const char* how = i.next.empty() ? " will fail back automatically."
+                                     : (one ? " has not failed back yet." : " have not failed back yet.");
+    return counted(i.services.size(), "service") + how;
+}
+
+std::string fate_of_services(const Incident& i, AffectedServices affected) {
+    std::size_t moved = 0, elsewhere = 0, waiting = 0, down = 0, kept = 0;
+    for (const ServiceReport* s : affected) {
+        const auto e = std::ranges::find(s->endpoints, i.datacenter, &EndpointReport::datacenter);
+        if (waits_for_approval(*s)) ++waiting;
+        else if (is_down(*s) || s->failing) ++down;
+        else if (e == s->endpoints.end() || e->fit) continue;
+        else if (e->in_plan) ++kept;
+        else ++(!i.planned && e->left_answer >= i.since - probe_round ? moved : elsewhere);
+    }
+    std::string text;
+    const auto add = [&](std::size_t n, const char* one, const char* many) {
+        if (n == 0) return;
+        text += text.empty() ? counted(n, "service") : ", " + std::to_string(n);
+        text += n == 1 ? one : many;
+    };
+    add(down, " is down", " are down");
+    add(waiting, " needs approval", " need approval");
+    add(kept, " is still served from there", " are still served from there");
+    add(moved, " failed over", " failed over");
+    add(elsewhere, " is served elsewhere", " are served elsewhere");
+    return text.empty() ? text : text + ".";
+}
+
+/// What has to be done before an approval is safe (policies/service/runbook/danger.cpp).
+void add_first_acts(std::string& text, const Incident& i, AffectedServices affected) {
+    std::set<std::string> acts;
+    for (const ServiceReport* s : affected) {
+        if (!s->stake || !std::ranges::binary_search(i.waiting, s->name)) continue;
+        if (!s->stake->first.empty()) acts.insert(s->stake->first);
+        if (s->stake->runs_elsewhere) acts.insert("check that the name server that runs the hooks is down");
+    }
+    constexpr std::size_t most_named = 3;
+    std::size_t named = 0;
+    for (const std::string& act : acts)
+        if (++named <= most_named) add_sentence(text, "first " + act);
+    if (named > most_named)
+        add_sentence(text, "more databases need this: " + std::to_string(named - most_named));
+}
+
+/// The services that are configured to fail over automatically, and could not do so now.
+std::string automatic_failover_outcome(const Report& r) {
+    std::vector<const ServiceReport*> off;
+    for (const ServiceReport& s : r.services)
+        if (!s.automatic_off.empty() && !s.approval_required) off.push_back(&s);
+    if (off.empty()) return {};
+    return "automatic failover is off for " + off.front()->name +
+           (off.size() > 1 ? " and " + counted(off.size() - 1, "other service") : "") + ": " +
+           off.front()->automatic_off;
+}
+
+} // namespace
+
+std::string outcome_of(const Incident& i, std::span<const ServiceReport* const> affected,
+                       const Report& report) {
+    if (i.kind == IncidentKind::failback) return failback_outcome(i);
+    std::string text = fate_of_services(i, affected);
+    std::set<std::string> fences;
+    for (const ServiceReport* s : affected)
+        if (s->running) fences.insert(fence_text(*s->running));
+    for (const std::string& fence : fences) add_sentence(text, fence);
+    add_first_acts(text, i, affected);
+    if (i.node_lost) add_sentence(text, automatic_failover_outcome(report));
+    return text;
+}
+
+} // namespace fairway::policies

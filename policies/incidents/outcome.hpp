@@ -1,0 +1,14 @@
+// What has come of an incident, in sentences.
+#pragma once
+
+#include "policies/incidents/report.hpp"
+
+#include <span>
+
+namespace fairway::policies {
+
+/// `affected` are the services of the incident: "1 service needs approval, 9 failed over."
+std::string outcome_of(const Incident& incident, std::span<const ServiceReport* const> affected,
+                       const Report& report);
+
+} // namespace fairway::policies

@@ -1,0 +1,93 @@
+#include "policies/service/weak_targets.hpp"
+
+#include "config/counted.hpp"
+#include "config/sentence.hpp"
+#include "policies/incidents/alarms.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace fairway::policies {
+
+namespace {
+
+/// A restart or a deployment of one server takes less time, and pages nobody.
+constexpr Duration weak_target_pages_after = 10min;
+
+/// Unset if the address passes, is recovering, or has no verdict.
+std::optional<Instant> address_down_since(const ServiceContext& c, EndpointIndex e, std::size_t address) {
+    for (const BoundCheck& b : c.bound[e].application) {
+        if (!b.per_address || !b.should_pass || address >= b.members.size()) continue;
+        const MemberHealth& h = c.members[b.members[address]].health;
+        if (h.verdict() == Readiness::unready && !h.recovers()) return h.since();
+    }
+    return std::nullopt;
+}
+
+/// Whether a service uses the target without a drain or maintenance.
+bool is_in_regular_use(const MemberState& m, const Model& model, std::span<const ServiceState> services) {
+    const auto* address = std::get_if<IpAddress>(&m.spec.target);
+    return std::ranges::any_of(m.services, [&](ServiceIndex s) {
+        const auto e = model.endpoint_in(model.services[s], m.spec.datacenter);
+        if (!e) return false;
+        const EndpointState& state = services[s].endpoints[*e];
+        return !state.excluded && state.kept >= 1 &&
+               (!address || std::ranges::count(state.drained, *address) == 0);
+    });
+}
+
+} // namespace
+
+std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const EndpointState& state = s.endpoints[e];
+    const Assessment& verdicts = state.assessment;
+    const std::vector<IpAddress>& addresses = c.service.endpoints[e].addresses;
+    if (!state.fit || verdicts.application != Readiness::ready) return std::nullopt;
+    std::vector<std::string> dead;
+    std::size_t all = 0;
+    Instant since = c.now.mono;
+    for (std::size_t i = 0; i < std::min(addresses.size(), verdicts.healthy.size()); ++i) {
+        const bool has_own_alarm = verdicts.lost_v6 && addresses[i].family == Family::v6;
+        if (has_own_alarm || std::ranges::count(state.drained, addresses[i]) > 0) continue;
+        ++all;
+        const auto down = verdicts.healthy[i] ? std::nullopt : address_down_since(c, e, i);
+        if (!down) continue;
+        dead.push_back(addresses[i].to_string());
+        since = std::min(since, std::max(*down, s.born));
+    }
+    if (dead.empty()) return std::nullopt;
+    const std::size_t count = dead.size();
+    constexpr std::size_t most_named = 4;
+    if (count > most_named) dead.resize(most_named - 1), dead.push_back("others");
+    Alarm alarm = make_alarm(AlarmId::dead_address,
+                             std::to_string(count) + " of the " + std::to_string(all) + " addresses in " +
+                                 c.datacenter(e) + (count == 1 ? " is" : " are") + " down: " + listed(dead),
+                             since, c.service.title(), c.datacenter(e));
+    alarm.quiet = state.kept < 1 || (2 * count <= all && c.now.mono - since < weak_target_pages_after);
+    return alarm;
+}
+
+std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
+                                       std::span<const ServiceState> services, Instant now) {
+    const auto since = [](const MemberState* m) { return *m->health.failure_rate.high_since(); };
+    std::map<std::string_view, std::vector<const MemberState*>> by_datacenter;
+    for (const MemberState& m : members)
+        if (m.datacenter && m.health.failure_rate.high_since() && m.health.verdict() == Readiness::ready)
+            by_datacenter[m.spec.datacenter].push_back(&m);
+    std::vector<Alarm> alarms;
+    for (const auto& [datacenter, flaky] : by_datacenter) {
+        const MemberState* first = std::ranges::min(flaky, {}, since);
+        std::string text = "the check " + first->spec.check->name + " of " + first->spec.target_text() +
+                           " in " + first->spec.datacenter + " has failed " +
+                           percent(first->health.failure_rate.share()) +
+                           " of its probes in the last 5 minutes. It stays in rotation";
+        if (flaky.size() > 1) text += ". The same holds for " + counted(flaky.size() - 1, "other target");
+        alarms.push_back(make_alarm(AlarmId::flaky_target, text, since(first), "", first->spec.datacenter));
+        alarms.back().quiet = std::ranges::none_of(flaky, [&](const MemberState* m) {
+            return now - since(m) >= weak_target_pages_after && is_in_regular_use(*m, model, services);
+        });
+    }
+    return alarms;
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,15 @@
+// The alarms about targets that fail without taking their datacenter out of rotation.
+#pragma once
+
+#include "policies/service/service.hpp"
+
+namespace fairway::policies {
+
+/// Some addresses of an endpoint that is fit are down.
+std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+
+/// One alarm for each datacenter that has targets with a high rate of failed probes.
+std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
+                                       std::span<const ServiceState> services, Instant now);
+
+} // namespace fairway::policies

@@ -1,0 +1,54 @@
+"""What else the on-call team of a cluster meets besides the loss of a location: a partition, and the rollout of a configuration."""
+
+import time
+from typing import TYPE_CHECKING
+
+from lab.network import partition
+
+from ..history import Fault
+from ..page_rules import DEADLINE, open_pages
+from .world import REFERENCES, TEST
+
+if TYPE_CHECKING:
+    from .scenario import Scenario
+
+CONFIGURATION = "/etc/fairway/fairway.yaml"
+PARTITIONS = (24, 90)  # seconds: shorter and longer than a node that is cut off holds back its own page
+ROLLOUT_STEP = 45      # seconds between two nodes, so that the nodes differ for long enough to raise their alarms
+
+
+def expect_resolution(scenario: "Scenario", what: str) -> None:
+    """The judge counts the pages of a fault strictly only if no other page is open when it begins."""
+    scenario.expect("PAGES", f"the page for {what} is resolved", lambda: not open_pages(scenario.history, time.time()), 2 * DEADLINE)
+
+
+def cut_off_location(scenario: "Scenario") -> None:
+    """One without the primary. It reaches no other location, no reference and no pager."""
+    world, history = scenario.world, scenario.history
+    location = world.rng.choice([name for name in scenario.layout.locations if name != scenario.serving])
+    inside, outside = ([world.namespace(name) for name, host in scenario.layout.hosts.items() if (host.location == location) == there] for there in (True, False))
+    services = ", ".join((TEST, *REFERENCES))
+    fault = Fault("partition", location, time.time())
+    history.faults.append(fault)
+    world.network.filter("partition", [*partition(inside, outside), *(("prerouting", f"iifname {name} ip daddr {{ {services} }} drop") for name in inside)])
+    time.sleep(world.rng.choice(PARTITIONS))
+    world.network.filter("partition", [])
+    fault.end = time.time()
+    scenario.expect("G7", f"the partition of {location} reaches the pager", lambda: any(p.severity and p.at > fault.start for p in history.pages), DEADLINE)
+    expect_resolution(scenario, f"the partition of {location}")
+
+
+def roll_out(scenario: "Scenario") -> None:
+    """As docs/cluster-operations.md describes it. Another reference makes the checks of the nodes differ."""
+    begin = time.time()
+    for number, node in enumerate(scenario.nodes.values()):
+        time.sleep(ROLLOUT_STEP if number else 0)
+        file = node.machine.path(CONFIGURATION)
+        file.write_text(file.read_text().replace(f"{REFERENCES[0]}:53", f"{TEST}:9000"))
+        command = node.command("reload")
+        scenario.expect("PAGES", f"{node.name} accepts the reload", lambda: command.status == 0, 0)
+        if number == len(scenario.nodes) - 2:
+            scenario.expect("PAGES", "the nodes report that their checks differ",
+                            lambda: any(alarm["id"].startswith("checks_differ") for alarm in node.status().get("alarms", [])), 2 * DEADLINE)
+    time.sleep(DEADLINE / 2)
+    scenario.expect("PAGES", "the rollout pages nobody", lambda: not any(page.at > begin for page in scenario.history.pages), 0)

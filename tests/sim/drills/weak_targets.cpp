@@ -1,0 +1,61 @@
+// Targets that fail without changing an answer, and what a page may say of a service that has not moved.
+#include "tests/sim/drill.hpp"
+
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+std::string four_addresses() {
+    return sites_with(
+        2, {"www", ordered("east, west")},
+        "east: {addresses: [10.1.0.1, 10.1.0.2, 10.1.0.3, 10.1.0.4]}\nwest: {addresses: [10.2.0.1]}");
+}
+
+bool would_page(const Story& s) {
+    return std::ranges::any_of(s.report().incidents, [](const auto& i) {
+        return !i.planned && !i.quiet && i.severity > fairway::policies::Severity::info;
+    });
+}
+
+} // namespace
+
+TEST_CASE("a dead address is a warning, and pages after ten minutes or with more than half") {
+    for (const bool most : {false, true}) {
+        Drill s{four_addresses()};
+        s.runs(30s);
+        for (const char* address : {"10.1.0.1:8080", "10.1.0.2:8080"}) s.target(address, saying::refused());
+        s.runs(20s);
+        CHECK(alarm_text(s, "dead_address") ==
+              "2 of the 4 addresses in east are down: 10.1.0.1 and 10.1.0.2.");
+        CHECK_FALSE(would_page(s));
+        if (most) s.target("10.1.0.3:8080", saying::refused());
+        s.runs(most ? 20s : 10min);
+        CHECK(would_page(s));
+        CHECK(s.answers("www") == "east");
+        REQUIRE(s.command(fairway::policies::SetOverride{.scope = {"", "east"}, .reason = "work"}).accepted);
+        s.runs(5s);
+        CHECK_FALSE(would_page(s));
+    }
+}
+
+TEST_CASE("a target that fails every third probe is a warning after five minutes, and stays in the answer") {
+    Drill s{four_addresses()};
+    s.runs(30s);
+    const auto flicker = [&](fairway::Duration time) {
+        for (const Moment end = s.now() + time; s.now() < end;) {
+            s.target("10.1.0.1:8080", saying::refused());
+            while (s.report().members.front().fails == 0) s.runs(100ms);
+            s.target_works("10.1.0.1:8080");
+            while (s.report().members.front().passes < 2) s.runs(100ms);
+        }
+    };
+    flicker(3min);
+    CHECK(alarm_text(s, "flaky_target") == "");
+    flicker(3min);
+    CHECK(alarm_text(s, "flaky_target").starts_with("The check web of 10.1.0.1:8080 in east has failed 3"));
+    CHECK(alarm_text(s, "dead_address") == "");
+    CHECK_FALSE(would_page(s));
+    s.runs(4min);
+    CHECK(s.report().alarms.empty());
+}
