@@ -267,7 +267,7 @@ def _(lab: Lab) -> None:
     def alert(status: str, severity: str, summary: str) -> dict[str, object]:
         return {"status": status, "labels": {"severity": severity, "incident": "i"}, "annotations": {"summary": summary}}
     alerts = [alert("resolved", "critical", "shop: fairwayctl approve shop"), alert("firing", "warning", "mail"), alert("firing", "critical", "www, workshop")]
-    equal(page_of({"groupKey": "g", "alerts": alerts}, 1), Page(1, "g", "critical", ("www",), False, "i: mail | i: www, workshop"), "the page")
+    equal(page_of({"groupKey": "g", "alerts": alerts}, 1), Page(1, "g", "critical", ("www",), False, "i: mail | i: www, workshop", (("", "", 0),) * 2), "the page")
     equal(page_of({"groupKey": "g", "alerts": alerts[:1]}, 1).severity, "", "a resolution")
 
 

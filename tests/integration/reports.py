@@ -150,7 +150,7 @@ def _(world: World) -> None:
     world.fairway.start(env=world.environment)
     wait_until("the start is stored", lambda: world.period()["restarts"], 60)
     report = world.period()
-    equal((len(report["timeline"]), len(report["notes"]), report["crashes"]), (500, 3, 0), f"the report: {report['notes']}")
+    equal((len(report["timeline"]), len(report["notes"]), report["crashes"]), (500, 4, 0), f"the report: {report['notes']}")
 
 
 tell(World)
