@@ -1,12 +1,19 @@
 # docs/kubernetes-deployment.md explains these values.
 
 image:
-  # Build it from packaging/oci/Containerfile, and push it to your registry.
+  # This image has to be built: run `docker build --tag REPOSITORY:TAG .` in the source tree, and push it to your registry.
   repository: fairway
   # Default: the chart's appVersion.
   tag: ""
+  # sha256:..., which takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+
+# The name of the objects. Default: RELEASE-fairway, or the release's name if that contains "fairway".
+fullnameOverride: ""
+# The status page accepts the names of its Service in this domain.
+clusterDomain: cluster.local
 
 # The text of fairway.yaml: --set-file config=fairway.yaml. The chart takes the ports from it.
 config: |
@@ -21,6 +28,8 @@ reloadOnChange: true
 
 # Each pod is a name server with its own state.
 replicaCount: 1
+# A terminating pod keeps answering for so long, until its load balancer has noticed.
+shutdownDelaySeconds: 30
 
 persistence:
   size: 2Gi
@@ -34,12 +43,19 @@ service:
   loadBalancerIP: ""
   # Local preserves the address of the resolver, which routing by location and rate limiting need.
   externalTrafficPolicy: Local
+  # Merged into the Service's spec, for example {ipFamilyPolicy: PreferDualStack, loadBalancerSourceRanges: [10.0.0.0/8]}.
+  spec: {}
+
+# The headless Service of the status page and the metrics.
+podsService:
+  spec: {}
 
 # Remote control and the cluster link. This Service exists if `config` has one of them.
 controlService:
   type: ClusterIP
   annotations: {}
   loadBalancerSourceRanges: []
+  spec: {}
 
 serviceAccount:
   annotations: {}
@@ -61,6 +77,8 @@ serviceMonitor:
   labels: {}
 prometheusRule:
   enabled: false
+  # The rules for all name servers. Set it to false in all but one release of a Prometheus.
+  shared: true
   labels: {}
 
 # OpenShift assigns the ids: set runAsUser, runAsGroup and fsGroup to null there.
@@ -88,3 +106,5 @@ nodeSelector: {}
 tolerations: []
 # Default: pods prefer different nodes.
 affinity: {}
+# A constraint without a labelSelector counts the pods of this release.
+topologySpreadConstraints: []

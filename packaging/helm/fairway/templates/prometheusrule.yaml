@@ -1,4 +1,12 @@
-{{- if .Values.prometheusRule.enabled -}}
+{{- $groups := list -}}
+{{- if dig "shared" true .Values.prometheusRule -}}
+  {{- $groups = (.Files.Get "fairway-rules.yml" | required "the chart lacks fairway-rules.yml" | fromYaml).groups -}}
+{{- end -}}
+{{- /* The rule relies on the labels that the chart's ServiceMonitor sets. */ -}}
+{{- if and .Values.serviceMonitor.enabled (int .Values.replicaCount) -}}
+  {{- $groups = append $groups (include "fairway.podRules" . | fromYaml) -}}
+{{- end -}}
+{{- if and .Values.prometheusRule.enabled $groups -}}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -10,5 +18,5 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- .Files.Get "fairway-rules.yml" | required "the chart lacks fairway-rules.yml" | nindent 2 }}
+  {{- dict "groups" $groups | toYaml | nindent 2 }}
 {{- end }}

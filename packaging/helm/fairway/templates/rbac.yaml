@@ -16,7 +16,7 @@ metadata:
 rules:
   - {apiGroups: [""], resources: [services], verbs: [list, watch]}
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, watch]}
-  - {apiGroups: [gateway.networking.k8s.io], resources: [gateways, httproutes], verbs: [list, watch]}
+  - {apiGroups: [gateway.networking.k8s.io], resources: [gateways, httproutes, listenersets], verbs: [list, watch]}
   - {apiGroups: [route.openshift.io], resources: [routes], verbs: [list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,4 +1,3 @@
-{{- $settings := include "fairway.settings" . | fromJson -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -10,18 +9,7 @@ metadata:
   annotations: {{ toJson . }}
   {{- end }}
 spec:
-  type: {{ .Values.service.type }}
-  {{- if ne .Values.service.type "ClusterIP" }}
-  externalTrafficPolicy: {{ .Values.service.externalTrafficPolicy }}
-  {{- end }}
-  {{- with .Values.service.loadBalancerIP }}
-  loadBalancerIP: {{ toJson . }}
-  {{- end }}
-  selector:
-    {{- include "fairway.selector" . | nindent 4 }}
-  ports:
-    - {name: dns-udp, port: 53, targetPort: dns-udp, protocol: UDP}
-    - {name: dns-tcp, port: 53, targetPort: dns-tcp, protocol: TCP}
+  {{- include "fairway.serviceSpec" (dict "own" (include "fairway.dnsSpec" .) "values" .Values.service) | nindent 2 }}
 ---
 # The status page and the metrics need no token, so they stay inside the cluster.
 apiVersion: v1
@@ -33,15 +21,8 @@ metadata:
     {{- include "fairway.labels" . | nindent 4 }}
     app.kubernetes.io/component: pods
 spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector:
-    {{- include "fairway.selector" . | nindent 4 }}
-  ports:
-    - {name: http, port: {{ $settings.ports.http }}, targetPort: http}
-{{- with pick $settings.ports "control" "cluster" }}
-{{- $ports := . }}
-{{- with $ }}
+  {{- include "fairway.serviceSpec" (dict "own" (include "fairway.podsSpec" .) "values" .Values.podsService) | nindent 2 }}
+{{- if pick (include "fairway.settings" . | fromJson).ports "control" "cluster" }}
 ---
 apiVersion: v1
 kind: Service
@@ -54,17 +35,5 @@ metadata:
   annotations: {{ toJson . }}
   {{- end }}
 spec:
-  type: {{ .Values.controlService.type }}
-  {{- with .Values.controlService.loadBalancerSourceRanges }}
-  loadBalancerSourceRanges: {{ toJson . }}
-  {{- end }}
-  # Operators, ExternalDNS and the other nodes must reach a pod that is not ready yet.
-  publishNotReadyAddresses: true
-  selector:
-    {{- include "fairway.selector" . | nindent 4 }}
-  ports:
-    {{- range $name, $port := $ports }}
-    - {name: {{ $name }}, port: {{ $port }}, targetPort: {{ $name }}}
-    {{- end }}
-{{- end }}
+  {{- include "fairway.serviceSpec" (dict "own" (include "fairway.controlSpec" .) "values" .Values.controlService) | nindent 2 }}
 {{- end }}

@@ -6,6 +6,8 @@
   {{- end -}}
 {{- end -}}
 {{- $applied := .Values.reloadOnChange | ternary $settings.restart (toJson (list .Values.config .Values.files)) -}}
+{{- /* After `helm upgrade --reuse-values`, values that the earlier chart did not have are missing. */ -}}
+{{- $delay := hasKey .Values "shutdownDelaySeconds" | ternary .Values.shutdownDelaySeconds 30 | int -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -39,6 +41,7 @@ spec:
       # Hooks inherit the environment, and a Service named "fairway" would add FAIRWAY_ variables to it.
       enableServiceLinks: false
       securityContext: {{ toJson $security }}
+      terminationGracePeriodSeconds: {{ add $delay 30 }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{ toJson . }}
       {{- end }}
@@ -50,6 +53,13 @@ spec:
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations: {{ toJson . }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        {{- $own := dict "labelSelector" (dict "matchLabels" (include "fairway.selector" $ | fromYaml)) }}
+        - {{ hasKey . "labelSelector" | ternary . (merge $own .) | toJson }}
+        {{- end }}
       {{- end }}
       affinity:
         {{- with .Values.affinity }}
@@ -64,13 +74,15 @@ spec:
         {{- end }}
       containers:
         - name: fairwayd
-          image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          image: {{ include "fairway.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- if .Values.reloadOnChange }}
           args: [--reload-on-change]
           {{- end }}
           env:
             - {name: FAIRWAY_SOCKET, value: {{ $settings.socket | default "/run/fairway/control.sock" | quote }}}
+            - {name: FAIRWAY_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: FAIRWAY_HTTP_HOSTS, value: {{ include "fairway.hosts" . | quote }}}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -83,6 +95,9 @@ spec:
           startupProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150}
           livenessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3}
+          {{- if $delay }}
+          lifecycle: {preStop: {exec: {command: [sleep, {{ quote $delay }}]}}}
+          {{- end }}
           securityContext: {{ toJson .Values.securityContext }}
           {{- with .Values.resources }}
           resources: {{ toJson . }}

@@ -1,0 +1,15 @@
+{{/* A pod that is missing or unscheduled is no target of Prometheus, so FairwayUnreachable cannot fire for it. */}}
+{{- define "fairway.podRules" -}}
+{{- $name := include "fairway.name" . -}}
+name: {{ $name }}-pods
+rules:
+  {{- range until (int .Values.replicaCount) }}
+  - alert: FairwayPodMissing
+    expr: absent(up{job="fairway", namespace="{{ $.Release.Namespace }}", instance="{{ $name }}-{{ . }}"})
+    for: 3m
+    labels: {severity: critical}
+    annotations:
+      summary: "The name server {{ $name }}-{{ . }} has no running pod."
+      description: "To see why:\nkubectl describe -n {{ $.Release.Namespace }} statefulset/{{ $name }} pod/{{ $name }}-{{ . }}"
+  {{- end }}
+{{- end -}}
