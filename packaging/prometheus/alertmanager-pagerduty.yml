@@ -2,7 +2,7 @@
 #
 # Write the service's integration key into the file of routing_key_file.
 # Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/receivers.md the setup.
-# In an Alertmanager cluster, start each member with --cluster.peer-timeout=3s.
+# In an Alertmanager cluster, start each member with --cluster.peer-timeout=1s.
 templates: [fairway.tmpl]
 route:
   receiver: on_call

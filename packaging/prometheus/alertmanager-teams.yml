@@ -2,7 +2,7 @@
 #
 # Write the URL of a Workflows webhook into the file of webhook_url_file. Microsoft has retired the connectors that msteams_configs uses.
 # Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/receivers.md the setup.
-# In an Alertmanager cluster, start each member with --cluster.peer-timeout=3s.
+# In an Alertmanager cluster, start each member with --cluster.peer-timeout=1s.
 templates: [fairway.tmpl]
 route:
   receiver: on_call
@@ -22,6 +22,9 @@ route:
       group_by: [page]
       group_wait: 5s
       group_interval: 10s
+      routes:
+        - matchers: ['job!=""']
+          group_by: [page, incident_uid]
 receivers:
   - name: nobody
   - name: on_call

@@ -4,8 +4,8 @@
 # It works with `alerts: {alertmanager: [...]}` in fairway.yaml, and with fairway-rules.yml through Prometheus. A page is the
 # alert FairwayIncident with the label `page`, which has the same value on every name server.
 #
-# In an Alertmanager cluster, start each member with --cluster.peer-timeout=3s. A member waits that long for each one before it.
-# With the default of 15s, which is longer than group_interval, it repeats pages that are already resolved.
+# In an Alertmanager cluster, start each member with --cluster.peer-timeout=1s. A member waits that long for each one before it.
+# With the default of 15s it repeats pages that were resolved meanwhile.
 route:
   receiver: on_call
   group_by: [incident]
@@ -26,6 +26,10 @@ route:
       group_wait: 5s
       # Fairway changes the labels of a page only when an operator has to be notified again.
       group_interval: 10s
+      routes:
+        # Prometheus repeats a resolved alert for 15 minutes, which would notify again in the group of the next incident.
+        - matchers: ['job!=""']
+          group_by: [page, incident_uid]
 receivers:
   - name: nobody
   - name: on_call

@@ -300,6 +300,9 @@ tests:
       - {series: 'fairway_dns_queries_total{instance="ns2", transport="udp"}', values: "0+100x60 6000x300"}
       - {series: 'fairway_service_ttl_seconds{instance="ns1", service="shop"}', values: "10x80"}
       - {series: 'fairway_transitions_total{instance="ns1", change="plan_changed"}', values: "0+1x40"}
+      - {series: 'fairway_service_ttl_seconds{instance="ns3", service="shop"}', values: "10x80"}
+      - {series: 'fairway_transitions_total{instance="ns3", change="plan_changed"}', values: "0+1x40"}
+      - {series: 'fairway_incident_page{instance="ns3", incident="datacenter-east"}', values: "1x4"}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 10m

@@ -46,6 +46,7 @@ def _(world: World) -> None:
     world.expect("firing")
     labels = world.messages("direct")[0]["alerts"][0]["labels"]
     equal((labels["instance"], labels["incident"]), ("prod", "datacenter-east"), "the labels of the page")
+    equal(world.messages("prometheus")[0]["groupLabels"], {"page": "site-east", "incident_uid": labels["incident_uid"]}, "the group of the page")
     for name in ("ns2", "ns3"):
         equal({incident["uid"] for incident in world.nodes[name].status()["incidents"]}, {labels["incident_uid"]}, f"the ids on {name}")
 

@@ -39,7 +39,9 @@ groups:
       - alert: FairwayIncident
         expr: |
           max without (summary, description, command, status_url, runbook_url) (fairway:incident_page:shared{instance!=""})
-          or max without (summary, description, command, status_url, runbook_url, incident_uid) (fairway:incident_page:shared{instance=""})
+          or max without (summary, description, command, status_url, runbook_url) (fairway:incident_page:cluster)
+          or max without (summary, description, command, status_url, runbook_url, incident_uid) (
+            fairway:incident_page:shared{instance=""} unless fairway:incident_page:cluster)
         annotations:
           summary: |-
             {{ with query (printf "fairway:incident_page:shared{job=%q,instance=%q,incident=%q,revision=%q}" $labels.job $labels.instance $labels.incident $labels.revision) }}{{ (first .).Labels.summary }}{{ end }}
@@ -308,11 +310,13 @@ groups:
           summary: "{{ $labels.instance }} has received no query for ten minutes. An hour ago it did."
           description: "Check the delegation, firewalls and routes."
       # Widespread failures, or a check that is too sensitive. Recent overrides suppress the alert, because they change answers on purpose.
+      # Changes by an operator, and those of an incident that has paged, are excluded.
       - alert: FairwayAnswersChangeOften
         expr: |
           sum by (instance) (increase(fairway_transitions_total{change="plan_changed"}[30m]))
           > 4 * count by (instance) (fairway_service_ttl_seconds)
           unless on (instance) min_over_time(fairway_override_age_seconds[30m]) < 1800
+          unless on (instance) max_over_time(fairway_incident_page[35m])
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} changes its answers often."
