@@ -106,11 +106,13 @@ bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Ale
         Entry& entry = at->second;
         if (fresh || entry.ended) {
             entry = {.annotations = {}, .starts = alert.since, .ended = {}};
+            if (is_page(at->first)) entry.first_summary = alert.annotations["summary"];
             news = true;
         }
         entry.sure = alert.delivery == always;
-        entry.paused = alert.delivery == withheld || (alert.delivery == when_steady && !steady) ||
-                       (alert.delivery == if_delivered && !entry.delivered);
+        entry.paused =
+            alert.delivery == withheld || (alert.delivery == when_steady && !steady) ||
+            (alert.delivery == if_delivered && !entry.delivered && !accepted_->contains(at->first));
         // Alarms with equal labels, such as those of two lost nodes, are one alert.
         if (there.insert(&entry).second) entry.annotations = std::move(alert.annotations);
         else entry.annotations["summary"] += " " + alert.annotations["summary"];
@@ -126,6 +128,7 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
     std::set<std::string_view> open; // the incidents that still have a page
     for (const auto& [labels, entry] : entries_)
         if (is_page(labels) && current.contains(&entry)) open.insert(labels.at("incident_uid"));
+        else accepted_->erase(labels);
     std::erase_if(entries_, [&](const auto& item) {
         // Alertmanager would notify for the end of a page that it has never had, if its group is firing.
         const auto& [labels, e] = item;
@@ -137,7 +140,9 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
         entry.ended = std::max(now.mono, entry.starts);
         entry.paused = false;
         if (!is_page(labels) || open.contains(labels.at("incident_uid"))) continue;
-        entry.annotations["summary"] = "This is over. The page was: " + entry.annotations["summary"];
+        std::string& summary = entry.annotations["summary"];
+        summary =
+            "This is over. The page was: " + (entry.first_summary.empty() ? summary : entry.first_summary);
         entry.annotations["description"] = "Nothing is left to do.";
         entry.annotations["command"] = "fairwayctl report " + labels.at("incident_uid");
     }
@@ -198,7 +203,10 @@ std::vector<std::string> AlarmLedger::messages(Now now, Duration expires) const 
 }
 
 void AlarmLedger::heard() {
-    for (auto& [labels, entry] : entries_) entry.delivered |= !entry.paused;
+    for (auto& [labels, entry] : entries_) {
+        entry.delivered |= !entry.paused;
+        if (!entry.paused && !entry.ended && is_page(labels)) accepted_->insert(labels);
+    }
     std::erase_if(entries_, [](const auto& e) { return e.second.ended.has_value(); });
 }
 

@@ -2,12 +2,13 @@
 // been accepted.
 //
 // It remembers what is owed instead of a queue of messages, so it stays bounded however long the receiver is
-// unreachable. A value; its owner locks.
+// unreachable. It belongs to one thread.
 #pragma once
 
 #include "policies/incidents/report.hpp"
 
 #include <map>
+#include <memory>
 #include <set>
 #include <span>
 #include <string>
@@ -33,8 +34,14 @@ class AlarmLedger {
     static constexpr std::size_t most_ended = 10'000;
     static constexpr std::size_t batch = 256; ///< alarms a message, as Prometheus sends them
 
+    /// The open pages that any Alertmanager has accepted. The members of an Alertmanager cluster notify in
+    /// turn, without end, while each has a page that the other lacks. So all ledgers of a node share this.
+    using AcceptedPages = std::shared_ptr<std::set<Alert::Fields>>;
+
     /// `node` is the label "instance".
-    explicit AlarmLedger(std::string node) : node_(std::move(node)) {}
+    explicit AlarmLedger(std::string node,
+                         AcceptedPages accepted = std::make_shared<AcceptedPages::element_type>())
+        : node_(std::move(node)), accepted_(std::move(accepted)) {}
 
     /// The alarms and incidents there are now. True if one has begun or ended. `steady`: the Alertmanager has
     /// accepted all messages for a while.
@@ -61,10 +68,12 @@ class AlarmLedger {
         bool paused = false;    ///< it is neither repeated nor ended for now
         bool delivered = false; ///< it was accepted as firing
         bool sure = true;       ///< other nodes may have delivered it
+        std::string first_summary{};
     };
     void end_missing(const std::set<const Entry*>& current, Now now, bool steady);
     void forget_oldest();
     std::string node_;
+    AcceptedPages accepted_;
     std::map<Alert::Fields, Entry> entries_; ///< by labels
 };
 

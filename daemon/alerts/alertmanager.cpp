@@ -23,9 +23,10 @@ constexpr auto clock_tolerance = 10s;
 
 } // namespace
 
-AlertmanagerSender::AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat)
+AlertmanagerSender::AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat,
+                                       AlarmLedger::AcceptedPages accepted)
     : Sender(context, std::move(setup)),
-      ledger_(setup_.node),
+      ledger_(setup_.node, std::move(accepted)),
       adopts_(context.loop.now().mono + first_alarms),
       repeat_(repeat) {
     task_.start();

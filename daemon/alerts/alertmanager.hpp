@@ -10,7 +10,8 @@ namespace fairway::daemon {
 
 class AlertmanagerSender : Sender {
   public:
-    AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat);
+    AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat,
+                       AlarmLedger::AcceptedPages accepted);
 
     void happened() { news_.ring(); }
 

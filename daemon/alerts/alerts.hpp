@@ -4,6 +4,7 @@
 // counts() may be called by any thread. Everything else belongs to the control thread.
 #pragma once
 
+#include "daemon/alerts/alarm_ledger.hpp"
 #include "daemon/base/notification_counts.hpp"
 #include "daemon/client/client.hpp"
 #include "daemon/json/value.hpp"
@@ -58,6 +59,8 @@ class Alerts {
     NewestReport& reports_;
     const Log& log_;
     Duration repeat_{};
+    /// Used in the client's thread only.
+    AlarmLedger::AcceptedPages accepted_pages_ = std::make_shared<AlarmLedger::AcceptedPages::element_type>();
     std::vector<std::unique_ptr<Route>> routes_;
     std::vector<policies::IncidentPage::Delivery> deliveries_; ///< of the pages in the last step
     mutable std::mutex mutex_;                                 ///< guards receivers_

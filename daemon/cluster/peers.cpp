@@ -274,7 +274,24 @@ void Peers::tell_incidents(const IncidentNews& news) {
         if (peers_[n].greeted) streams_.send(n, bytes);
 }
 
-void Peers::take(NodeIndex n, const Incidents& incidents) {
+/// How far the node's clock is ahead. A smaller offset may be no more than the delay of the heartbeat that it
+/// was measured with.
+WallTime::duration Peers::clock_ahead(NodeIndex n) const {
+    const Duration offset = peers_[n].clock.value_or(Duration{});
+    return std::chrono::round<WallTime::duration>(std::chrono::abs(offset) < 1s ? Duration{} : offset);
+}
+
+void Peers::take(NodeIndex n, Incidents incidents) {
+    // All nodes show the same times, unless one of the clocks is wrong.
+    constexpr auto wrong_by = 10s;
+    const auto correct = [ahead = clock_ahead(n), wrong_by](policies::StoredIncident& is) {
+        if (std::chrono::abs(ahead) < wrong_by) return;
+        is.since -= ahead;
+        if (is.ended) *is.ended -= ahead;
+        if (is.page) is.page->since -= ahead;
+    };
+    for (auto& open : incidents.news.open) correct(open.is);
+    std::ranges::for_each(incidents.news.ended, correct);
     callbacks_.controller.told_incidents(cluster_.nodes[n].name, incidents.news);
 }
 
@@ -296,10 +313,7 @@ void Peers::flush_outages() {
 }
 
 void Peers::take(NodeIndex n, Outages outages) {
-    // A smaller offset may be no more than the delay of the heartbeat that it was measured with.
-    const Duration offset = peers_[n].clock.value_or(Duration{});
-    const auto ahead =
-        std::chrono::round<WallTime::duration>(std::chrono::abs(offset) < 1s ? Duration{} : offset);
+    const auto ahead = clock_ahead(n);
     for (ServiceOutage& o : outages.all) {
         o.began -= ahead;
         o.ended -= ahead;
@@ -513,7 +527,7 @@ void Peers::review_clocks() {
     const Duration middle = ahead[ahead.size() / 2];
     const bool wrong = ahead.size() >= 3 && std::chrono::abs(middle) > clocks_may_differ;
     callbacks_.alarm(alarm_name(policies::AlarmId::clock),
-                     wrong ? "the clock of this machine is " + to_string(std::chrono::abs(middle)) +
+                     wrong ? "the clock of this machine is " + brief(std::chrono::abs(middle)) +
                                  (middle > Duration{} ? " behind" : " ahead of") +
                                  " most of the other name servers. Certificates and hold windows depend on it"
                            : "");

@@ -91,7 +91,8 @@ class Peers {
     void take(NodeIndex n, const Order& order);
     void take(NodeIndex, const OrderEnd& end);
     void take(NodeIndex n, const ZoneNumbers& zones);
-    void take(NodeIndex n, const Incidents& incidents);
+    void take(NodeIndex n, Incidents incidents);
+    WallTime::duration clock_ahead(NodeIndex n) const;
     void take(NodeIndex n, Outages outages);
     void take(NodeIndex, const NotKnown&) {}
     bool runs_hooks() const;

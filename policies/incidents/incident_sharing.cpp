@@ -44,6 +44,14 @@ void add_sighting(Sighting& to, const Sighting& seen) {
     to.node_lost |= seen.node_lost;
 }
 
+/// The cluster has paged for each, and not because two nodes decided at once. A node that was cut off may
+/// have attributed a cause of one to the other.
+bool are_distinct(const StoredIncident& a, const StoredIncident& b) {
+    const auto is_of_cluster = [](const StoredIncident& i) { return i.page && !i.page->instance.empty(); };
+    return is_of_cluster(a) && is_of_cluster(b) && a.page->id != b.page->id &&
+           std::chrono::abs(a.since - b.since) > IncidentTracker::first_verdicts;
+}
+
 void keep_replaced(std::vector<IncidentPage>& replaced, const std::optional<IncidentPage>& page) {
     if (page && replaced.size() < most_pages_replaced) replaced.push_back(*page);
 }
@@ -144,7 +152,7 @@ void IncidentTracker::take(const std::string& node, const IncidentNews::Open& to
     const bool known = open_.contains(is.uid);
     if (!known && told.seen.level == Level::none) return;
     const auto is_related = [&](const Entry& e) {
-        if (!e.is.shared || e.is.uid == is.uid) return false;
+        if (!e.is.shared || e.is.uid == is.uid || are_distinct(e.is, is)) return false;
         if (std::ranges::any_of(told.seen.causes, [&](auto& id) { return e.causes_seen.contains(id); }))
             return true;
         if (e.is.group != is.group || e.is.planned != is.planned) return false;
@@ -223,6 +231,7 @@ void IncidentTracker::catch_up(Entry& e, const IncidentNews::Open& told, Instant
 
 void IncidentTracker::merge(Entry& into, const Entry& e) {
     into.causes_seen.insert(e.causes_seen.begin(), e.causes_seen.end());
+    if (e.is.announced) into.is.severity = std::max(into.is.severity, e.is.severity);
     into.site_down = std::max(into.site_down, e.site_down);
     into.node_lost = std::max(into.node_lost, e.node_lost);
     for (const auto& [node, seen] : e.others) add_sighting(into.others[node], seen);

@@ -140,7 +140,8 @@ IncidentTracker::Entry* IncidentTracker::entry_of(const Incident& cause, Instant
         if ((together || consequence) && std::ranges::any_of(cause.services, affects)) of_service = &e;
         if (e.is.group != cause.group) continue;
         const bool dying = cause.unreachable && now - e.grown < absorbs;
-        const bool returns = cause.ending && is_recent(e.node_lost, now);
+        const bool returns = (cause.ending && is_recent(e.node_lost, now)) ||
+                             (cause.kind == IncidentKind::unsteady && e.is.page);
         if (!e.is.announced || dying || returns || is_recent(e.site_down, now)) related = &e;
     }
     return related ? related : loss ? loss : of_service;

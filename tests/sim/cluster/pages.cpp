@@ -188,3 +188,34 @@ TEST_CASE("pages: the page of a lost node says that automatic failover is off") 
     CHECK(c.pages() == "page site-eu");
     CHECK(c.story.report("ns1").pages.at(0).outcome.starts_with("Automatic failover is off for shop"));
 }
+
+TEST_CASE("pages: a partition of a site that has an incident already is a second one, and ends by itself") {
+    OnCallCluster c(shop_and_www());
+    c.story.target(db_west, saying::refused());
+    c.pager.runs(90s);
+    CHECK(c.pages() == "page site-west");
+    c.isolate("west", "ns2");
+    c.pager.runs(75s);
+    c.isolate("west", "ns2", false);
+    c.pager.runs(3min);
+    INFO(c.pager.log());
+    for (const Stands& each : paging_nodes)
+        CHECK(std::ranges::none_of(c.story.report(each.node).pages,
+                                   [](const auto& page) { return page.id == "datacenter-west"; }));
+    c.pages();
+    c.story.target_works(db_west);
+    c.pager.runs(3min);
+    CHECK(c.pages() == "resolved site-west");
+}
+
+TEST_CASE("pages: a site that is damped after its second failure does not page again when it recovers") {
+    OnCallCluster c(only_www());
+    for (int failure = 0; failure < 2; ++failure) {
+        c.story.target("10.2.0.1:8080", saying::refused());
+        c.pager.runs(1min);
+        c.story.target_works("10.2.0.1:8080");
+        c.pager.runs(failure == 0 ? 3min : 12min);
+        INFO(failure, "\n", c.pager.log());
+        CHECK(c.pages() == "page site-west, resolved site-west");
+    }
+}

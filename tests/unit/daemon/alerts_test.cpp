@@ -309,3 +309,23 @@ TEST_CASE("the end of a page says that it is over, unless a revision replaces it
     ledger.update({}, noon);
     CHECK(last_summary(ledger) == "This is over. The page was: east is down.");
 }
+
+TEST_CASE("alerts: a replaced page that one Alertmanager has is given to the others too") {
+    using Delivery = IncidentPage::Delivery;
+    const auto accepted = std::make_shared<AlarmLedger::AcceptedPages::element_type>();
+    AlarmLedger near("ns3", accepted), far("ns3", accepted);
+    const auto page = [](Delivery delivery, const std::string& summary) {
+        const Alert::Fields labels{{"alertname", "FairwayIncident"}, {"page", "site-north"}, {"incident_uid", "1"}};
+        return std::vector<Alert>{{labels, {{"summary", summary}}, noon.mono, delivery}};
+    };
+    far.update({}, noon, page(Delivery::if_delivered, "north is down."));
+    CHECK(far.messages(noon, 4min).empty());
+    near.update({}, noon, page(Delivery::always, "north is down."));
+    near.heard();
+    far.update({}, noon, page(Delivery::if_delivered, "north is recovering."));
+    CHECK(far.messages(noon, 4min).size() == 1);
+    far.heard();
+    far.update({}, noon);
+    CHECK(far.messages(noon, 4min).at(0).find("This is over. The page was: north is down.") != std::string::npos);
+    CHECK(accepted->empty());
+}
