@@ -131,8 +131,9 @@ void Adoption::reload_remote(const ControlSettings& settings) {
 
 void Adoption::reloaded(const Asker& asker, const CommandResult& r) {
     JournalEntry e{.kind = JournalEntry::Kind::reload, .what = "reload"};
-    if (!asker.reason.empty())
-        e.record = json_object({{"command", std::string("reload")}, {"reason", asker.reason}});
+    if (!asker.reason.empty() || asker.forced)
+        e.record = json_object(
+            {{"command", std::string("reload")}, {"reason", asker.reason}, {"force", asker.forced}});
     parts_.recorder.command(asker, std::move(e), r);
     parts_.loop.post([this, r] {
         parts_.alarms.configuration(file_, r.accepted ? "" : refusal(r));

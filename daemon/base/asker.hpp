@@ -12,6 +12,7 @@ struct Asker {
     std::string from; ///< "control socket", an address, "SIGHUP"
     policies::Permissions permissions{};
     std::string reason{}; ///< of a reload
+    bool forced = false;  ///< likewise
 };
 
 } // namespace fairway::daemon

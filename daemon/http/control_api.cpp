@@ -73,7 +73,8 @@ void add_admin_routes(Routes& routes, ControlThread& control, Loader& loader, Ha
         if (asker.reason.size() > longest_reason ||
             !(body.at("reason").is_null() || body.at("reason").is_text()))
             return error(400, "reason must be a text of at most 1000 characters");
-        auto result = loader.reload(asker, body.flag("force"));
+        asker.forced = body.flag("force");
+        auto result = loader.reload(asker, asker.forced);
         if (result.wait_for(loading_timeout) == std::future_status::ready)
             return command_response(result.get());
         return command_response(

@@ -1,5 +1,6 @@
 #include "daemon/http/response_queue.hpp"
 
+#include "config/message.hpp"
 #include "daemon/base/memory.hpp"
 
 namespace fairway::daemon {
@@ -59,7 +60,7 @@ void ResponseQueue::write(const std::string& what) {
     std::size_t size = 0;
     try {
         HttpResponse r = order.make();
-        if (!r.more && !r.shared) r.shared = std::make_shared<const std::string>(std::move(r.body));
+        if (!r.more && !r.shared) r.shared = std::make_shared<const std::string>(unmarked(std::move(r.body)));
         size = r.shared ? r.shared->size() : 0;
         order.made.set_value(std::move(r));
     } catch (const std::exception&) { order.made.set_exception(std::current_exception()); }
