@@ -305,6 +305,7 @@ void families_are_everywhere(const Service& s, const ServiceNotes& notes, Bindin
                            std::holds_alternative<Geo>(s.policy) || std::holds_alternative<Sticky>(s.policy);
     if (!by_client || notes.families) return;
     for (const Family family : {Family::v4, Family::v6}) {
+        if (family == Family::v6 && std::holds_alternative<Sticky>(s.policy)) continue; // It borrows no AAAA.
         const auto has = [&](const Endpoint& e) {
             return e.borrows() || e.cname ||
                    std::ranges::any_of(e.addresses, [&](auto& a) { return a.family == family; });

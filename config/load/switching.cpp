@@ -142,6 +142,11 @@ void read_switching(const Mapping& service, Draft& d, Binding& b) {
     read_hooks(service, d.service, b);
     if (d.notes.usable && !has_order(d.service))
         no_effect(service, "hooks", "only active_passive has a runbook");
+    else if (d.notes.usable && !d.service.follows_primary() &&
+             d.service.hooks.contains(Hook::Step::promote) && d.service.failback != Service::Failback::manual)
+        b.problems.warning(service.place_of("hooks"),
+                           "an automatic failback runs no hook, so it returns clients to a site that was "
+                           "fenced and not promoted again. Set `failback: manual`");
     service.read("database", d.service.database);
     if (!service.has("stateful")) no_effect(service, "database", "this service has no stateful check");
 }

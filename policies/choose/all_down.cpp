@@ -13,7 +13,7 @@ AnswerPlan as_if_fit(const Model& model, const Service& service, std::vector<Can
 }
 
 std::optional<AnswerPlan> reassigned(const AnswerPlan& plan, const Model& model, const Service& service,
-                                     PlanCache* cache) {
+                                     std::span<const Candidate> steered, PlanCache* cache) {
     std::vector<Candidate> list;
     for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) {
         const Endpoint& endpoint = service.endpoints[e];
@@ -21,6 +21,9 @@ std::optional<AnswerPlan> reassigned(const AnswerPlan& plan, const Model& model,
         const bool chosen = choice != plan.choices.end();
         list.push_back({e, chosen, chosen, chosen ? choice->addresses : endpoint.addresses, endpoint.weight,
                         endpoint.cname});
+        if (steered.empty()) continue;
+        list.back().weight = steered[e].weight;
+        list.back().part = list.back().kept = steered[e].kept;
     }
     if (std::ranges::none_of(list, &Candidate::usable)) return std::nullopt;
     AnswerPlan assigned = as_if_fit(model, service, std::move(list), std::nullopt, cache);

@@ -25,7 +25,8 @@ std::string all_down_text(const Service& service);
 
 /// The choices of a plan that was made for other classes of clients, assigned to those of `model`. Unset:
 /// none of them is an endpoint.
+/// `steered` has the weights and partial drains of operators; it may be empty.
 std::optional<AnswerPlan> reassigned(const AnswerPlan& plan, const Model& model, const Service& service,
-                                     PlanCache* cache);
+                                     std::span<const Candidate> steered, PlanCache* cache);
 
 } // namespace fairway::policies

@@ -157,7 +157,8 @@ void Engine::State::adopt_drill(Now now) {
 void Engine::State::end_drill(Effects& out, const std::string& why, Severity severity, Now now,
                               const std::optional<std::string>& who) {
     for (const Override& o : overrides)
-        if (o.kind == Override::Kind::drill) RecordSync(*this, out, now).share_end(o, who);
+        if (o.kind == Override::Kind::drill)
+            RecordSync(*this, out, now).share_end(o, severity == Severity::info ? who : ended_by_failure);
     std::erase_if(overrides, [](auto& o) { return o.kind == Override::Kind::drill; });
     out.overrides = true;
     drill->report.ended = why;
@@ -247,7 +248,12 @@ std::optional<Observation> Engine::lost_in_drill(const Observation& truth) const
 }
 
 void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
-    const MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
+    MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
+    // A real loss during the drill needs the real lag for its failover (L16).
+    if (seen.outcome == Outcome::pass && seen.facts.role == Role::primary && !m.fallen &&
+        reports_position(m.spec, seen.facts))
+        tracks[{seen.facts.system, track_name(m.spec)}].sample(seen.ended, *seen.facts.position,
+                                                               seen.facts.epoch, seen.facts.log);
     const auto moved = drill->truth[seen.member].observe(seen, *m.spec.check, false, {});
     if (moved.works != Moved::down && !moved.judge) return;
     const auto is_fenced = [&](ServiceIndex s) {

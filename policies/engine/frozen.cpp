@@ -83,7 +83,8 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     if (by_class && s.thawed && s.served && s.frozen && document.order == s.frozen_order + 1) return;
     // Each node has client classes of its own, so it assigns them to the frozen choices itself.
     const auto before = std::exchange(
-        s.frozen, by_class ? reassigned(*told, c.model, c.service, c.plans).value_or(s.plan) : *told);
+        s.frozen,
+        by_class ? reassigned(*told, c.model, c.service, candidates(s, c), c.plans).value_or(s.plan) : *told);
     if (s.frozen->undecided || freeze_tag(engine_, s) != document.tag) {
         s.frozen = before;
         return;

@@ -275,6 +275,8 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     std::string replaced;
     for (const Override& other : overrides)
         if (other.id == o.id) {
+            if (votes && set.this_node && !other.this_node)
+                return refused(override_text(other) + " applies to all name servers. End it first");
             RecordSync(*this, out, now).share_end(other);
             replaced = ". It replaces the override by " + other.operator_name + " (" + other.reason + ")";
         }

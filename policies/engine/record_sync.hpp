@@ -9,6 +9,9 @@
 
 namespace fairway::policies {
 
+/// Override::ended_by of a drill that has not run its course.
+inline const std::string ended_by_failure = "a real failure";
+
 class RecordSync {
     using State = Engine::State;
 

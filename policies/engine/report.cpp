@@ -130,6 +130,11 @@ MemberReport report_of(const MemberState& m, Instant started) {
                    .passes = m.health.works.passes,
                    .fails = m.health.works.fails,
                    .since = m.health.since() == Instant{} ? started : m.health.since()};
+    r.stateful = m.spec.stateful;
+    r.failing_since = r.since;
+    for (const Run* run : {&m.health.meets, &m.health.keeps_up})
+        if (r.verdict != Readiness::unready && run->verdict == Readiness::unready)
+            r.failing_since = std::max(r.failing_since, run->since);
     r.recovers = r.verdict == Readiness::unready && m.health.recovers();
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)

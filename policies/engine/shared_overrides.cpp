@@ -139,7 +139,8 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         if (mine->expires <= now_.wall + expires_alike && (!mine->overdue || o.ended_by.empty()))
             return false; // This node decides on its expiry.
         if (o.kind == Override::Kind::drill) {
-            engine_.end_drill(out_, "it" + ended_there, Severity::info, now_);
+            const Severity severity = o.ended_by == ended_by_failure ? Severity::warning : Severity::info;
+            engine_.end_drill(out_, "it" + ended_there, severity, now_);
             return true;
         }
         overrides_.erase(mine);
@@ -177,7 +178,7 @@ bool RecordSync::take_override(const Override& o, bool whole) {
     if (o.expires <= now_.wall && !overdue) return false;
     if (o.kind == Override::Kind::drill) {
         // Whoever cannot take part ends it for all: something real needs the site, or an eye on it.
-        if (engine_.doubt.active || engine_.drilling()) share_end(o);
+        if (engine_.doubt.active || engine_.drilling()) share_end(o, ended_by_failure);
         else engine_.begin_drill(o, out_, now_);
         return true;
     }
@@ -189,8 +190,9 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         lost != engine_.discarded_weights.end() && o.since > lost->second.when.wall)
         engine_.discarded_weights.erase(lost);
     if (rival != overrides_.end()) { // one is enough
-        const bool conflict = at_once(o, *rival);
-        const bool loses = conflict ? rival->instance > o.instance : was_set_after(*rival, o);
+        const bool conflict = is_shared(*rival) && at_once(o, *rival);
+        const bool loses =
+            conflict ? rival->instance > o.instance : is_shared(*rival) && was_set_after(*rival, o);
         const Override &loser = loses ? o : *rival, &winner = loses ? *rival : o;
         if (conflict) discard(loser, winner.weights);
         else share_end(loser);

@@ -59,6 +59,33 @@ bool loses_last_site(const ServiceState& s, const ServiceContext& c, const std::
     return lost;
 }
 
+/// The override gives traffic to a further endpoint, and none with a configured weight is known to serve. The
+/// further one may be down as well, and return first.
+bool awaits_configured_site(const ServiceState& s, const ServiceContext& c, const Override& o) {
+    const auto given = weights_with(c.model, c.service, o.weights);
+    const auto configured = weights_with(c.model, c.service, {});
+    const auto is_in_doubt = [](const MemberState& m) {
+        const bool unprobed = looked_at(m) && m.health.last.begun == Instant{};
+        return m.health.ready() == Readiness::ready && (unprobed || m.health.failing());
+    };
+    const auto awaits = [&](const Policy& policy) {
+        bool further = false, serves = false;
+        for (EndpointIndex e = 0; e < given.size(); ++e) {
+            if (!includes(policy, e)) continue;
+            further |= given[e] > 0 && configured[e] == 0;
+            const Assessment a =
+                assess(c.service, c.service.endpoints[e], c.bound[e], c.members, Measure::risen);
+            serves |= configured[e] > 0 && a.application == Readiness::ready &&
+                      a.stateful == Readiness::ready && could_serve(s, c, e) &&
+                      !c.any_needed_member(e, is_in_doubt);
+        }
+        return further && !serves;
+    };
+    bool waits = awaits(c.service.policy);
+    each_strict_branch(c.service.policy, [&](const Branch& branch) { waits |= awaits(branch.policy); });
+    return waits;
+}
+
 std::optional<std::string> invalid_weights(const SetOverride& set, const ServiceContext& c) {
     const std::string name = c.service.name.to_string();
     if (!takes_weights(c.service.policy))
@@ -224,16 +251,18 @@ CommandResult Engine::State::plan_partial_drain(const SetOverride& set, Override
 
 bool Engine::State::must_stay(const Override& o, Now now) const {
     const auto undecided = [&](ServiceIndex s) {
-        return !services[s].served && weighing(*model, model->services[s], overrides, now.wall) == &o;
+        return weighing(*model, model->services[s], overrides, now.wall) == &o &&
+               (!services[s].served || awaits_configured_site(services[s], context(s, now), o));
     };
     return std::ranges::any_of(in_scope(o.scope), undecided) ||
            !judge_weights(o.scope, {}, false, now).accepted;
 }
 
 void Engine::State::report_weights(Report& r, Now now) const {
-    constexpr Duration discarded_shown_for = 1h;
+    constexpr Duration discarded_shown_for = 1h, verdicts_within = 10s;
     for (const Override& o : overrides) {
-        if (!o.overdue || judge_weights(o.scope, {}, false, now).accepted) continue;
+        const bool undecided = now.mono < std::max(now.at(o.expires), started) + verdicts_within;
+        if (!o.overdue || (undecided && judge_weights(o.scope, {}, false, now).accepted)) continue;
         r.alarms.push_back(make_alarm(AlarmId::weights_overdue,
                                       "the weights " + weights_text(o.weights) + " expired at " +
                                           when(o.expires, now.wall) +

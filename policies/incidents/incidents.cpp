@@ -248,7 +248,8 @@ class Grouping {
             const auto is_answered = [&](const MemberReport* m) {
                 const auto target = SocketAddress::parse(m->target);
                 return m->verdict == Readiness::unready && m->datacenter == e.datacenter &&
-                       (e.addresses.empty() || (target && std::ranges::count(e.addresses, target->ip) > 0));
+                       (m->stateful || e.addresses.empty() ||
+                        (target && std::ranges::count(e.addresses, target->ip) > 0));
             };
             if (r.failing || e.excluded || !e.in_plan || std::ranges::none_of(s.failing, is_answered))
                 continue;
@@ -390,12 +391,13 @@ class Grouping {
     Incident& target(const MemberReport& m) {
         Incident*& known = targets_[&m];
         if (known) return *known;
+        const Instant since = std::max(m.since, m.failing_since);
         known = &open(IncidentKind::check, m.check + "-" + m.target,
                       "The check " + m.check + " of " + m.target +
                           (m.datacenter.empty() ? "" : " in " + m.datacenter) +
-                          state_of(m, when(r_.at.wall_at(m.since), r_.at.wall)),
-                      m.since, m.datacenter);
-        known->planned = is_fenced_by_switchover(m, m.since);
+                          state_of(m, when(r_.at.wall_at(since), r_.at.wall)),
+                      since, m.datacenter);
+        known->planned = is_fenced_by_switchover(m, since);
         known->ending = m.recovers;
         return in_site(*known, m.datacenter, is_gone(m));
     }

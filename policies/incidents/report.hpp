@@ -30,6 +30,8 @@ struct MemberReport {
     std::vector<Vote> votes{}; ///< in a cluster, by node; empty: all pass it
     bool recovers = false;     ///< it is down, and its latest probes pass
     bool cold = false;         ///< it is in a cold standby, where it may be down
+    bool stateful = false;
+    Instant failing_since{};   ///< `since`, or since when it has not met its requirements
 };
 
 /// The name servers that decide together (L22), as this one knows them.

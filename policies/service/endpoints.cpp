@@ -238,6 +238,12 @@ bool is_falling(const ServiceContext& c, EndpointIndex e) {
         e, [](const MemberState& m) { return m.health.failing() && m.health.ready() != Readiness::unready; });
 }
 
+/// The cluster had taken it out before this node's own probes failed, and a restart keeps only their verdict.
+bool awaits_votes(const Turn& t, EndpointIndex e) {
+    const auto is_unprobed = [](const MemberState& m) { return looked_at(m) && m.health.last.begun == Instant{}; };
+    return t.c.votes && t.s.endpoints[e].out_since && t.c.any_needed_member(e, is_unprobed);
+}
+
 /// What partial drains and drains of addresses say of the endpoint.
 void note_drains(const ServiceContext& c, EndpointIndex e, EndpointState& state) {
     state.kept = 1;
@@ -283,7 +289,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     state.presumed &= state.readiness == Readiness::undecided;
     bool drained = state.share == 0;
     bool fit = (state.readiness == Readiness::ready || state.presumed) && !state.excluded && !drained &&
-               (forced || (!catches_up(t.s, t.c, e) && !damped(t, e, state)));
+               (forced || (!awaits_votes(t, e) && !catches_up(t.s, t.c, e) && !damped(t, e, state)));
     bool decided = state.readiness != Readiness::undecided || state.excluded;
     bool changed = fit != state.fit || (state.since == Instant{} && decided);
     const bool ends_planned_outage = state.planned && state.out_since;

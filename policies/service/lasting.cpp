@@ -342,7 +342,7 @@ void resume(ServiceState& s, const Model& model, Now now, PlanCache* cache) {
         // again.
         const bool fits = (*plan)->by_client.size() == classes;
         if (fits && !(*plan)->pools.empty()) continue;
-        if (auto assigned = reassigned(**plan, model, model.services[s.index], cache))
+        if (auto assigned = reassigned(**plan, model, model.services[s.index], {}, cache))
             *plan = std::move(assigned);
         else if (!fits) (*plan)->by_client = ClassTable::Values(classes, 0); // they get the first choice
     }

@@ -586,6 +586,8 @@ bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const
 std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
                              std::span<const SiteClaim> claims) {
     if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
+    if (const auto* other = switch_elsewhere(s, c); other && other->is.waits())
+        return "the switch to " + other->is.to + " needs approval";
     const Switch draft = assumed_failover(s, c);
     const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};
     Blockers all = blockers(GateStep::start, draft, e);

@@ -367,8 +367,10 @@ class Stage {
                            is != SwitchStep::obsolete;
         if (moved && !c_.service.follows_primary()) {
             const auto to = c_.endpoint_in(d_.running->to);
-            if (to && s_.active != to && !target_failed(s_, c_, *to)) {
-                const Switch& w = *d_.running;
+            const Switch& w = *d_.running;
+            // What the hooks have moved does not return to the fenced site, even if the target has failed.
+            const bool hooked = to && (w.fence_begun || w.promotion_begun) && !s_.endpoints[*to].excluded;
+            if (to && s_.active != to && (hooked || !target_failed(s_, c_, *to))) {
                 d_.to = to;
                 d_.binds = !by_itself(w) || w.fence_begun || w.promotion_begun || is_backed(s_, c_, *to);
                 d_.why =

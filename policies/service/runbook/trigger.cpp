@@ -315,7 +315,8 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
     };
     const bool failed = w.database_down.has_value();
     note(w.database_down, database_fails(c, e));
-    const bool others_fail = // others of its group
+    if (failed && !w.database_down) w.application_down.reset(); // It could not work without its database.
+    const bool others_fail =                                    // others of its group
         s.endpoints[e].group_verdict == Readiness::unready &&
         !(s.endpoints[e].group_excused && only_inconclusive(c, e));
     note(w.application_down, others_fail || (application_fails(c, e) && !may_be_ours(c, e)));

@@ -130,3 +130,71 @@ TEST_CASE("L27: a first place that a new node learns is no failover") {
     CHECK(s.answers("ns3", "www") == "west");
     CHECK(s.count("ns3", Change::failover, started) == 0);
 }
+
+TEST_CASE("L27: a drill that a real failure ends has failed on every node") {
+    ClusterStory s{sites(3, {{"www", weighted}}, with_references), outside, ""};
+    std::map<std::string, policies::Severity> ends;
+    s.happened = [&](const std::string& node, const policies::Transition& t) {
+        if (t.change == Change::drill_ended) ends[node] = t.severity;
+    };
+    s.runs(1min);
+    REQUIRE(s.lose("ns1", "east").accepted);
+    s.runs(1min);
+    s.target_for("ns2", web_east, saying::refused());
+    s.runs(20s);
+    REQUIRE(ends.size() == 3);
+    for (const auto& [node, severity] : ends) CHECK_MESSAGE(severity == policies::Severity::warning, node);
+}
+
+TEST_CASE("L27: an override for one node never ends that of the cluster") {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        ClusterStory s{sites(2, {{"www", weighted}}), outside, "", seed};
+        s.runs(30s + 1s * seed);
+        REQUIRE(s.drain("ns2", "www", "east", true).accepted);
+        s.runs(5s);
+        REQUIRE(s.drain("ns1", "www", "east").accepted);
+        s.runs(5s);
+        CHECK_FALSE(s.drain("ns3", "www", "east", true).accepted);
+        s.runs(5s);
+        for (const Stands& each : outside) CHECK(s.answers(each.node, "www") == "west");
+    }
+}
+
+TEST_CASE("L5: a restart just after the cluster's verdict is no return of the site") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: auto\n"}}), outside, ""};
+    s.runs(1min);
+    for (const char* node : {"ns2", "ns3"}) s.target_for(node, web_east, saying::refused());
+    s.runs(20s);
+    REQUIRE(s.answers("ns1", "www") == "west");
+    s.kill_node("ns1");
+    s.runs(2s);
+    s.start_node("ns1");
+    s.runs(1min);
+    s.target_works(web_east);
+    s.runs(2min);
+    for (const Stands& each : outside) CHECK(s.answers(each.node, "www") == "east");
+}
+
+TEST_CASE("L27: a node that starts under a freeze serves the operator's weights in a branch") {
+    const std::string geo =
+        "application: web\npolicy: {type: geo, branches: [{when: {networks: [192.0.2.0/24]}, "
+        "policy: {type: active_passive, order: [east]}}, {policy: weighted}]}\n";
+    ClusterStory s{sites(2, {{"www", geo}}), outside, ""};
+    s.runs(1min);
+    REQUIRE(s.command("ns1", policies::SetOverride{.scope = {"www.gtm.example.com"},
+                                                   .reason = "test",
+                                                   .lasts = 1h,
+                                                   .kind = Kind::weight,
+                                                   .weights = {{"east", 95}, {"west", 5}}})
+                .accepted);
+    s.runs(5s);
+    REQUIRE(s.command("ns1", policies::SetOverride{.reason = "test", .lasts = 1h, .kind = Kind::freeze})
+                .accepted);
+    s.runs(5s);
+    s.kill_node("ns3");
+    s.lose_disk("ns3");
+    s.start_node("ns3");
+    s.runs(20s);
+    const auto share = [&](const char* node) { return s.report(node).services.at(0).endpoints.at(1).share; };
+    CHECK(share("ns3") == doctest::Approx(share("ns1")));
+}

@@ -194,3 +194,93 @@ TEST_CASE("L19: a freeze that keeps traffic from the new primary is critical") {
     const auto alarms = s.report().alarms;
     CHECK(std::ranges::count(alarms, policies::Severity::critical, &policies::Alarm::severity) == 1);
 }
+
+TEST_CASE("G6: a site that is really lost during a drill fails over without approval") {
+    Drill s{sites(2, {{"shop", automatic}}, with_references)};
+    s.runs(1min);
+    REQUIRE(s.loses("east", 10min).accepted);
+    s.runs(2min);
+    s.kill("east");
+    s.runs(30s);
+    CHECK(s.answers("shop") == "west");
+}
+
+TEST_CASE("L15: an application that returns later than its database has no_primary_hold again") {
+    const std::string rules =
+        "rules: {hold_windows: [{when: \"Fri 07:00-Fri 07:03\", also_failover: true}]}\n";
+    Drill s{sites(2, {{"shop", automatic}}, with_references + rules)};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(1min);
+    s.partition("west");
+    s.runs(2min);
+    s.application("east", saying::refused());
+    s.revive("east");
+    s.heal("west");
+    s.runs(20s);
+    s.application_works("east");
+    s.runs(3min);
+    CHECK(s.report("shop").active == "east");
+    CHECK(s.runbook().text() == "");
+}
+
+TEST_CASE("L17: a target that fails during its promotion gets the clients when it returns") {
+    Drill s{sites(2, {{"www", ordered("east, west") + "failback: manual\n" + hooks}}, with_references)};
+    s.program(Hook::Step::promote).takes = 9s;
+    s.runs(1min);
+    s.application("east", saying::refused());
+    REQUIRE(s.runs_until([&] { return s.runbook().text() == "fence east, promote west"; }, 1min));
+    s.application("west", saying::refused());
+    s.runs(1min);
+    s.application_works("east");
+    s.application_works("west");
+    s.runs(5min);
+    CHECK(s.answers("www") == "west");
+}
+
+TEST_CASE("L19: expired weights outlast a failure of their own site, and a restart") {
+    for (const bool restarts : {false, true}) {
+        CAPTURE(restarts);
+        Drill s{sites_with(2, {"www", weighted},
+                           "east: {addresses: [10.1.0.1]}\nwest: {addresses: [10.2.0.1], weight: 0}\n",
+                           with_references)};
+        s.runs(1min);
+        REQUIRE(s.command(policies::SetOverride{.scope = {"www.gtm.example.com"},
+                                                .reason = "test",
+                                                .lasts = 20s,
+                                                .kind = policies::Override::Kind::weight,
+                                                .weights = {{"east", 0}, {"west", 1}}})
+                    .accepted);
+        s.runs(10s);
+        s.application("east", restarts ? saying::nothing() : saying::refused());
+        if (restarts) s.restart(15s);
+        s.runs(1min);
+        s.application("west", saying::refused());
+        s.runs(10s);
+        s.application_works("west");
+        s.runs(1min);
+        CHECK(s.answers("www") == "west");
+        CHECK(s.alarm("weights_overdue"));
+        s.application_works("east");
+        s.runs(1min);
+        CHECK(s.answers("www") == "east");
+    }
+}
+
+TEST_CASE("G7: a site that is forced up pages when its database fails") {
+    Drill s{sites(2, {{"www", weighted + "stateful: db\n"}})};
+    s.runs(1min);
+    REQUIRE(s.sets(policies::Override::Kind::force_up, "www", "west").accepted);
+    s.database("west").crash();
+    s.runs(30s);
+    CHECK(s.report("www").failing);
+}
+
+TEST_CASE("incidents: a lagging standby has failed since it began to lag") {
+    Drill s{sites(2, {{"shop", follow}})};
+    s.runs(10min);
+    s.database("west").lags(1h);
+    s.runs(1min);
+    const policies::Report report = s.report();
+    CHECK(report.at.mono - report.incidents.at(0).since <= 1min);
+}
