@@ -299,7 +299,8 @@ void ClusterStory::bind(Node& n) {
 void ClusterStory::end_process(Node& n) {
     if (n.process && (hooks_end_with_process || !n.powered)) runbook_->interrupt(n.name, random_.chance(0.5));
     // What it has not stored is lost, so the invariants cannot hold it to its past.
-    if (n.process && (n.process->store.has_unwritten() || !n.disk.failure.empty())) ++n.disks;
+    if (n.process && (n.process->store.has_unwritten() || !n.disk.failure.empty() || n.disk.behind))
+        ++n.disks;
     n.process.reset();
 }
 

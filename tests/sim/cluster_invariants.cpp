@@ -212,6 +212,8 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
             continue;
         // A node that was away does not know in which order the endpoints have failed (L9).
         if (a.awake_since != b.awake_since && has_endpoint(a, title, &EndpointReport::braked)) continue;
+        // Nor which steps of load shedding the others have taken.
+        if (a.awake_since != b.awake_since && service.load) continue;
         const bool pressed = needs_last_resort(a, service);
         // A node that starts counts each delay from its own first probes.
         Duration delay = static_cast<int>(service.ramp.steps.size()) * service.ramp.hold;

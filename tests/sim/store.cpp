@@ -69,6 +69,7 @@ void SimStore::end_first() {
     auto [write, done] = std::move(waiting_.front());
     waiting_.pop_front();
     if (!waiting_.empty()) timer_ = loop_.after(disk_.latency, [this] { end_first(); });
+    disk_.behind = !disk_.failure.empty() || (disk_.behind && !write.overrides);
     if (disk_.failure.empty()) disk_.apply(std::move(write));
     done(disk_.failure);
 }

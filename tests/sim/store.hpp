@@ -16,6 +16,7 @@ class Disk {
     Duration latency = 2ms; ///< an fsync of a decent disk
     std::string failure;    ///< not empty: every write ends with it
     bool hangs = false;     ///< writes do not end before this does
+    bool behind = false;    ///< a write has failed, and the state has not been written again since
     std::vector<std::string> incidents; ///< as in StateWrite
 
     void apply(daemon::StateWrite write);

@@ -230,6 +230,7 @@ Duration World::see(const Target& target, Moment when, Observation& seen, const 
         target.site ? target.site->alive && (target.site->reachable || (eye.by_lines && at_home)) : true;
     if (!there) return sees(saying::nothing(), never);
     if (target.script) return sees(target.script(), latency(target));
+    if (target.stopped) return sees(saying::refused(), latency(target));
     if (target.says) return sees(*target.says, latency(target));
     if (target.database) return sees(of(*target.database, when), latency(target));
     seen.outcome = Outcome::pass;
@@ -238,7 +239,7 @@ Duration World::see(const Target& target, Moment when, Observation& seen, const 
 }
 
 bool World::works(const Target& target, Moment when) const {
-    if (target.site && !target.site->alive) return false;
+    if ((target.site && !target.site->alive) || target.stopped) return false;
     if (target.says) return target.says->outcome == Outcome::pass;
     return !target.database || of(*target.database, when).outcome == Outcome::pass;
 }

@@ -57,6 +57,7 @@ struct Target {
     std::function<Sight()> script; ///< asked at each look, before `says`
     std::uint64_t looks = 0;       ///< how often somebody looked
     Duration slow{};               ///< beyond the round trips
+    bool stopped = false;          ///< the application of a cold standby
 };
 
 /// What name servers of others say of a name that an endpoint has for its `alias`.

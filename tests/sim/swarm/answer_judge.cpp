@@ -240,6 +240,7 @@ void AnswerJudge::judge_places(Server& server, const policies::Report& report) {
         const auto place = m.places.find(s.title());
         if (place == m.places.end() || before.contains(s.title()) || s.drawn.follows || s.service.group)
             continue;
+        if (stage_.steered.contains(s.drawn.label)) continue; // A command may have moved it on since.
         ++stage_.counts["L20: a first place is stored"];
         for (const EndpointIndex e : std::get<ActivePassive>(s.service.policy).order) {
             const policies::EndpointReport& r = report_of(report, s.title()).endpoints[e];

@@ -65,8 +65,12 @@ void request_move(Happening& h, Server& server) {
     const std::string to = server.edition.name_of(h.event.at_primary ? (h.site + step) % sites : h.site);
     const std::string name = h.service.name();
     const bool frozen = h.random.chance(0.2), risky = h.random.chance(0.15);
-    const policies::Failover failover{name, to, risky && h.random.chance(0.5), risky && h.random.chance(0.5),
-                                      risky && h.random.chance(0.5)};
+    const policies::Failover failover{name,
+                                      to,
+                                      risky && h.random.chance(0.5),
+                                      risky && h.random.chance(0.5),
+                                      risky && h.random.chance(0.5),
+                                      h.event.seed % 4 == 0};
     switch (h.random.below(h.event.at_primary ? 4 : 5)) {
     case 0: return void(h.trial.command(server, "failover " + name + " to " + to, failover, frozen));
     case 1:
@@ -80,8 +84,12 @@ void request_move(Happening& h, Server& server) {
 
 void approve_switch(Happening& h, Server& server) {
     const bool frozen = h.random.chance(0.3), risky = h.random.chance(0.2);
-    policies::Approve approval{"", false, risky && h.random.chance(0.5), risky && h.random.chance(0.5),
-                               risky && h.random.chance(0.3)};
+    policies::Approve approval{"",
+                               false,
+                               risky && h.random.chance(0.5),
+                               risky && h.random.chance(0.5),
+                               risky && h.random.chance(0.3),
+                               h.random.chance(0.4)};
     std::vector<std::string> ids;
     for (const policies::ServiceReport& s : h.stage.report(server).services)
         if (s.running && s.running->waits()) ids.push_back(s.running->id);

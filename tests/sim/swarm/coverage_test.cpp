@@ -51,15 +51,12 @@ const std::vector<Omission> omitted_keys{
      "others."},
     {{"checks.*.role=standby"}, "It is compared with the reported role as primary is."},
     {{"cluster.nodes.*.role=full"}, "It is the default, which the simulated cluster does not write out."},
-    {{"services.*.standby"}, "The simulated hooks start no application. drills/l16a_cold_standby covers it."},
     {{"checks.*.quorum"}, "PostgreSQL reports no quorum."},
 };
 
 const std::vector<Omission> omitted_options{
     {below("", "freeze.datacenter freeze.tag unfreeze.datacenter unfreeze.tag"),
      "A freeze with them is always refused."},
-    {below("", "failover.accept_unhealthy approve.accept_unhealthy"),
-     "drills/l18a_unhealthy_target covers it."},
 };
 
 bool covers(const std::string& name, const std::string& item) {

@@ -95,7 +95,7 @@ void HookJudge::judge_approval(const Subject& s, const std::string& what) {
     for (const auto& [name, other] : stage_.servers)
         if (const auto its = other.served.find(s.title());
             its != other.served.end() && its->second.sites != s.served.sites)
-            return; // It adopts the move of another node, which is judged there.
+            return; // Its group follows the move of another node.
     const auto is_steered = [&](const DrawnService& d) { return stage_.steered.contains(d.label); };
     if (is_steered(s.drawn) || (s.service.group && std::ranges::any_of(stage_.setup.services, is_steered)))
         return;
@@ -104,7 +104,8 @@ void HookJudge::judge_approval(const Subject& s, const std::string& what) {
 
 void HookJudge::happened(Server& server, const policies::Transition& t) {
     const std::string what = std::string(to_string(t.change)) + " of " + t.service + " on " + server.name;
-    if (t.change == Change::failover && stage_.story.controller(server.name))
+    const bool adopted = t.reason.find(" has moved it to ") != std::string::npos; // It is judged there.
+    if (t.change == Change::failover && !adopted && stage_.story.controller(server.name))
         for (const Subject& s : subjects_of(stage_, server))
             if (s.title() == t.service) judge_approval(s, what);
     if (t.change == Change::failover) return judge_move(t.service, stage_.site_of(t.from), server, what);
@@ -163,7 +164,8 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
     const Duration known = stage_.setup.rise() + reason_outlasts;
     const bool seen =
         t.witnessed.held_for(now, known) || (t.healthy.held_for(now, known) && !stage_.votes_failed);
-    const bool sighted = stage_.setup.cluster || stage_.sees_clearly(server, known);
+    const bool acts_alone = stage_.setup.acts_without_quorum && server.blind.within(now, known);
+    const bool sighted = stage_.setup.cluster ? !acts_alone : stage_.sees_clearly(server, known);
     const auto in_use = [&](const DrawnService& other) {
         if (is_grouped(stage_, s, other))
             return stage_.truth(other, from).healthy.held_for(now, known) || other.follows;
@@ -278,7 +280,7 @@ void HookJudge::site_dies(std::size_t site) {
                 continue;
             // docs/guarantees.md, "Time to resume writes", without the TTL.
             const Duration limit = setup.detection() + 2 * setup.timing.interval + 3 * setup.hooks_take +
-                                   2 * setup.timing.timeout + 1s;
+                                   2 * setup.timing.timeout + 1s + (s.cold ? cold_start : 0s);
             stage_.note(server->name + " reports that automatic failover of " + s.label + " is ready");
             promises_.push_back({&s, site, now, now + limit});
             break;

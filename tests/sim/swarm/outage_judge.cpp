@@ -87,6 +87,7 @@ void OutageJudge::judge_empty(const Subject& s) {
     if (s.excluded() || s.frozen() || !stage_.sees_clearly(s.server, 12s)) return;
     const auto lacks_address = [](const Endpoint& e) { return e.addresses.empty() && !e.cname; };
     if (std::ranges::any_of(s.service.endpoints, lacks_address)) return;
+    if (std::ranges::any_of(s.service.endpoints, &Endpoint::deleted)) return; // A failure ends its addresses.
     if (s.under({Override::Kind::weight}) && s.drawn.yaml.find("strict") != std::string::npos)
         return void(stage_.excused(Excuse::weightless));
     if (stage_.now() - stage_.changed > 1s)

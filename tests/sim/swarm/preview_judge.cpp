@@ -15,6 +15,16 @@ namespace {
 /// Messages round to whole percents.
 constexpr double rounding = 0.0101;
 
+/// Another service of its group has no site left, and has thereby ceased to hold the group.
+bool has_siteless_partner(const Subject& s) {
+    return s.service.group && std::ranges::any_of(subjects_of(s.stage, s.server), [&](const Subject& other) {
+               bool healthy = false;
+               for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
+                   healthy |= other.truth(site).application.holds;
+               return other.service.group && &other.service != &s.service && !healthy;
+           });
+}
+
 } // namespace
 
 void PreviewJudge::compare(const Subject& s, Shares announced, const std::string& by, double tolerance) {
@@ -36,6 +46,8 @@ void PreviewJudge::compare(const Subject& s, Shares announced, const std::string
                 lacks_ipv4 |= s.served.lacking[1][other] > 0 &&
                               !s.truth(other).healthy.held_for(stage_.now(), 1min) &&
                               s.truth(other).ever_unhealthy;
+            lacks_ipv4 |=
+                stage_.network.within(stage_.now(), 1min) || s.server.blind.within(stage_.now(), 1min);
             if (by_place || (lacks_ipv4 && std::holds_alternative<Sticky>(s.service.policy)))
                 stage_.excused(Excuse::borrowed_family);
             else
@@ -176,6 +188,9 @@ void PreviewJudge::site_dies(std::size_t site, Duration quiet) {
         const auto line = std::ranges::find(answer.services, s.title(), &policies::WhatIf::ServiceLine::name);
         if (stage_.doubts.within(stage_.now(), 2min) && stage_.excused(Excuse::self_doubt)) return;
         if (s.service.load && stage_.excused(Excuse::adjusted_share)) return;
+        if (line->fate == policies::WhatIf::Fate::held && has_siteless_partner(s) &&
+            stage_.excused(Excuse::not_ready))
+            return;
         const auto site = s.served.only_site();
         if (line->fate == policies::WhatIf::Fate::runbook && site && s.truth(*site).healthy.holds &&
             stage_.setup.sites > 2 && (s.drawn.follows || s.service.group) &&

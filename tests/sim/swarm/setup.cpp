@@ -52,7 +52,8 @@ class DataFiles {
 /// Draws one service. Each key is drawn only where the configuration allows it.
 class ServiceDraw {
   public:
-    ServiceDraw(Random random, Setup& setup, unsigned number) : r_(random), setup_(setup), number_(number) {
+    ServiceDraw(Random random, Setup& setup, unsigned number, bool has_group)
+        : r_(random), setup_(setup), number_(number), has_group_(has_group) {
         s_.label = "s" + std::to_string(number);
         sites_.assign(site_names.begin(), site_names.begin() + static_cast<std::ptrdiff_t>(setup.sites));
     }
@@ -85,6 +86,13 @@ class ServiceDraw {
         return step + ": {exec: [/srv/" + step + "], timeout: 8s" + more + "}";
     }
 
+    /// The same for all services of the database. A cold standby cannot be in a group.
+    std::string standby_of(unsigned database) const {
+        Random r(setup_.hooks_take.count() - database - 1);
+        if (r.chance(0.75) || (has_group_ && database == 0)) return "";
+        return word(r, {"warm", "cold", "cold", "{mode: cold, start_timeout: 30s}", "backup"});
+    }
+
     void following() {
         const auto other = std::ranges::find_if(setup_.services, &DrawnService::follows);
         const bool shares = other != setup_.services.end() && r_.chance(0.7);
@@ -97,8 +105,13 @@ class ServiceDraw {
         key("policy: {type: active_passive, follow: primary}");
         key(shard_ ? "stateful: {all: [db, shard]}" : "stateful: db");
         if (of_database.chance(0.3)) key("database: d" + std::to_string(*s_.database));
-        key("failover: " + word(r_, {"automatic", "automatic", "{mode: auto}", "approval"}));
-        key(maybe(r_, 0.3, "on_no_primary: " + word(r_, {"hold", "standby", "on_all_down"})));
+        const std::string standby = standby_of(*s_.database);
+        s_.cold = !standby.empty() && standby != "warm";
+        if (!standby.empty()) key("standby: " + standby);
+        const std::string failover = word(r_, {"automatic", "automatic", "{mode: auto}", "approval"});
+        key("failover: " + (standby == "backup" ? "approval" : failover));
+        key(maybe(r_, 0.3,
+                  "on_no_primary: " + word(r_, {"hold", s_.cold ? "hold" : "standby", "on_all_down"})));
         key("no_primary_hold: " + fairway::to_string(setup_.no_primary_hold));
         key(maybe(r_, 0.2, "consistency: strong"));
         key(maybe(r_, 0.2, "objectives: {rto: 2m, rpo: 5s}"));
@@ -289,6 +302,7 @@ class ServiceDraw {
     Random r_;
     Setup& setup_;
     unsigned number_;
+    bool has_group_;
     Texts sites_;
     DrawnService s_;
     std::string stateful_;
@@ -435,8 +449,8 @@ Setup draw_setup(Random random, const SetupWishes& wishes) {
     for (unsigned n = 0; n <= count; ++n) {
         const bool in_group = grouped && n < 2, second = in_group && n == 1;
         const bool follows = (random.chance(0.25) || (n == 0 && wishes.runbook)) && !second;
-        s.services.push_back(
-            ServiceDraw(random.fork(), s, n).draw(follows, in_group, second ? &s.services[0] : nullptr));
+        s.services.push_back(ServiceDraw(random.fork(), s, n, grouped)
+                                 .draw(follows, in_group, second ? &s.services[0] : nullptr));
     }
     const std::string extra = s.services.back().label;
     std::erase_if(s.services, [&](auto& d) { return d.label != extra && wishes.without.contains(d.label); });

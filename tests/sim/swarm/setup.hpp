@@ -33,6 +33,7 @@ struct DrawnService {
     bool follows = false, ordered = false;
     bool needs_primary = false, limits_lag = false; ///< by `role: primary`, and by `max_lag`
     bool reports_load = false;
+    bool cold = false;                ///< its application runs only beside a primary
     std::optional<unsigned> database; ///< services with the same number share it
     std::vector<Place> places;        ///< by site
     std::string yaml;

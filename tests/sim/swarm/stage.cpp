@@ -10,8 +10,8 @@ namespace {
 /// A node's votes are wrong or missing for this long after its fault has ended.
 constexpr Duration votes_recover = 20s;
 
-bool passes_plainly(const Target& t) { return !t.says && t.slow == 0s; }
-bool fails_plainly(const Target& t) { return t.says && t.says->outcome == Outcome::fail; }
+bool passes_plainly(const Target& t) { return !t.says && t.slow == 0s && !t.stopped; }
+bool fails_plainly(const Target& t) { return t.stopped || (t.says && t.says->outcome == Outcome::fail); }
 
 } // namespace
 
@@ -80,7 +80,8 @@ void Stage::impair(Server& s, Duration lasts, bool blinds) {
 
 void Stage::take_down(Server& s, bool orderly, bool power) {
     ++s.held_down, ++s.impaired.open;
-    state_lost |= story.disk(s.name).hangs || !story.disk(s.name).failure.empty();
+    const Disk& disk = story.disk(s.name);
+    state_lost |= disk.hangs || !disk.failure.empty() || disk.behind;
     if (orderly) story.stop_node(s.name);
     else power ? story.power_off(s.name) : story.kill_node(s.name);
 }
@@ -146,9 +147,26 @@ void Stage::refresh() {
     votes_failed |= setup.cluster && !setup.acts_without_quorum ? faults > 1 || network.open > 1 : blind;
 }
 
+/// The application of a cold standby stops with its primary, and starts some seconds after a promotion.
+void Stage::run_cold_application(const DrawnService& s, std::size_t site) {
+    const Place& p = s.places[site];
+    Fact& promoted = truths_[s.label][site].promoted;
+    const bool was_promoted = promoted.holds;
+    promoted.set(std::ranges::any_of(p.servers,
+                                     [&](const std::string& name) {
+                                         const Database* d = target(name).database;
+                                         return d ? d->role() == Role::primary : site == 0;
+                                     }),
+                 now() == Moment{} ? long_ago : now());
+    if (promoted.holds && !was_promoted) after(cold_start + 1ms, [] {});
+    for (const auto* names : {&p.targets, &p.agents})
+        for (const std::string& name : *names) target(name).stopped = !promoted.held_for(now(), cold_start);
+}
+
 void Stage::refresh(const DrawnService& s, std::size_t site) {
     World& world = story.world();
     const Place& p = s.places[site];
+    if (s.cold) run_cold_application(s, site);
     const auto reached = [&](const std::string& name) {
         return world.site(name).alive && world.site(name).reachable;
     };

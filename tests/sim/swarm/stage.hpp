@@ -11,6 +11,8 @@
 namespace fairway::sim::swarm {
 
 inline constexpr Moment long_ago = -24h;
+/// From the promotion of a cold standby until its application passes.
+inline constexpr Duration cold_start = 6s;
 
 /// A condition that several overlapping events may cause.
 struct Period {
@@ -39,6 +41,7 @@ struct Truth {
     Fact responds;    ///< some target passes
     Fact primary;     ///< a database there accepts writes
     Fact witnessed;   ///< a standby that can be probed receives from that primary
+    Fact promoted;    ///< a database there has the primary role, whether or not it runs
     bool ever_unhealthy = false;
     Moment first_fault = long_ago; ///< since it was last healthy for long enough to be marked up
 };
@@ -135,6 +138,7 @@ class Stage {
 
   private:
     void refresh(const DrawnService& s, std::size_t site);
+    void run_cold_application(const DrawnService& s, std::size_t site);
 
     std::map<std::string, std::array<Truth, site_names.size()>> truths_;
     std::map<unsigned, DatabaseHistory> histories_;

@@ -9,6 +9,7 @@ namespace fairway::sim::swarm {
 struct Checkpoint {
     Moment at{};
     std::string answers, hooks;
+    bool lag_unknown = false; ///< of a standby that receives nothing
 };
 
 class Trial {

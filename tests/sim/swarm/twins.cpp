@@ -87,8 +87,8 @@ void compare_with(const Trial& world, Twin twin, Random& random, const Tamper& t
         const auto asks = [](const Trial& t) {
             return t.stage.story.journal().find(":5432 is unknown.") != std::string::npos;
         };
-        if (twin == Twin::restart && hooks && asks(trial) && !asks(world))
-            stage.excused(Excuse::lag_forgotten);
+        const bool forgotten = (hooks && asks(trial) && !asks(world)) || (its.lag_unknown && !is.lag_unknown);
+        if (twin == Twin::restart && forgotten) stage.excused(Excuse::lag_forgotten);
         else if (depends_on_timing(world, *at, tamper))
             ++verdict.counts[name + ": the world depends on the timing of probes"];
         else
