@@ -109,9 +109,20 @@ std::string answered_by(const ServiceReport& s) {
     return all.empty() ? "none" : all;
 }
 
+/// Sentences to append. The page has no authentication, so it shows only the percentage of a hook's report.
+std::string hook_progress(const Facts& f, const ServiceReport& s) {
+    std::string text;
+    if (const auto& w = s.running; w && !w->progress_text.empty())
+        text += " The " + escape(to_string(w->step)) + " hook, running " +
+                since(w->step_since, f.report.at.wall) + ": " + escape(w->progress_text) + ".";
+    if (!s.rejoin_progress.empty()) text += " The rejoin hook: " + escape(s.rejoin_progress) + ".";
+    return text;
+}
+
 std::vector<std::string> row(const Facts& f, const ServiceReport& s) {
     const Mood mood = mood_of(s);
-    if (mood == Mood::good) return {link("service", s.name), escape(state_word(s)), answered_by(s), "", ""};
+    if (mood == Mood::good)
+        return {link("service", s.name), escape(state_word(s)), answered_by(s), hook_progress(f, s), ""};
     return {link("service", s.name), state(mood, state_word(s)), answered_by(s),
             "<span class=\"why\">" + why(f, s) + "</span>",
             s.state_since ? begun(f.report.at.wall_at(*s.state_since), f.report.at.wall) : ""};
@@ -167,7 +178,7 @@ std::string state_word(const ServiceReport& s) {
     return service_state(s.state, s.trouble == Severity::critical);
 }
 
-std::string why(const Facts& f, const ServiceReport& s) {
+static std::string cause_of_state(const Facts& f, const ServiceReport& s) {
     if (waits_for_approval(s)) return "The switch to " + escape(s.running->to) + " needs approval.";
     const auto cause = std::ranges::find(f.report.incidents, s.incident, &Incident::id);
     if (s.state == ServiceStatus::no_primary || cause == f.report.incidents.end())
@@ -181,6 +192,8 @@ std::string why(const Facts& f, const ServiceReport& s) {
                    : " Only one datacenter is left.";
     return escape(as_sentence(cause->text)) + more;
 }
+
+std::string why(const Facts& f, const ServiceReport& s) { return cause_of_state(f, s) + hook_progress(f, s); }
 
 std::string services(const Facts& f, const Listing& l) {
     return "<section id=\"services\" aria-labelledby=\"services-title\"><h2 "

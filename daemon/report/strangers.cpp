@@ -1,5 +1,6 @@
 #include "daemon/report/strangers.hpp"
 
+#include "config/comparison.hpp"
 #include "daemon/json/parts.hpp"
 
 #include <algorithm>
@@ -75,6 +76,15 @@ std::string without_unmarked_quotes(std::string_view sentence) {
 
 template<class... Texts> void redact(Texts&... texts) { ((texts = for_strangers(texts)), ...); }
 
+/// Keeps only the last percentage in a hook's report of its progress.
+void redact_progress(std::string& text) {
+    if (text.empty()) return;
+    const std::string_view before = std::string_view(text).substr(0, text.rfind('%') + 1);
+    const std::string_view figure = before.substr(0, before.size() - !before.empty());
+    const auto percent = parse_number(figure.substr(figure.find_last_not_of("0123456789.") + 1));
+    text = percent && *percent <= 100 ? std::to_string(static_cast<int>(*percent)) + "%" : "in progress";
+}
+
 /// One line with unmarked text does not cost the others.
 std::string lines_for_strangers(const std::string& text) {
     std::istringstream lines(without_foreign_text(text));
@@ -116,8 +126,8 @@ policies::Report for_strangers(const policies::Report& report) {
         }
         for (auto& e : s.endpoints) redact(e.reason);
         if (s.running) redact(s.running->failure, s.running->reason), s.running->warnings.clear();
-        if (s.running) s.running->progress_text.clear();
-        s.rejoin_progress.clear();
+        if (s.running) redact_progress(s.running->progress_text);
+        redact_progress(s.rejoin_progress);
     }
     return told;
 }

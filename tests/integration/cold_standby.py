@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 
 from world import HEAD, SHOP, Fairwayd, Lab, check, equal, story, tell, wait_until
@@ -29,7 +30,7 @@ PROGRAMS = {
 if [ -e primary.$FAIRWAY_DATACENTER ]; then echo '{"role": "primary"}'; else echo '{"role": "standby", "lag": "3h"}'; fi""",
     "archive": "cat archive.json",
     "fence": "rm -f primary.$FAIRWAY_FROM serves.$FAIRWAY_FROM",
-    "promote": """seq -f 'FAIRWAY_PROGRESS=restored %g of 800 files' 400
+    "promote": """seq -f 'FAIRWAY_PROGRESS=restored %g of 800 files (50%%)' 400
 while [ -e slow ]; do sleep 0.1; done
 if [ -e full ]; then echo 'the disk is full'; seq -f 'FAIRWAY_PROGRESS=removed %g files' 400; exit 1; fi
 touch primary.$FAIRWAY_TO"""}
@@ -108,6 +109,9 @@ def _(world: World) -> None:
     wait_until("the progress", lambda: world.shows("restored 400 of 800 files"), 30, every=0.2)
     check(world.shows("restored 400 of 800 files", SHOP), "the status of the service has the progress")
     check("restored" not in world.fairway.get("/v1/status").replace("restored:", ""), "strangers see no output of a hook")
+    for path in ("/", f"/service/{SHOP}"):
+        wait_until(f"{path} has the percentage", lambda: re.search(r"The promote hook, running since .*?: 50%", world.fairway.get(path)), 10, every=0.2)
+        check("800 files" not in world.fairway.get(path), "the status page has the output of a hook")
     (world.home / "slow").unlink()
     switch = wait_until("the hook has failed", world.waiting_switch, 30, every=0.1)
     equal((switch["failure"], switch["progress_text"]), ("the promote hook failed: exit status 1: the disk is full", ""), "the switch")
