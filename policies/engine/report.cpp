@@ -23,6 +23,8 @@ namespace {
 
 /// The rejoin hook stops an old primary that has started with its machine within this time.
 constexpr Duration rejoin_stops_old_primary = std::chrono::seconds(20);
+/// A check without a result pages this long after its next probe. One refused login needs no operator.
+constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
 
 std::string policy_name(const Service& s) {
     if (s.follows_primary()) return "active_passive, follow primary";
@@ -506,6 +508,11 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
                                         "", m.spec.datacenter));
     }
     const auto awake = [&](const MemberState& m) { return !rests(m, context_of); };
+    const auto add_own_fault = [&](const std::string& text, const Affected& affected) {
+        const CheckTiming& timing = affected.first->spec.check->timing;
+        alarms.emplace_back(make_alarm(AlarmId::own_fault, text, affected.since)).quiet =
+            now.mono - affected.since < timing.interval + timing.timeout + own_fault_may_pass;
+    };
     const auto local = [&](const MemberState& m) {
         return m.health.last.reason != Reason::no_data && awake(m);
     };
@@ -517,13 +524,13 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
             text +=
                 " IPv6 addresses without a route are not checked. They are answered while their datacenter "
                 "serves.";
-        alarms.push_back(make_alarm(AlarmId::own_fault, text, blind.since));
+        add_own_fault(text, blind);
     } else if (const Affected empty(members, &MemberHealth::unknown_since, awake); empty.first) {
         const MemberState& m = *empty.first;
         const std::string& detail = m.health.last.detail;
         std::string text = as_sentence("the check " + m.spec.check->name + " of " + m.spec.target_text() +
                                        " has no result: no_data" + (detail.empty() ? "" : ", " + detail));
-        alarms.push_back(make_alarm(AlarmId::own_fault, text + empty.others(), empty.since));
+        add_own_fault(text + empty.others(), empty);
     }
     if (const Affected late(members, &MemberHealth::delayed_since, [](auto&) { return true; }); late.first)
         alarms.push_back(make_alarm(

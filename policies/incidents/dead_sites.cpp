@@ -14,6 +14,16 @@ bool looks_itself(const MemberReport& m) {
     return !m.datacenter.empty() && !m.cold && m.kind != "push" && m.kind != "prometheus" && m.kind != "exec";
 }
 
+/// By service: the cold standby that has been promoted, and whose application has not passed yet.
+std::map<std::string_view, std::string_view> starting_sites(const Report& r) {
+    std::map<std::string_view, std::string_view> starting;
+    for (const ServiceReport& s : r.services)
+        for (const EndpointReport& e : s.endpoints)
+            if (e.cold && s.followed && s.followed->datacenter == e.datacenter)
+                starting[s.name] = e.datacenter;
+    return starting;
+}
+
 /// Targets of one datacenter that were down.
 struct SiteTargets {
     std::vector<Instant> gone, back; ///< since when; `back` answers again, and is not believed yet
@@ -43,7 +53,13 @@ bool is_gone(const MemberReport& m) {
 std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
     std::map<std::string, DeadSite, std::less<>> found;
     std::map<std::string_view, SiteTargets> sites;
+    const auto starting = starting_sites(r);
     for (const MemberReport& m : r.members) {
+        const auto starts = [&](const std::string& service) {
+            const auto site = starting.find(service);
+            return site != starting.end() && site->second == m.datacenter;
+        };
+        if (!m.services.empty() && std::ranges::all_of(m.services, starts)) continue;
         if (!looks_itself(m) || !m.last || (m.last->outcome == Outcome::unknown && !m.last->about_us()))
             continue;
         SiteTargets& site = sites[m.datacenter];

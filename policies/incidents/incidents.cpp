@@ -42,7 +42,7 @@ constexpr std::array of_database{
     AlarmId::diverging,     AlarmId::rejoin,      AlarmId::cannot_commit,   AlarmId::missing_primary};
 /// What every switchover raises until the old primary has rejoined.
 constexpr std::array of_switchover{AlarmId::no_primary, AlarmId::redundancy_lost, AlarmId::objectives,
-                                   AlarmId::replication_relaxed};
+                                   AlarmId::replication_relaxed, AlarmId::not_started};
 /// Warnings that stand by themselves, whatever else is wrong with the service.
 constexpr std::array of_runbook{AlarmId::preflight, AlarmId::replication_relaxed, AlarmId::unfenced,
                                 AlarmId::not_promotable};
@@ -60,8 +60,8 @@ constexpr std::array of_cluster{
 constexpr std::array of_lost_node{AlarmId::etcd_member, AlarmId::shared_records,   AlarmId::notifications,
                                   AlarmId::old_state,   AlarmId::seen_differently, AlarmId::answers_differ};
 /// What follows from most other faults of a service.
-constexpr std::array of_any_fault{AlarmId::replication_relaxed, AlarmId::redundancy_lost,
-                                  AlarmId::objectives};
+constexpr std::array of_any_fault{AlarmId::replication_relaxed, AlarmId::redundancy_lost, AlarmId::objectives,
+                                  AlarmId::endpoint_unfit};
 
 /// The row of the table, also for the alarms whose id ends with the name of a node.
 bool is_one_of(const Alarm& a, std::span<const AlarmId> ids) {
@@ -196,6 +196,15 @@ class Grouping {
             explained = explained || switchover_from(*s->report, since) == m.datacenter;
         }
         return explained && !m.datacenter.empty();
+    }
+
+    /// The checks of a cold standby may fail while it is promoted, and until its application has started.
+    bool is_being_started(const MemberReport& m) {
+        return std::ranges::any_of(m.services, [&](const std::string& name) {
+            const Standing* s = standing(name);
+            const auto* w = s && s->report->running ? &*s->report->running : nullptr;
+            return w && !w->waits() && w->promotion_begun && w->to == m.datacenter;
+        });
     }
 
     /// A pooler in front of a fenced primary still responds, and only rejects the login.
@@ -420,7 +429,7 @@ class Grouping {
             if (Incident* by = act_on(e)) return by;
         if (e.suppressed) return &unsteady(e);
         const auto m = std::ranges::find(s.failing, e.datacenter, &MemberReport::datacenter);
-        return m == s.failing.end() ? nullptr : &target(**m);
+        return m == s.failing.end() || (e.cold && is_being_started(**m)) ? nullptr : &target(**m);
     }
 
     /// Planned work is never the cause of what is `urgent`. That is due to the failure that came last.
@@ -473,6 +482,7 @@ class Grouping {
         }
         i.node_lost = with_node;
         i.of_delivery = a.id == AlarmId::notifications;
+        if (a.id == AlarmId::own_fault) i.quiet = a.quiet;
         if (!with_node && is_one_of(a, of_lost_node)) i.follows = Incident::Follows::loss;
         // A name server that is lost with its datacenter is a part of that outage, also in its own view.
         if (is_one_of(a, of_isolation) && is_alone()) in_site(i, datacenter_of_node(r_.cluster->self), true);

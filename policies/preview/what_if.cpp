@@ -8,6 +8,7 @@
 #include <cmath>
 #include <cstdio>
 #include <set>
+#include <utility>
 
 namespace fairway::policies {
 
@@ -63,31 +64,44 @@ void apply_readiness(WhatIf::ServiceLine& line, const ServiceReport& after, cons
     line.why = as_sentence("automatic failover is not ready: " + found->second.why);
 }
 
+/// Whether the member is the standby that the switch of `s` promotes. A cold datacenter may run no database,
+/// so the primary stands for it.
+bool identifies_database(const MemberReport& m, const ServiceReport& s) {
+    if (!s.running) return false;
+    if (m.last->facts.role == Role::standby) return m.datacenter == s.running->to;
+    const auto target = std::ranges::find(s.endpoints, s.running->to, &EndpointReport::datacenter);
+    return m.datacenter == s.running->from && target != s.endpoints.end() && target->cold;
+}
+
 /// No hook runs in a preview, so a service without hooks of its own never sees the promotion that another
-/// service of its database starts. In reality it follows the new primary.
-void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, const Report& after) {
+/// service of its database starts. In reality it follows the new primary. `members` are as before the loss.
+void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, std::span<const MemberReport> members,
+                       const Report& after) {
     std::map<std::string_view, std::size_t> index;
     for (std::size_t s = 0; s < lines.size(); ++s) index.emplace(lines[s].name, s);
-    for (const MemberReport& m : after.members) {
-        if (!m.last || m.last->facts.role != Role::standby) continue;
+    // One target is several members if its check sends the name of each service.
+    std::map<std::string_view, std::vector<std::string>> users;
+    for (const MemberReport& m : members)
+        if (m.last && m.last->facts.role) std::ranges::copy(m.services, std::back_inserter(users[m.target]));
+    for (const MemberReport& m : members) {
+        if (!m.last || !m.last->facts.role) continue;
         const auto promoter = std::ranges::find_if(m.services, [&](const std::string& name) {
             const std::size_t s = index.at(name);
-            const auto& running = after.services[s].running;
-            return lines[s].fate == WhatIf::Fate::runbook && running && running->to == m.datacenter;
+            return lines[s].fate == WhatIf::Fate::runbook && identifies_database(m, after.services[s]);
         });
         if (promoter == m.services.end()) continue;
-        for (const std::string& name : m.services) {
+        const Switch& w = *after.services[index.at(*promoter)].running;
+        for (const std::string& name : std::exchange(users[m.target], {})) {
             WhatIf::ServiceLine& line = lines[index.at(name)];
             const ServiceReport& s = after.services[index.at(name)];
-            const auto target = std::ranges::find(s.endpoints, m.datacenter, &EndpointReport::datacenter);
+            const auto target = std::ranges::find(s.endpoints, w.to, &EndpointReport::datacenter);
             const bool waits = line.fate != WhatIf::Fate::runbook && s.state != ServiceStatus::frozen &&
-                               s.followed &&
-                               s.followed->datacenter == after.services[index.at(*promoter)].running->from;
+                               s.followed && s.followed->datacenter == w.from;
             if (!waits || target == s.endpoints.end()) continue;
             const bool serves =
                 can_answer(*target) && (target->application == Readiness::ready || target->cold);
             line.fate = serves ? WhatIf::Fate::runbook : WhatIf::Fate::nowhere;
-            line.after = can_answer(*target) ? WhatIf::Shares{{m.datacenter, 1.0}} : WhatIf::Shares{};
+            line.after = can_answer(*target) ? WhatIf::Shares{{w.to, 1.0}} : WhatIf::Shares{};
             line.why = "It follows the database that the hooks of " + *promoter + " promote.";
         }
     }
@@ -250,15 +264,16 @@ void add_observed(WhatIfQuestion& question, const Report& report) {
 WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now) {
     const std::set<std::string> lost(question.lose.begin(), question.lose.end());
     WhatIf out;
-    for (const ServiceReport& s : went_on(engine, question, {}, now).services)
-        out.services.push_back({.name = s.name, .before = shares_of(s)});
     {
+        Report before = went_on(engine, question, {}, now);
+        for (const ServiceReport& s : std::exchange(before.services, {}))
+            out.services.push_back({.name = s.name, .before = shares_of(s)});
         const Report after = went_on(engine, question, lost, now);
         for (std::size_t s = 0; s < out.services.size(); ++s) {
             tell_fate(out.services[s], after.services[s], lost);
             apply_readiness(out.services[s], after.services[s], question, lost);
         }
-        follow_promotions(out.services, after);
+        follow_promotions(out.services, before.members, after);
         follow_groups(out.services, engine.model(), after);
     }
     const Report present = engine.report(now); // loads are as they are told now: a replica's grow stale

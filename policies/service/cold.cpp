@@ -19,6 +19,12 @@ bool has_passed_lately(const MemberState& m, Instant now) {
     return h.verdict() == Readiness::ready && seen && now - *seen <= believed_for(m.spec.check->timing);
 }
 
+/// It passes without a role or a lag, as while a hook changes the site. That verifies no copy.
+bool reports_nothing(const MemberState& m) {
+    const Observation& last = m.health.last;
+    return last.outcome == Outcome::pass && !last.facts.role && !last.facts.lag;
+}
+
 /// When the oldest data that the checks without a primary report were current. Unset: none reports a lag.
 std::optional<Instant> copy_taken(const ServiceContext& c, EndpointIndex e) {
     // A check without a limit counts only if no other reports a lag.
@@ -87,8 +93,9 @@ Readiness copy_verdict(const ServiceContext& c, EndpointIndex e) {
             return b->should_pass ? Readiness::ready : Readiness::unready;
         Readiness best = Readiness::unready;
         for (const MemberSlot slot : b->members) {
-            if (has_passed_lately(c.members[slot], c.now.mono)) return Readiness::ready;
-            if (c.members[slot].health.verdict() != Readiness::unready) best = Readiness::undecided;
+            const MemberState& m = c.members[slot];
+            if (has_passed_lately(m, c.now.mono) && !reports_nothing(m)) return Readiness::ready;
+            if (m.health.verdict() != Readiness::unready) best = Readiness::undecided;
         }
         return best;
     });

@@ -1,4 +1,6 @@
 // L16a: standbys whose application, and possibly whose database, are down until the runbook starts them.
+#include "policies/incidents/incident_tracker.hpp"
+#include "policies/preview/what_if.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <algorithm>
@@ -131,6 +133,30 @@ Severity severity_of(const Story& s, const std::string& id) {
 }
 
 bool mentions(const std::string& text, const std::string& words) { return text.find(words) != text.npos; }
+
+/// Runs a drill with an incident tracker beside it.
+class Pages {
+  public:
+    explicit Pages(Drill& s) : s_(s), tracker_({}, s.clock().mono) {}
+
+    /// The ids of all incidents that have paged so far.
+    std::string after(Duration time) {
+        for (const Moment end = s_.now() + time; s_.now() < end;) {
+            s_.runs(1s);
+            Report report = s_.report();
+            tracker_.update(report);
+            for (const IncidentPage& page : report.pages) ids_.emplace(page.uid, page.id);
+        }
+        std::string all;
+        for (const auto& [uid, id] : ids_) all += (all.empty() ? "" : ", ") + id;
+        return all;
+    }
+
+  private:
+    Drill& s_;
+    IncidentTracker tracker_;
+    std::map<std::string, std::string> ids_;
+};
 
 bool promoted(Drill& s, const Deployment& d, const std::string& site) {
     return s.runs_until([&] { return d.at.at(site).runs; }, 3h);
@@ -406,6 +432,103 @@ TEST_CASE("L16a: a service without hooks follows its database to the cold site w
     s.runs(1min);
     CHECK(s.answers("api") == "west");
     CHECK_FALSE(s.named("api", "west", death, d.at["west"].serves_from));
+}
+
+TEST_CASE("L16a: what-if moves a service without hooks together with its cold database") {
+    for (const Checks checks : both_kinds)
+        for (const std::string mode : {"cold", "backup"}) {
+            const std::string standby = "standby: " + mode + "\n";
+            Drill s{with_checks(
+                sites(2,
+                      {{"shop", service_with(checks, standby + "failover: automatic\n" + all_hooks)},
+                       {"api", service_with(checks, standby)}},
+                      with_references))};
+            Deployment d(s);
+            s.runs(1min);
+            for (const auto& line : what_if(s.engine(), {.lose = {"east"}}, s.clock()).services) {
+                CAPTURE(line.name);
+                CAPTURE(line.why);
+                CAPTURE(static_cast<int>(checks));
+                CHECK(line.fate == (mode == "cold" ? WhatIf::Fate::runbook : WhatIf::Fate::held));
+                CHECK(line.after == WhatIf::Shares{{mode == "cold" ? "west" : "east", 1.0}});
+            }
+        }
+}
+
+TEST_CASE("L16a: checks that fail while a standby is promoted and started open no incident of their own") {
+    for (const Checks checks : both_kinds)
+        for (const bool planned : {false, true}) {
+            Drill s{configured(checks)};
+            Deployment d(s);
+            d.starts_within = 1min;
+            s.program(Hook::Step::promote).takes = 1min;
+            s.runs(1min);
+            if (planned) REQUIRE(s.move("shop", "west").accepted);
+            else s.kill("east");
+            REQUIRE(s.runs_until([&] { return s.report("shop").running.value_or(Switch{}).promotion_begun; },
+                                 3min));
+            d.at["west"].copy_fails = true;
+            while (s.answers("shop") != "west") {
+                for (const Incident& i : s.report().incidents)
+                    REQUIRE_MESSAGE(i.group != "site-west", i.text);
+                REQUIRE(s.report("shop").running);
+                s.runs(1s);
+            }
+        }
+}
+
+TEST_CASE("L16a: a copy that fails after its promote hook has failed is an incident") {
+    Drill s{configured(Checks::volume)};
+    Deployment d(s);
+    s.program(Hook::Step::promote).failure = "exit status 1: the pool is full";
+    s.runs(1min);
+    s.kill("east");
+    s.runs(1min);
+    d.at["west"].copy_fails = true;
+    s.runs(20s);
+    CHECK(std::ranges::count(s.report().incidents, "site-west", &Incident::group) == 1);
+}
+
+TEST_CASE("G6: a check that passes without a role or a lag verifies no copy") {
+    Drill s{configured(Checks::volume)};
+    Deployment d(s);
+    s.runs(1min);
+    s.world().own.says["10.2.0.1:9000"] = {};
+    s.runs(30s);
+    CHECK(s.report("shop").automatic_off != "");
+    CHECK(s.report("shop").survives == 0);
+    s.kill("east");
+    s.runs(1min);
+    CHECK(mentions(s.report("shop").stake.value().command, "--accept-unknown"));
+}
+
+TEST_CASE("L3: a failed check that then has no result stays one incident") {
+    Drill s{configured(Checks::volume)};
+    Deployment d(s);
+    s.runs(1min);
+    d.at["west"].copy_fails = true;
+    Pages pages(s);
+    const std::string first = pages.after(1min);
+    REQUIRE(first == "check-volume-10.2.0.1:9000");
+    s.world().own.says["10.2.0.1:9000"] = {.outcome = Outcome::unknown, .reason = Reason::no_data};
+    CHECK(pages.after(12s) == first);
+}
+
+TEST_CASE("L3: a check without a result pages only if that outlasts its next probe") {
+    Drill s{configured(Checks::volume)};
+    Deployment d(s);
+    s.runs(1min);
+    Pages pages(s);
+    const auto lose_result = [&] {
+        s.world().own.says["10.2.0.1:9000"] = {.outcome = Outcome::unknown, .reason = Reason::no_data};
+    };
+    lose_result();
+    CHECK(pages.after(8s) == "");
+    CHECK(s.alarm("own_fault"));
+    s.world().own.says.clear();
+    CHECK(pages.after(1min) == "");
+    lose_result();
+    CHECK(mentions(pages.after(30s), "node-own_fault"));
 }
 
 TEST_CASE("L16a: a cluster fails over to a cold standby and back, also if the runner is lost on the way") {

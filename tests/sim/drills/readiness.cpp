@@ -131,3 +131,20 @@ TEST_CASE("L17: a node with `runbook: false` starts no failover, and runs the ho
         CHECK(changing_hooks(s) == 0);
     }
 }
+
+TEST_CASE("L17: a node with `runbook: false` offers no approval during another's switchover") {
+    Drill s{on_node("{name: ns2, datacenter: west, runbook: false}")};
+    s.runs(2min);
+    s.database("east").fence();
+    CHECK_FALSE(s.runs_until([&] { return s.alarm("approval"); }, 19s));
+    CHECK(s.report("shop").failing);
+    SUBCASE("the switchover ends") {
+        s.database("west").promote();
+        CHECK_FALSE(s.runs_until([&] { return s.alarm("approval"); }, 1min));
+        CHECK(s.answers("shop") == "west");
+    }
+    SUBCASE("nobody promotes within no_primary_hold") {
+        s.runs(10s);
+        CHECK(s.alarm("approval"));
+    }
+}
