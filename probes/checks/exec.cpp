@@ -45,6 +45,9 @@ Finding judge_output(const std::string& output) {
     if (!output.starts_with('{')) return pass(output.empty() ? "exit status 0" : first_line(output));
     const std::optional<JsonValue> json = JsonValue::parse_sorted(output);
     if (!json) return because(Reason::bad_response, "its output is no JSON: " + first_line(output));
+    // Any exit status is a response, and a datacenter counts as lost only if nothing there responds.
+    if (json->text_at("/outcome") == to_string(Reason::unreachable))
+        return because(Reason::unreachable, printable(json->text_at("/detail").value_or("")));
     Finding found = pass("exit status 0" + without_meaning(*json));
     const std::string bad = read_report(*json, found);
     if (!bad.empty())

@@ -98,6 +98,7 @@ TEST_CASE("exec: JSON on its output becomes facts") {
     CHECK_SEEN(exec(R"(echo '{"outcome": "degraded"}')"), degraded, ok);
     CHECK_SEEN(exec(R"(echo '{"outcome": "fail"}')"), fail, reported_down);
     CHECK_SEEN(exec(R"(echo '{"outcome": "unknown"}')"), unknown, no_data);
+    CHECK_SEEN(exec(R"(echo '{"outcome": "unreachable", "role": "primary"}')"), fail, unreachable);
     for (const char* bad : {R"({"role": "master"})", R"({"quorum": 1})", R"({"epoch": -1})",
                             R"({"lag": "soon"})", R"({"weight": 2})", R"({"outcome": "good"})", "{"})
         CHECK_SEEN(exec(std::string("echo '") + bad + "'"), fail, bad_response);
