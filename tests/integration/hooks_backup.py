@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import pathlib
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
-from world import ROOT, Failure, Lab, check, equal, story, tell
+from world import ROOT, Failure, Lab, check, equal, story, tell, wait_until
 
 from lab.postgres import BIN, USER, PostgresServer, initialize
 from lab.runbook import Runbook
@@ -137,6 +138,11 @@ def _(world: World) -> None:
     shutil.rmtree(damaged)
     (world.east.home / "mark").touch()
     world.hooks.interrupt("promote", "west", "east", world.east.home.with_suffix(".restoring").exists)
+    world.hooks.ssh_fails("west", None)
+    world.hooks.run("promote", "west", "east", 113, "The old primary runs again")
+    equal((world.state("east"), world.east.postmaster(), world.state("west")), (("pass", "standby", False), None, ("pass", "primary", True)),
+          "an old primary that has returned during the restore")
+    world.hooks.ssh_fails("west", TIMEOUT)
     world.hooks.run("promote", "west", "east")
     equal((world.east.rows(), world.state("east")), ([1, 2, 3], ("pass", "primary", True)), "the restored database")
     equal(len(list(world.east.directory.glob("data.before-*/mark"))), 1, "the previous data directory")
@@ -152,6 +158,30 @@ def _(world: World) -> None:
     equal(world.state("west"), ("pass", "standby", False), "the old primary")
     run("sh", "-c", world.west.start, user=USER)
     equal((world.west.rows(), world.west.accepts(0)), ([1, 2, 3, 4], False), "its data, when an operator starts it")
+
+
+@story("the check reports neither a role nor a failure while a hook changes a site")
+def _(world: World) -> None:
+    seen = world.west.directory / "seen"
+    run("sh", "-c", f"echo fenced > {world.west.home}.state", user=USER)
+    equal(world.state("west"), ("fail", None, False), "before the hook")
+    with ThreadPoolExecutor() as pool:
+        slow = f"backup_command[west]='touch {seen}; while [ -e {seen} ]; do sleep 0.1; done'"
+        hook = pool.submit(world.hooks.run, "rejoin", "west", "east", more=slow)
+        wait_until("the hook takes its backup", seen.exists, 60, every=0.1)
+        during = world.state("west")
+        seen.unlink()
+        hook.result()
+    equal((during, world.state("west")), (("pass", None, False), ("pass", "standby", False)), "during and after the hook")
+
+
+@story("a database that starts and rejects queries fails the hook before its timeout, with the reason")
+def _(world: World) -> None:
+    rules = world.east.directory / "pg_hba.conf"
+    rules.write_text("local all all reject\n")
+    run("sh", "-c", world.east.stop, user=USER)
+    start = world.east.start.replace("-c config_file", f"-c hba_file={rules} -c config_file")
+    world.hooks.run("unfence", "east", "west", 1, "pg_hba.conf rejects", more=f'start_command[east]="{start}"', seconds_left=20)
 
 
 @story("a primary whose database is down fails, and is not mistaken for a cold site")

@@ -8,6 +8,7 @@ import os
 import pwd
 import re
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
 
 import rados
@@ -85,7 +86,7 @@ def _(world: World) -> None:
     world.hooks.ssh_fails("east", "runbook@east: Permission denied (publickey).")
     equal(world.hooks.probe("east")["outcome"], "unknown", "a rejected login")
     world.hooks.ssh_fails("east", TIMEOUT)
-    equal(world.hooks.probe("east"), {}, "an unreachable machine")
+    equal(world.hooks.probe("east")["outcome"], "unreachable", "an unreachable machine")
     world.hooks.ssh_fails("east", None)
 
 
@@ -147,7 +148,14 @@ def _(world: World) -> None:
     check(not world.hooks.was_cut_off(), "a switchover ran cut_off")
     world.hooks.run("fence", "east", "west")
     check(world.hooks.was_cut_off(), "cut_off did not run")
-    world.hooks.run("promote", "east", "west", says="restarting rbd-mirror", more=f"restart_mirror[west]='kill -KILL {world.west.mirror.pid}'")
+    with ThreadPoolExecutor() as pool:
+        hook = pool.submit(world.hooks.run, "promote", "east", "west", says="restarting rbd-mirror",
+                           more=f"restart_mirror[west]='kill -KILL {world.west.mirror.pid}'")
+        states = set()
+        while wait([hook], 1).not_done:
+            states.add(world.state("west")[:2])
+        hook.result()
+    check(("pass", None) in states and all(outcome == "pass" for outcome, _ in states), f"the check during the promotion: {states}")
     world.west.mirror.kill()
     world.west.start_mirror()
     equal((world.read("west"), world.state("west")), (b"c", ("pass", "primary", True)), "the new primary")

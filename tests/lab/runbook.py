@@ -51,17 +51,17 @@ class Runbook:
         file.unlink(missing_ok=True)
         return found
 
-    def _write_settings(self, more: str) -> pathlib.Path:
-        file = self.home / "test.conf"
+    def _write_settings(self, more: str, name: str = "test.conf") -> pathlib.Path:
+        file = self.home / name
         text = f"remote=({self.home}/ssh)\ncut_off() {{ touch {self.home}/cut-off; }}\n{self.settings}\n{more}\n"
         file.write_bytes(as_notepad_saves(text) if self.windows else text.encode())
         return file
 
     def probe(self, site: str, more: str = "") -> dict[str, Any]:
-        """The report of check.sh, which the hooks for cold standbys have. It is empty if the site does not respond."""
-        result = subprocess.run([self.home / "check.sh", self._write_settings(more)], env={**os.environ, "FAIRWAY_DATACENTER": site},
+        """The report of check.sh, which the hooks for cold standbys have."""
+        result = subprocess.run([self.home / "check.sh", self._write_settings(more, "check.conf")], env={**os.environ, "FAIRWAY_DATACENTER": site},
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
-        return {} if result.returncode else json.loads(result.stdout)
+        return json.loads(result.stdout)
 
     def _start(self, step: str, old: str, new: str, more: str, variables: dict[str, int]) -> subprocess.Popen[str]:
         file = self._write_settings(more)

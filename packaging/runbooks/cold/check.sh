@@ -1,6 +1,5 @@
 #!/bin/bash
 # check.sh [SETTINGS]: the role of FAIRWAY_DATACENTER and the age of its copy, as JSON for a check of type exec. Changes nothing.
-readonly NO_RESPONSE=69
 
 quoted() { printf '"%s"' "$(printf %s "${1:0:300}" | tr -d '"\134' | tr '\000-\037' ' ')"; }
 
@@ -9,10 +8,15 @@ probe() {
     FAIRWAY_FROM='' FAIRWAY_TO=${FAIRWAY_DATACENTER:?must name the datacenter} settings_file=${1:-}
     # shellcheck source=../rbd/common.sh
     . "$(dirname "$0")/common.sh"
-    if ! limit=15 at "$to" describe >/dev/null; then
+    if ! limit=15 at "$to" observe >/dev/null; then
         [[ $outcome == unreachable || $outcome == hung ]] || fail "$problem"
-        echo "$problem"
-        exit "$NO_RESPONSE"
+        echo "{\"outcome\": \"unreachable\", \"detail\": $(quoted "$problem")}"
+        return
+    fi
+    # Between two roles a site looks broken. That is no fault, and it is no standby either. The hook reports its own failure.
+    if [[ ${fact[changing]:-} && ${fact[role]} != primary ]]; then
+        echo '{"outcome": "pass", "detail": "a hook is changing the role of this site"}'
+        return
     fi
     local fields=''
     [[ ${fact[role]} == none ]] || fields+=", \"role\": \"${fact[role]}\""
@@ -25,14 +29,11 @@ probe() {
     fi
 }
 
+# As the condition of an `if`, the probe would run without `set -e`.
 report=$(probe "$@" 2>&1)
-case $? in
-0) echo "${report##*$'\n'}" ;;
-"$NO_RESPONSE")
-    # Any exit status is a response to fairwayd, and a datacenter counts as lost only if nothing there responds. So the probe times out.
-    [[ ! ${FAIRWAY_CHECK:-} ]] || sleep 60
-    echo "$report"
-    exit 1
-    ;;
-*) echo "{\"outcome\": \"unknown\", \"detail\": $(quoted "$report")}" ;; # a wrong setting or a rejected login
-esac
+status=$?
+if ((status == 0)); then
+    echo "${report##*$'\n'}"
+else
+    echo "{\"outcome\": \"unknown\", \"detail\": $(quoted "$report")}" # a wrong setting or a rejected login
+fi

@@ -1,13 +1,17 @@
 # shellcheck shell=bash disable=SC2154
 # What the hooks for cold standbys share on a site's machine. `at` in hooks.sh sends it there, followed by the product's machine.sh.
 #
-# A machine.sh defines these functions:
+# A machine.sh sets $lock_file, and defines these functions:
 #   describe                        reports @role (primary, standby, or none), and for a healthy one @lag in seconds and @system;
 #                                   or @unhealthy with the reason
 #   inspect ROLE                    verifies what the other functions need, for preflight
 #   fence NO_LOSS, unfence
 #   final_state                     reports @final: what the standby must have in order to lose no write of this fenced primary
 #   promote NO_LOSS FINAL OBSTACLE  OBSTACLE is the reason why FINAL is empty
+# If its common.sh sets $restores, also these, which precede `promote`:
+#   restore_newest                  has the same arguments, leaves a standby, and reports @restored unless the site is primary already
+#   confirm_fence                   refuses if the old primary runs again
+#   stop_database
 set -euo pipefail
 export LC_ALL=C TZ=UTC
 
@@ -41,13 +45,27 @@ inspect_settings() { # NAME...
 }
 
 # Excludes other hooks until this one ends, and rejects a fencing token that is lower than an earlier one.
-lock() { # FILE
+lock() {
     local highest
-    exec 9>>"$1"
+    exec 9>>"$lock_file"
     flock -w $((seconds / 2)) 9 || fail "Another hook is changing this machine. Run the step again."
     [[ $token ]] || return 0
-    highest=$(tail -n 1 "$1")
-    ((${highest:-0} <= token)) || fail "Hook number $highest has changed this machine, so number $token does nothing (see $1)."
+    highest=$(tail -n 1 "$lock_file")
+    ((${highest:-0} <= token)) || fail "Hook number $highest has changed this machine, so number $token does nothing (see $lock_file)."
     echo "$token" >&9
-    sync "$1"
+    sync "$lock_file"
+}
+
+is_locked() {
+    local status=0
+    [[ ! -r $lock_file ]] || flock --nonblock --shared --conflict-exit-code 75 8 8<"$lock_file" || status=$?
+    ((status == 75))
+}
+
+# For the check: `describe`, and @changing if a hook was at work meanwhile.
+observe() {
+    local before=''
+    ! is_locked || before=1
+    describe
+    if [[ $before ]] || is_locked; then echo "@changing 1"; fi
 }

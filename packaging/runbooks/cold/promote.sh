@@ -12,7 +12,29 @@ if [[ $from ]] && ((patience)); then
     if limit=$patience at "$from" final_state; then final=${fact[final]}; else obstacle=$problem; fi
 fi
 
+in_target() { # FUNCTION
+    at "$to" "$1" "$no_loss" "$final" "$obstacle" && return
+    [[ $outcome != refused ]] || refuse "$problem"
+    fail "$problem"
+}
+
+# A machine that was cut off may boot during a restore. It then has newer data than the backup, and its clients have never left.
+refuse_if_returned() {
+    local end=$((SECONDS + 30)) reason
+    until limit=20 at "$from" confirm_fence; do
+        if [[ $outcome == refused || ($outcome == failed && ${fact[reached]:-}) ]]; then
+            reason=$problem
+            at "$to" stop_database || true
+            refuse "$reason"
+        fi
+        [[ $outcome == closed ]] && ((SECONDS < end)) || return 0
+        sleep 2
+    done
+}
+
 # Even without the final state the target is queried: an earlier run may have promoted it.
-at "$to" promote "$no_loss" "$final" "$obstacle" && exit 0
-[[ $outcome != refused ]] || refuse "$problem"
-fail "$problem"
+if [[ ${restores:-} ]]; then
+    in_target restore_newest
+    if [[ $from && ! $no_loss && ${fact[restored]:-} ]]; then refuse_if_returned; fi
+fi
+in_target promote

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 # Runs on a database machine as the owner of the data directory, after host.sh, which describes the functions.
 #
 # The file DATA.state has the site's part. Without it the site is cold.
@@ -6,6 +6,7 @@
 #   fenced    a failover has fenced it, so its data may have writes that the new primary lacks
 #   switched  a switchover has fenced it, and it runs as a standby without a source until the final backup is taken
 data=${data%/}
+lock_file=$data.lock
 PATH=${bin:+$bin:}$PATH
 
 state() { cat "$data.state" 2>/dev/null || echo cold; }
@@ -80,12 +81,13 @@ stop_database() {
     ! is_running || fail "PostgreSQL still runs after stop_command[$site]."
 }
 
-# Returns when it accepts queries. A recovery may outlast the timeout of the start command.
+# Returns when it accepts queries. A recovery may outlast the timeout of the start command, and ends with the hook's time.
 start_database() {
     local said
     said=$(run_setting start_command) || is_running || fail "${said##*@error }"
-    until sql 'SELECT 1' &>/dev/null; do
+    until said=$(PGCONNECT_TIMEOUT=3 sql 'SELECT 1' 2>&1); do
         is_running || fail "PostgreSQL does not run after start_command[$site]. See its log."
+        (($(seconds_left) > 5)) || fail "PostgreSQL runs, but has accepted no query within the timeout of the hook: $said"
         sleep 1
     done
 }
@@ -107,7 +109,7 @@ shut_down() { # STATE
 }
 
 fence() { # NO_LOSS
-    lock "$data.lock"
+    lock
     if [[ $1 ]]; then
         shut_down switched
         [[ $(control "$data" 'Database cluster state') == 'shut down'* ]] || fail "PostgreSQL did not shut down cleanly."
@@ -120,7 +122,7 @@ fence() { # NO_LOSS
 
 # A restart instead of a promotion keeps the timeline, and the contents of unlogged tables.
 unfence() {
-    lock "$data.lock"
+    lock
     [[ $(state) != cold ]] || fail "This site is cold, so its data are outdated."
     if [[ -e $data/standby.signal ]]; then
         stop_database
@@ -184,9 +186,9 @@ restore() { # BACKUP
     set_state cold
 }
 
-promote() { # NO_LOSS FINAL OBSTACLE
+restore_newest() { # NO_LOSS FINAL OBSTACLE
     local backup said
-    lock "$data.lock"
+    lock
     # The data of a site that is primary already are newer than its backups.
     if [[ $(state) != primary ]]; then
         if [[ $1 ]]; then
@@ -202,8 +204,19 @@ promote() { # NO_LOSS FINAL OBSTACLE
             stop_database
             refuse "The restored backup $backup lacks the final position ${2#* } of the old primary."
         fi
-        echo "$site: restored $backup"
+        printf '%s: restored %s\n@restored 1\n' "$site" "$backup"
     fi
+}
+
+confirm_fence() {
+    lock
+    [[ $(state) == primary ]] || return 0
+    ! is_running || refuse "The old primary runs again, and has newer data than the backup, so nothing was promoted."
+    shut_down fenced
+}
+
+promote() {
+    lock
     open_for_writes
 }
 
@@ -218,7 +231,7 @@ has_reached() { # FINAL
 
 rejoin() { # SUPERSEDED
     local said before
-    lock "$data.lock"
+    lock
     before=$(state)
     if [[ $before == primary ]]; then
         [[ $1 ]] || fail "This site is a primary, and Fairway has not replaced it. Run fence.sh first."

@@ -1,11 +1,11 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 # Runs on the machine that uses the image, after host.sh, which describes the functions.
 read -ra options <<<"$rbd_options"
+lock_file=$HOME/.fairway-rbd-${image//\//-}
 
 # Without a monitor or a manager, rbd waits indefinitely. --foreground keeps it in the process group that the hook's time limit ends.
 rbd() { timeout --foreground "${patience:-$seconds}" rbd "${options[@]}" "$@" 9>&-; }
 must() { local said; said=$(rbd "$@" 2>&1) || fail "rbd $* failed: ${said:-timeout}"; }
-lock_image() { lock "$HOME/.fairway-rbd-${image//\//-}"; }
 
 # Sets $primary to true, false, or `missing` while a resynchronization has deleted the image, and $system to its global id.
 read_image() {
@@ -83,7 +83,7 @@ demote() {
 
 fence() { # NO_LOSS
     local said
-    lock_image
+    lock
     run_setting stop_application
     if [[ $1 ]]; then
         demote
@@ -96,7 +96,7 @@ fence() { # NO_LOSS
 }
 
 unfence() {
-    lock_image
+    lock
     read_image
     [[ $primary == true ]] || must mirror image promote "$image"
     run_setting start_application
@@ -134,7 +134,7 @@ force_promotion() {
 }
 
 promote() { # NO_LOSS FINAL OBSTACLE
-    lock_image
+    lock
     read_image
     if [[ $primary != true ]]; then
         [[ $primary == false && $(newest_snapshot) == copy* ]] || refuse "$image is not a complete copy of the primary."
@@ -161,7 +161,7 @@ take_snapshot() {
 }
 
 step_down() { # SUPERSEDED
-    lock_image
+    lock
     read_image
     [[ $primary != true || $1 ]] || fail "$image is primary, and Fairway has not replaced it. Run fence.sh first."
     run_setting stop_application
@@ -182,7 +182,7 @@ save_diverged() {
 # Waits until a snapshot of the new primary has arrived. A resynchronization deletes the image, so it follows a successful copy only.
 follow() { # SNAPSHOT
     local origin id resynchronizing=''
-    lock_image
+    lock
     progress "waiting for rbd-mirror to replay $image"
     while (($(seconds_left) > 20)); do
         read -r origin _ id <<<"$(patience=5 newest_snapshot)"

@@ -133,6 +133,8 @@ class Scenario:
         self._expect_served("START")
         for site in self.layout.sites:
             self._expect_healthy("START", site)
+        if self.variant.login:  # a primary is followed from its second probe on
+            self.expect("START", "every name server follows the primary", lambda: all(node.service_status().get("followed") for node in self.nodes.values()), RECOVERY)
         self._preflight("START")
         self._check("")
         self.expect("START", "the pages about the start of the machines are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)

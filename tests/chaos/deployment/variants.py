@@ -70,7 +70,7 @@ VARIANTS = {
     "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
     "mariadb": Variant(mariadb, rejoin=restore_if_errant),
     "three-locations": Variant(postgresql, checks=(cluster_is_complete, secondary_validates)),
-    "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=300),
+    "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=10, timeout=10, max_lag=300),
                        files=application_files("volume")),
     "backups": Variant(postgresql_behind_application, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=3600),
                        files=application_files("relay"), refresh=take_backup),

@@ -5,7 +5,7 @@ self_doubt: {references: ["tcp://203.0.113.9:53", "tcp://203.0.113.8:53"]}    # 
 alerts: {alertmanager: ["http://127.0.0.1:9093"]}
 checks:
   web: {type: https, path: /healthz}
-  volume: {type: exec, command: [/usr/libexec/fairway/rbd/check.sh], interval: 5s, timeout: 5s, max_lag: 5m}
+  volume: {type: exec, command: [/usr/libexec/fairway/rbd/check.sh], interval: 10s, timeout: 10s, max_lag: 5m}
 services:
   shop.gtm.example.com:
     policy: {type: active_passive, follow: primary}
