@@ -7,8 +7,8 @@ namespace fairway {
 
 namespace {
 
-constexpr std::array<std::string_view, 6> kinds{"service",   "ingress", "gateway",
-                                                "httproute", "route",   "external-dns"};
+constexpr std::array<std::string_view, 7> kinds{"service", "ingress",     "gateway",     "httproute",
+                                                "route",   "listenerset", "external-dns"};
 
 /// A name as Kubernetes allows them (RFC 1123): small letters, digits, hyphens and dots.
 bool is_name(std::string_view text) {
@@ -30,7 +30,7 @@ std::string_view to_string(KubernetesObject::Kind kind) { return kinds.at(static
 std::optional<KubernetesObject::Kind> kubernetes_kind(std::string_view name) {
     const auto found = std::ranges::find(kinds, name);
     const auto kind = static_cast<KubernetesObject::Kind>(found - kinds.begin());
-    if (found == kinds.end() || kind == KubernetesObject::Kind::record) return std::nullopt;
+    if (kind >= KubernetesObject::Kind::listenerset) return std::nullopt;
     return kind;
 }
 
@@ -44,11 +44,10 @@ std::optional<KubernetesObject> KubernetesObject::parse(std::string_view text) {
     if (text.starts_with("external-dns/") && is_record(text.substr(first + 1)))
         return KubernetesObject{Kind::record, {}, std::string(text.substr(first + 1)), {}};
     if (first == last) return std::nullopt;
-    const auto kind = std::ranges::find(kinds, text.substr(0, first));
+    const auto kind = kubernetes_kind(text.substr(0, first));
     const std::string_view space = text.substr(first + 1, last - first - 1), name = text.substr(last + 1);
-    if (kind == kinds.end() || !is_name(space) || !is_name(name)) return std::nullopt;
-    return KubernetesObject{
-        static_cast<Kind>(kind - kinds.begin()), std::string(space), std::string(name), {}};
+    if (!kind || !is_name(space) || !is_name(name)) return std::nullopt;
+    return KubernetesObject{*kind, std::string(space), std::string(name), {}};
 }
 
 std::string KubernetesObject::path() const {

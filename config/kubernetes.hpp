@@ -13,7 +13,8 @@ namespace fairway {
 
 /// An object whose status has addresses; or the records of one name that ExternalDNS has set there.
 struct KubernetesObject {
-    enum class Kind { service, ingress, gateway, httproute, route, record };
+    /// A `listenerset` is only read for the routes that are attached to it. It cannot be an endpoint.
+    enum class Kind { service, ingress, gateway, httproute, route, listenerset, record };
     Kind kind = Kind::ingress;
     std::string space, name; ///< its namespace, which a record has none of, and its name there
     std::string cluster;     ///< by the datacenter that it is in
@@ -25,7 +26,7 @@ struct KubernetesObject {
     auto operator<=>(const KubernetesObject&) const = default;
 };
 std::string_view to_string(KubernetesObject::Kind kind); ///< "ingress"
-/// The kind of API objects that has this name; never `record`.
+/// The kind of API objects that has this name; never `listenerset` or `record`.
 std::optional<KubernetesObject::Kind> kubernetes_kind(std::string_view name);
 
 /// An object's request to be the endpoint of its datacenter in a service.

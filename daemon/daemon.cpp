@@ -27,6 +27,7 @@
 #include "daemon/operators.hpp"
 #include "daemon/own_alarms.hpp"
 #include "daemon/recorder.hpp"
+#include "daemon/report/first_answers.hpp"
 #include "daemon/report/newest_report.hpp"
 #include "daemon/store/carried_counters.hpp"
 #include "daemon/store/learner.hpp"
@@ -166,6 +167,8 @@ struct Daemon::State {
     Metrics metrics;
     probes::UvLoop loop;
     ControlThread control_thread{loop};
+    Liveness liveness{clock_now().mono};
+    FirstAnswers readiness;
     client::Client http_client{loop};
     DnsFront front;
     Routes routes;
@@ -228,6 +231,7 @@ struct Daemon::State {
         Report r = controller.report();
         front.observe(r);
         kubernetes.observe(r);
+        if (settled) readiness.observe(r);
         return r;
     }
 
@@ -265,7 +269,7 @@ struct Daemon::State {
     // ---- HTTP
 
     void add_routes() {
-        add_status_routes(routes, reports, {full_version, model->file, wall_now(), getpid()});
+        add_status_routes(routes, reports, liveness, {full_version, model->file, wall_now(), getpid()});
         add_metrics_route(routes, {reports, metrics, carried, front, alerts, worker, listeners, kubernetes,
                                    [this] { return zones.vitals(); }});
         add_command_routes(routes, control_thread, operators);
@@ -315,6 +319,7 @@ struct Daemon::State {
         if (front.snapshot()->fixed->signing) alarms.signs(restored.alive);
         adoption.start(first);
         if (given.from) carried.expect();
+        liveness.beat(clock_now().mono);
         listeners.open(*first.web, given, &alarms);
         tell_remote_problem();
         tell_unused();
@@ -371,6 +376,8 @@ struct Daemon::State {
     }
 
     void reap() {
+        liveness.beat(clock_now().mono);
+        if (settled && !readiness.complete()) reports.here(); // also if nobody requests /readyz
         front.reap(loop.now().mono);
         if (const auto limited = front.newly_limited(loop.now().mono))
             log.write(Severity::warning, "rate-limited", {{"responses", std::to_string(limited)}});

@@ -100,6 +100,14 @@ bool depends_on_objects(const Service& s) {
            std::ranges::any_of(s.endpoints, [](const Endpoint& e) { return e.object.has_value(); });
 }
 
+policies::IgnoredObject ignored_drain(const Service& s, const KubernetesObject& object) {
+    const std::string name = s.name.to_string();
+    return {object.to_string(), "its annotation fairway.io/drain is ignored for " + name +
+                                    ", because the configuration names this object. To drain it: "
+                                    "fairwayctl drain --service " +
+                                    name + " --datacenter " + object.cluster};
+}
+
 /// Annotations are anybody's text, and are shown on terminals.
 std::string without_controls(std::string text) {
     std::ranges::replace_if(
@@ -139,7 +147,8 @@ void KubernetesClusters::configure(std::shared_ptr<const load::JoinRules> rules,
     choose(!forced);
     // The process that we replace may have stored more since the model was loaded.
     parts_.loader.join(joins_, heard_);
-    if (rules_->all().empty()) ignored_.clear();
+    if (rules_->all().empty()) refused_.clear();
+    review_annotations();
     review_start();
 }
 
@@ -330,7 +339,8 @@ void KubernetesClusters::observe(policies::Report& report) const {
     for (std::size_t s = 0; s < report.services.size(); ++s) {
         policies::ServiceReport& service = report.services[s];
         if (depends_on_objects(model().services[s]))
-            service.delays_readiness = starting && first_services_ && first_services_->contains(service.name);
+            service.delays_readiness =
+                starting && (!first_services_ || first_services_->contains(service.name));
     }
 }
 
@@ -350,6 +360,13 @@ void KubernetesClusters::review_annotations() {
         if (o->bad_drain)
             ignored.insert({o->id.to_string(), "its annotation fairway.io/drain is ignored, because it is "
                                                "neither true nor false. The object is not drained"});
+    for (const Service& s : model().services)
+        for (const Endpoint& e : s.endpoints) {
+            const auto watch =
+                e.object && !e.requested_weight ? watches_.find(e.object->cluster) : watches_.end();
+            const ClusterObject* o = watch == watches_.end() ? nullptr : watch->second.find(*e.object);
+            if (o && (o->drained || o->bad_drain)) ignored.insert(ignored_drain(s, o->id));
+        }
     for (const policies::IgnoredObject& o : ignored)
         if (!ignored_.contains(o))
             parts_.log.write(policies::Severity::warning, "object-ignored",

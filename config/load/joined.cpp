@@ -160,7 +160,7 @@ bool JoinRules::Rule::covers(const std::string& service) const {
 /// `kinds` does not restrict ExternalDNS, whose own sources select the objects.
 bool JoinRules::Rule::takes(KubernetesObject::Kind kind) const {
     using enum KubernetesObject::Kind;
-    if (kinds.empty() || kind == record) return kind != httproute && kind != route;
+    if (kinds.empty() || kind == record) return kind != httproute && kind != route && kind != listenerset;
     return std::ranges::find(kinds, kind) != kinds.end();
 }
 

@@ -37,6 +37,9 @@ constexpr std::array<std::string_view, 8> machine_sections{"node",  "dns", "http
                                                            "state", "log", "probes", "include"};
 constexpr std::array<std::string_view, 2> machine_keys_of_cluster{"listen", "tls"};
 constexpr std::array<std::string_view, 1> machine_keys_of_checks{"source"};
+/// A pod reaches the API server of its own cluster by another name and account than the other nodes do.
+constexpr std::array<std::string_view, 5> machine_keys_of_kubernetes{"server", "ca", "token_file",
+                                                                     "kubeconfig", "context"};
 
 std::uint64_t hash_of(const Node& node, std::span<const std::string_view> except) {
     TextHash hash;
@@ -47,6 +50,15 @@ std::uint64_t hash_of(const Node& node, std::span<const std::string_view> except
         if (std::ranges::count(except, m.key.text) == 0)
             members += TextHash().add(m.key.text).add(hash_of(m.value, except)).value();
     return hash.add(members).value();
+}
+
+std::uint64_t hash_of_section(const std::string& name, const Node& section) {
+    if (name == "cluster") return hash_of(section, machine_keys_of_cluster);
+    if (name != "kubernetes") return hash_of(section, machine_keys_of_checks);
+    std::uint64_t clusters = 0; // a datacenter may have the name of a machine key
+    for (const Node::Member& m : section.members)
+        clusters += TextHash().add(m.key.text).add(hash_of(m.value, machine_keys_of_kubernetes)).value();
+    return TextHash().add(section.text).add(clusters).value();
 }
 
 } // namespace
@@ -62,8 +74,7 @@ std::map<std::string, std::uint64_t> section_hashes(const Node& document) {
     std::map<std::string, std::uint64_t> hashes;
     for (const auto& [key, value] : document.members)
         if (std::ranges::count(machine_sections, key.text) == 0)
-            hashes[key.text] = key.text == "cluster" ? hash_of(value, machine_keys_of_cluster)
-                                                     : hash_of(value, machine_keys_of_checks);
+            hashes[key.text] = hash_of_section(key.text, value);
     return hashes;
 }
 

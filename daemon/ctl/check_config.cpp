@@ -17,6 +17,8 @@
 #include <algorithm>
 #include <cmath>
 #include <filesystem>
+#include <iostream>
+#include <iterator>
 #include <ranges>
 #include <unistd.h>
 
@@ -215,6 +217,20 @@ std::string name_of(const std::string& file, load::Texts& texts) {
     return name;
 }
 
+/// Standard input stands in for the file of the local daemon, so relative paths begin in that file's directory.
+/// Without a daemon they begin in the current one. Descriptor 0 is read, because a container's user may not be
+/// allowed to open /dev/stdin.
+std::string read_standard_input(Context& c, load::Texts& texts) {
+    std::filesystem::path directory = std::filesystem::current_path();
+    if (!c.flag("offline") && !c.client.remote()) {
+        const std::filesystem::path running = c.client.get("/v1/version").body.text("configuration");
+        if (running.is_absolute()) directory = running.parent_path();
+    }
+    const std::string name = (directory / "stdin").lexically_normal().string();
+    texts[name].assign(std::istreambuf_iterator<char>(std::cin), {});
+    return name;
+}
+
 /// Everything that a reload would look at.
 ModelPtr read(const Context& c, const std::string& file, Diagnostics& problems, load::Texts& texts) {
     const auto user = c.client.remote() ? std::nullopt : daemon_user(c.client.place());
@@ -291,7 +307,10 @@ int run_check_config(Context& c) {
     if (c.text("file").empty()) return complain(c, "check-config needs a file, or --keys");
     Diagnostics problems;
     load::Texts texts;
-    const std::string file = name_of(c.text("file"), texts);
+    const bool piped = c.text("file") == "-";
+    const std::string file = piped ? read_standard_input(c, texts) : name_of(c.text("file"), texts);
+    if (piped && texts[file].empty())
+        return complain(c, "standard input is empty. `kubectl exec` and `docker exec` pass it on only with -i");
     const ModelPtr model = read(c, file, problems, texts);
     const Json running = model ? compared(c, file, texts) : Json(nullptr);
     if (model) warn_of_drawn_denials(*model, problems);
@@ -321,7 +340,7 @@ Command check_config() {
     using enum Argument::Kind;
     return {"check-config",
             "Validate a configuration, and show what a reload would change.",
-            {{positional, "file", "The configuration file. Required unless --keys is given."},
+            {{positional, "file", "The configuration file, or - for standard input. Required unless --keys is given."},
              {flag, "offline", "Do not compare with the running configuration."},
              {flag, "keys", "List all configuration keys with their types and defaults."}},
             run_check_config};

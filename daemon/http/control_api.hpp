@@ -5,6 +5,7 @@
 // They use a part that belongs to the control thread only through ControlThread.
 #pragma once
 
+#include "daemon/base/liveness.hpp"
 #include "daemon/handover.hpp"
 #include "daemon/http/history.hpp"
 #include "daemon/http/listeners.hpp"
@@ -20,7 +21,7 @@ namespace fairway::daemon {
 inline constexpr Duration loading_timeout = 60s;
 
 /// /healthz, /readyz, /status, /v1/status and /v1/version.
-void add_status_routes(Routes& routes, NewestReport& reports, const About& about);
+void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about);
 
 struct MetricSources {
     NewestReport& reports;

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
+#include <sstream>
 
 namespace fairway::daemon {
 
@@ -35,6 +37,9 @@ void Hosts::configure(const std::vector<std::string>& names, const std::string& 
     std::array<char, 256> host{};
     if (gethostname(host.data(), host.size() - 1) == 0 && host[0]) all.insert(lower(host.data()));
     for (const std::string& name : names) all.insert(lower(name));
+    const char* const variable = std::getenv("FAIRWAY_HTTP_HOSTS");
+    std::istringstream more(variable ? variable : "");
+    for (std::string name; more >> name;) all.insert(lower(name));
     const std::lock_guard hold(mutex_);
     names_ = std::move(all);
 }

@@ -14,7 +14,7 @@ namespace fairway::daemon {
 
 class Hosts {
   public:
-    /// Besides `localhost`, the host's own name and the node's. Any thread.
+    /// Besides `localhost`, the host's own name, the node's, and those in FAIRWAY_HTTP_HOSTS. Any thread.
     void configure(const std::vector<std::string>& names, const std::string& node);
 
     /// Is `host`, as a request says it ("fairway.example.com:9553"), a name of ours? Addresses are, and so is

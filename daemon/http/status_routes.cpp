@@ -1,22 +1,22 @@
 // The routes from which programs read the state of the daemon.
 #include "daemon/http/control_api.hpp"
 
+#include "daemon/base/clock.hpp"
+#include "daemon/report/first_answers.hpp"
+
 namespace fairway::daemon {
 
 namespace {
 
+HttpResponse health(const Liveness& liveness) {
+    if (!liveness.is_stuck(clock_now().mono)) return {200, "ok\n", plain_text};
+    return {503, "the control thread is stuck, so answers no longer change. Restart fairwayd\n", plain_text};
+}
+
 HttpResponse readiness(NewestReport& reports) {
     const auto latest = reports.latest_for_strangers();
     if (!latest.report) return no_report();
-    std::string undecided;
-    for (const std::string& cluster : latest.report->awaited_clusters)
-        undecided += "the Kubernetes cluster in " + cluster + ": not listed yet\n";
-    for (const auto& s : latest.report->services) {
-        if (!s.delays_readiness) continue;
-        if (s.state == policies::ServiceStatus::undecided) undecided += s.name + ": undecided\n";
-        else if (s.awaited)
-            undecided += s.name + ": decided, but its first answer waits for a write to disk\n";
-    }
+    const std::string undecided = awaited_answers(*latest.report);
     if (!undecided.empty()) return {503, undecided, plain_text};
     std::string text = "ready\n"; // and what ails this node itself, which goes on answering all the same
     for (const auto& a : latest.report->alarms)
@@ -26,9 +26,9 @@ HttpResponse readiness(NewestReport& reports) {
 
 }
 
-void add_status_routes(Routes& routes, NewestReport& reports, const About& about) {
+void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about) {
     const RouteOptions probe{.queue = RouteOptions::Queue::none, .monitoring = true};
-    routes.add("/healthz", probe, [](auto&, auto&) { return HttpResponse{200, "ok\n", plain_text}; });
+    routes.add("/healthz", probe, [&](auto&, auto&) { return health(liveness); });
     routes.add("/readyz", probe, [&](auto&, auto&) { return readiness(reports); });
     routes.add("/status", {}, [&](auto&, auto&) {
         const auto latest = reports.latest_for_strangers();

@@ -17,9 +17,8 @@ using policies::ClusterObject;
 
 /// Nine tenths of what is sent say where requests go inside the cluster, and who wrote which field.
 Json parse(std::string_view json) {
-    constexpr std::array<std::string_view, 10> unread{"managedFields", "data",         "http",    "tls",
-                                                      "ports",         "selector",     "matches", "filters",
-                                                      "backendRefs",   "allowedRoutes"};
+    constexpr std::array<std::string_view, 9> unread{
+        "managedFields", "data", "http", "tls", "ports", "selector", "matches", "filters", "backendRefs"};
     return parse_json<Json>(json, [&](int, Json::parse_event_t event, Json& read) {
         return event != Json::parse_event_t::key ||
                std::ranges::find(unread, read.get_ref<const std::string&>()) == unread.end();
@@ -35,12 +34,13 @@ void add(ClusterObject& o, const std::string& said) {
 /// What a team says of its object. A name that is none is kept, so that the loader can say what is wrong.
 void read_wish(ClusterObject& o, const Json& annotations) {
     constexpr std::size_t longest = 1024; // more than any name, in any script
+    const std::string drain = text(annotations, "fairway.io/drain");
+    o.bad_drain = !policies::is_valid_drain(drain);
+    o.drained = policies::weight_asked("", drain) == 0;
     const std::string name(trimmed(text(annotations, "fairway.io/service").substr(0, longest)));
     if (name.empty()) return;
     o.service = load::service_name(name);
-    const std::string drain = text(annotations, "fairway.io/drain");
     o.weight = policies::weight_asked(text(annotations, "fairway.io/weight"), drain);
-    o.bad_drain = !policies::is_valid_drain(drain);
 }
 
 bool holds(const Json& status, std::string_view condition) {
@@ -49,28 +49,60 @@ bool holds(const Json& status, std::string_view condition) {
     });
 }
 
+unsigned port_of(const Json& holder) {
+    const Json& port = at(holder, "port");
+    return port.is_number_unsigned() ? port.get<unsigned>() : 0;
+}
+
+bool is_routable_host(const std::string& host) {
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789-.*";
+    return !host.empty() && host.find_first_not_of(letters) == host.npos && Name::parse(host);
+}
+
 /// A ParentReference of the Gateway API, with its defaults. A mesh has services as parents.
-std::optional<KubernetesObject> gateway_of(const Json& reference, const KubernetesObject& route) {
+std::optional<policies::ParentReference> parent_of(const Json& reference, const KubernetesObject& child) {
     const auto field = [&](const char* name, const std::string& otherwise) {
         return at(reference, name).is_null() ? otherwise : text(reference, name);
     };
-    const std::string group = "gateway.networking.k8s.io";
-    if (field("group", group) != group || field("kind", "Gateway") != "Gateway") return std::nullopt;
-    auto gateway =
-        KubernetesObject::parse("gateway/" + field("namespace", route.space) + "/" + text(reference, "name"));
-    if (gateway) gateway->cluster = route.cluster;
-    return gateway;
+    const std::string group = "gateway.networking.k8s.io", kind = field("kind", "Gateway");
+    const bool set = kind == "ListenerSet" && child.kind == KubernetesObject::Kind::httproute;
+    if (field("group", group) != group || (kind != "Gateway" && !set)) return std::nullopt;
+    auto parent =
+        KubernetesObject::parse("gateway/" + field("namespace", child.space) + "/" + text(reference, "name"));
+    if (!parent) return std::nullopt;
+    parent->cluster = child.cluster;
+    if (set) parent->kind = KubernetesObject::Kind::listenerset;
+    return policies::ParentReference{*parent, text(reference, "sectionName"), port_of(reference)};
 }
 
-/// The gateways that have accepted an HTTPRoute (RouteStatus of the Gateway API). A controller may leave its
-/// entry behind when the route moves to another gateway, so the route must still name it.
+/// The parents that have accepted an HTTPRoute (RouteStatus of the Gateway API). A controller may leave its
+/// entry behind when the route moves to another parent or listener, so the route's own references count. Some
+/// controllers omit the listener from their entry, so any entry of the parent will do if none is exact.
 void read_parents(ClusterObject& o, const Json& route) {
-    for (const Json& parent : at(at(route, "status"), "parents")) {
-        const auto gateway = gateway_of(at(parent, "parentRef"), o.id);
-        const auto same = [&](const Json& reference) { return gateway_of(reference, o.id) == gateway; };
-        if (gateway && holds(parent, "Accepted") &&
-            std::ranges::any_of(at(at(route, "spec"), "parentRefs"), same))
-            o.parents.push_back(*gateway);
+    for (const Json& reference : at(at(route, "spec"), "parentRefs")) {
+        const auto parent = parent_of(reference, o.id);
+        if (!parent) continue;
+        bool any = false;
+        std::optional<bool> exact;
+        for (const Json& entry : at(at(route, "status"), "parents")) {
+            const auto about = parent_of(at(entry, "parentRef"), o.id);
+            if (!about || about->object != parent->object) continue;
+            any |= holds(entry, "Accepted");
+            if (about == parent) exact = exact.value_or(false) || holds(entry, "Accepted");
+        }
+        if (exact.value_or(any)) o.parents.push_back(*parent);
+    }
+}
+
+/// Of a Gateway or a ListenerSet. By default a listener allows only the routes of its own namespace.
+void read_listeners(ClusterObject& o, const Json& spec) {
+    for (const Json& listener : at(spec, "listeners")) {
+        const std::string protocol = text(listener, "protocol"), host = text(listener, "hostname");
+        if ((protocol != "HTTP" && protocol != "HTTPS") || !(host.empty() || is_routable_host(host)))
+            continue;
+        const std::string from = text(at(at(listener, "allowedRoutes"), "namespaces"), "from");
+        o.listeners.push_back(
+            {text(listener, "name"), port_of(listener), host, !from.empty() && from != "Same"});
     }
 }
 
@@ -84,10 +116,8 @@ void read_routers(ClusterObject& o, const Json& status) {
 /// Ingress: spec.rules[].host; Gateway: spec.listeners[].hostname; HTTPRoute: spec.hostnames; Route:
 /// spec.host, or the one that a router has generated.
 void read_routed(ClusterObject& o, const Json& spec, const Json& status) {
-    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789-.*";
     const auto routes = [&](const std::string& host) {
-        if (!host.empty() && host.find_first_not_of(letters) == host.npos && Name::parse(host))
-            o.routed.push_back(host);
+        if (is_routable_host(host)) o.routed.push_back(host);
     };
     for (const Json& rule : at(spec, "rules")) routes(text(rule, "host"));
     for (const Json& listener : at(spec, "listeners")) routes(text(listener, "hostname"));
@@ -96,6 +126,7 @@ void read_routed(ClusterObject& o, const Json& spec, const Json& status) {
     routes(text(spec, "host"));
     if (o.routed.empty())
         for (const Json& router : at(status, "ingress")) routes(text(router, "host"));
+    o.inherits_hosts = o.id.kind == KubernetesObject::Kind::httproute && at(spec, "hostnames").empty();
 }
 
 /// Services and ingresses: status.loadBalancer.ingress (core/v1 LoadBalancerStatus); gateways:
@@ -115,7 +146,10 @@ ClusterObject object(const Json& j, KubernetesObject::Kind kind, const std::stri
             add(o, text(address, "value"));
     if (kind == KubernetesObject::Kind::httproute) read_parents(o, j);
     if (kind == KubernetesObject::Kind::route) read_routers(o, status);
-    read_wish(o, at(meta, "annotations"));
+    if (kind == KubernetesObject::Kind::listenerset && holds(status, "Accepted"))
+        if (const auto gateway = parent_of(at(at(j, "spec"), "parentRef"), o.id)) o.parents = {*gateway};
+    read_listeners(o, at(j, "spec"));
+    if (kind != KubernetesObject::Kind::listenerset) read_wish(o, at(meta, "annotations"));
     if (!o.service.empty()) read_routed(o, at(j, "spec"), status);
     std::ranges::sort(o.addresses);
     std::ranges::sort(o.hosts);

@@ -14,7 +14,8 @@ ClusterWatch::ClusterWatch(client::Client& client, KubernetesCluster cluster,
     : client_(client), cluster_(std::move(cluster)), sink_(std::move(sink)) {
     if (!cluster_.external_dns_token_file.empty()) lines_[Kind::record];
     if (!cluster_.server.empty())
-        for (const Kind kind : {Kind::service, Kind::ingress, Kind::gateway, Kind::httproute, Kind::route})
+        for (const Kind kind :
+             {Kind::service, Kind::ingress, Kind::gateway, Kind::httproute, Kind::route, Kind::listenerset})
             lines_[kind];
     for (ClusterObject& o : known)
         if (const auto line = lines_.find(o.id.kind); line != lines_.end())
@@ -50,13 +51,28 @@ void ClusterWatch::note_needs() {
             line->second.coverage.need(id.space, used);
     const auto routes = lines_.find(Kind::httproute);
     if (routes == lines_.end() || !needed(routes->second)) return;
-    const auto need_parents = [&](const ClusterObject& route, Coverage::Need why) {
-        for (const KubernetesObject& parent : route.parents)
-            lines_.at(Kind::gateway).coverage.need(parent.space, why);
-    };
     for (const ClusterObject* route : routes->second.inventory.asking()) need_parents(*route, spare);
     for (const KubernetesObject& id : wanted_)
         if (const ClusterObject* route = routes->second.inventory.find(id)) need_parents(*route, used);
+}
+
+void ClusterWatch::need_parents(const ClusterObject& child, Coverage::Need why) {
+    for (const policies::ParentReference& parent : child.parents) {
+        lines_.at(parent.object.kind).coverage.need(parent.object.space, why);
+        if (const ClusterObject* found = find(parent.object)) need_parents(*found, why);
+    }
+}
+
+/// A route may have its addresses from a ListenerSet, so those come first.
+void ClusterWatch::follow_parents() {
+    for (const Kind kind : {Kind::listenerset, Kind::httproute})
+        if (const auto line = lines_.find(kind); line != lines_.end())
+            line->second.inventory.follow_parents([this](const KubernetesObject& id) { return find(id); });
+}
+
+const ClusterObject* ClusterWatch::find(const KubernetesObject& id) const {
+    const auto line = lines_.find(id.kind);
+    return line == lines_.end() ? nullptr : line->second.inventory.find(id);
 }
 
 void ClusterWatch::run_readers() {
@@ -85,22 +101,21 @@ void ClusterWatch::take(Kind kind, FeedReader::Report r, const std::string& spac
         line.coverage.note(space, {r.news.list.has_value(), r.unknown, r.forbidden, std::move(r.trouble)});
     const auto prepare = [&](ClusterObject& o) {
         std::erase_if(o.addresses, [&](const IpAddress& a) { return !cluster_.selects(a); });
-        if (kind == Kind::httproute) lines_.at(Kind::gateway).inventory.lend_addresses(o);
+        policies::inherit_from_parents(o, [this](const KubernetesObject& id) { return find(id); });
     };
     if (r.news.list) std::ranges::for_each(*r.news.list, prepare);
     std::ranges::for_each(r.news.changed, prepare);
     if (r.news.list) line.inventory.replace(std::move(*r.news.list), kind == Kind::record ? 1 : 0, space);
     for (ClusterObject& o : r.news.changed) line.inventory.put(std::move(o));
-    if (kind == Kind::gateway) lines_.at(Kind::httproute).inventory.follow_parents(line.inventory);
-    if (kind == Kind::httproute) note_needs();
+    if (kind == Kind::gateway || kind == Kind::listenerset) follow_parents();
+    if (kind == Kind::httproute || kind == Kind::listenerset) note_needs();
     run_readers();
     report(first, first);
 }
 
 void ClusterWatch::accept() {
     for (auto& [kind, line] : lines_) line.inventory.accept();
-    if (lines_.contains(Kind::gateway))
-        lines_.at(Kind::httproute).inventory.follow_parents(lines_.at(Kind::gateway).inventory);
+    follow_parents();
     report(false, false);
 }
 
@@ -135,9 +150,10 @@ void ClusterWatch::report(bool all, bool requests) {
 
 /// Until then the addresses of an HTTPRoute are not known.
 bool ClusterWatch::has_parents_listed(const KubernetesObject& id) const {
-    const ClusterObject* o = lines_.at(id.kind).inventory.find(id);
-    return !o || std::ranges::all_of(o->parents, [&](const KubernetesObject& parent) {
-        return lines_.at(Kind::gateway).coverage.listed(parent.space);
+    const ClusterObject* o = find(id);
+    return !o || std::ranges::all_of(o->parents, [&](const policies::ParentReference& parent) {
+        return lines_.at(parent.object.kind).coverage.listed(parent.object.space) &&
+               has_parents_listed(parent.object);
     });
 }
 

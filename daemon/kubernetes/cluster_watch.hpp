@@ -46,6 +46,7 @@ class ClusterWatch {
     /// that refuses every kind has not been read.
     bool is_read(bool external_dns) const;
     void add_asking(std::vector<const policies::ClusterObject*>& all) const;
+    const policies::ClusterObject* find(const KubernetesObject& id) const; ///< null: there is none
     std::vector<KubernetesObject> missing() const; ///< kept until an operator confirms their deletion
     std::size_t size() const;
     bool heard() const;          ///< some kind has been listed, and there is no trouble
@@ -59,6 +60,8 @@ class ClusterWatch {
     };
     static bool needed(const Line& line) { return line.coverage.needed(); }
     void note_needs();
+    void need_parents(const policies::ClusterObject& child, policies::Coverage::Need why);
+    void follow_parents();
     void run_readers();
     policies::Coverage::LockedOut locked_out() const;
     bool has_parents_listed(const KubernetesObject& id) const;

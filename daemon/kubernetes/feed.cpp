@@ -15,12 +15,13 @@ constexpr long gone = 410;
 constexpr Duration settled_after = 5s;
 
 std::string place_of(KubernetesObject::Kind kind, const std::string& space) {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> places{{
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> places{{
         {"/api/v1/", "services"},
         {"/apis/networking.k8s.io/v1/", "ingresses"},
         {"/apis/gateway.networking.k8s.io/v1/", "gateways"},
         {"/apis/gateway.networking.k8s.io/v1/", "httproutes"},
         {"/apis/route.openshift.io/v1/", "routes"},
+        {"/apis/gateway.networking.k8s.io/v1/", "listenersets"},
     }};
     const auto& [group, plural] = places.at(static_cast<std::size_t>(kind));
     return std::string(group) + (space.empty() ? "" : "namespaces/" + percent_encode(space) + "/") +

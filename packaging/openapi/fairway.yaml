@@ -44,9 +44,9 @@ paths:
   /icon.svg:
     get: {tags: [page], summary: The icon of the status page, responses: {"200": {description: an image, content: {image/svg+xml: {}}}}}
   /healthz:
-    get: {tags: [page], summary: Liveness probe, responses: {"200": {$ref: "#/components/responses/Text"}}}
+    get: {tags: [page], summary: "Liveness probe: 503 while the control thread has been stuck for 30 s or more", responses: {"200": {$ref: "#/components/responses/Text"}, "503": {$ref: "#/components/responses/Text"}}}
   /readyz:
-    get: {tags: [page], summary: "Readiness probe: 503 until every service has an answer. Kubernetes data is awaited for at most 30 s", responses: {"200": {$ref: "#/components/responses/Text"}, "503": {$ref: "#/components/responses/Text"}}}
+    get: {tags: [page], summary: "Readiness probe: 503 after the start until every service has an answer, and never because of a later reload. Kubernetes data is awaited for at most 30 s", responses: {"200": {$ref: "#/components/responses/Text"}, "503": {$ref: "#/components/responses/Text"}}}
   /metrics:
     get: {tags: [page], summary: Prometheus metrics, responses: {"200": {$ref: "#/components/responses/Text"}}}
   /status:

@@ -7,6 +7,46 @@
 
 namespace fairway::policies {
 
+namespace {
+
+/// The listeners that a route is attached to. Those that are closed to its namespace count only if there is
+/// no other, because the parent has accepted the route.
+std::vector<GatewayListener> attached_listeners(const ClusterObject& route, const ParentReference& reference,
+                                                const ClusterObject& parent) {
+    std::vector<GatewayListener> named, open;
+    for (const GatewayListener& l : parent.listeners) {
+        if (!reference.listener.empty() && reference.listener != l.name) continue;
+        if (reference.port != 0 && reference.port != l.port) continue;
+        (l.shared || parent.id.space == route.id.space ? open : named).push_back(l);
+    }
+    return open.empty() ? named : open;
+}
+
+/// Unlike that of an Ingress, a listener's wildcard matches any number of labels.
+bool listener_serves(const GatewayListener& l, const std::string& name) {
+    return l.host.empty() || (l.host.starts_with("*.") && name.ends_with(l.host.substr(1)));
+}
+
+} // namespace
+
+void inherit_from_parents(ClusterObject& child, const FindParent& find) {
+    if (child.parents.empty()) return;
+    std::set<IpAddress> addresses;
+    std::set<std::string> hosts;
+    if (child.inherits_hosts) child.routed.clear();
+    for (const ParentReference& reference : child.parents) {
+        const ClusterObject* parent = find(reference.object);
+        if (!parent) continue;
+        addresses.insert(parent->addresses.begin(), parent->addresses.end());
+        hosts.insert(parent->hosts.begin(), parent->hosts.end());
+        if (!child.inherits_hosts) continue;
+        for (const GatewayListener& l : attached_listeners(child, reference, *parent))
+            child.routed.push_back(listener_serves(l, child.service) ? child.service : l.host);
+    }
+    child.addresses.assign(addresses.begin(), addresses.end());
+    child.hosts.assign(hosts.begin(), hosts.end());
+}
+
 unsigned weight_asked(std::string_view weight, std::string_view drain) {
     constexpr unsigned heaviest = 1'000'000; // the limit of an endpoint's `weight`
     if (drain == "true" || drain == "True" || drain == "TRUE") return 0;
@@ -65,23 +105,10 @@ void Inventory::replace(std::vector<ClusterObject> all, std::size_t certain, std
     }
 }
 
-void Inventory::lend_addresses(ClusterObject& route) const {
-    if (route.parents.empty()) return;
-    std::set<IpAddress> addresses;
-    std::set<std::string> hosts;
-    for (const KubernetesObject& parent : route.parents)
-        if (const ClusterObject* gateway = find(parent)) {
-            addresses.insert(gateway->addresses.begin(), gateway->addresses.end());
-            hosts.insert(gateway->hosts.begin(), gateway->hosts.end());
-        }
-    route.addresses.assign(addresses.begin(), addresses.end());
-    route.hosts.assign(hosts.begin(), hosts.end());
-}
-
-void Inventory::follow_parents(const Inventory& gateways) {
+void Inventory::follow_parents(const FindParent& find_parent) {
     for (auto& [id, known] : all_) {
         ClusterObject route = known.object;
-        gateways.lend_addresses(route);
+        inherit_from_parents(route, find_parent);
         const bool missing = known.missing;
         put(std::move(route));
         known.missing = missing;

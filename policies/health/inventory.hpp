@@ -9,6 +9,7 @@
 #include "config/kubernetes.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -18,6 +19,23 @@
 
 namespace fairway::policies {
 
+/// A ParentReference of the Gateway API: a Gateway or a ListenerSet, or some of its listeners.
+struct ParentReference {
+    KubernetesObject object;
+    std::string listener{}; ///< empty: any name
+    unsigned port = 0;      ///< 0: any port
+    bool operator==(const ParentReference&) const = default;
+};
+
+/// An HTTP or HTTPS listener of a Gateway or a ListenerSet.
+struct GatewayListener {
+    std::string name;
+    unsigned port = 0;
+    std::string host{};  ///< empty: all hosts
+    bool shared = false; ///< it may allow routes of other namespaces
+    bool operator==(const GatewayListener&) const = default;
+};
+
 struct ClusterObject {
     KubernetesObject id;
     std::vector<IpAddress> addresses;
@@ -26,11 +44,14 @@ struct ClusterObject {
     std::string service{};          ///< that it asks to be an endpoint of; empty: none
     unsigned weight = 1;            ///< there
     std::string space{};            ///< of a record: the namespaces of what it is about, between commas
-    /// Of an HTTPRoute: the gateways that have accepted it. Their addresses are its addresses.
-    std::vector<KubernetesObject> parents{};
+    /// Of an HTTPRoute or a ListenerSet: those that have accepted it. Their addresses are its addresses.
+    std::vector<ParentReference> parents{};
     std::vector<std::string> routed{}; ///< the host names that it routes; `*.NAME` stands for those below
     std::string uid{};                 ///< another one after it was deleted and created again
     bool bad_drain = false;            ///< its drain annotation is neither true nor false
+    bool drained = false;              ///< its drain annotation is true
+    bool inherits_hosts = false;       ///< an HTTPRoute without `hostnames`: it routes those of its listeners
+    std::vector<GatewayListener> listeners{};
     bool operator==(const ClusterObject&) const = default;
 
     bool has_address() const { return !addresses.empty() || !hosts.empty(); }
@@ -41,6 +62,11 @@ struct ClusterObject {
 unsigned weight_asked(std::string_view weight, std::string_view drain);
 /// Whether the drain annotation is absent, true or false.
 bool is_valid_drain(std::string_view drain);
+
+/// Finds a Gateway or a ListenerSet; null: there is none.
+using FindParent = std::function<const ClusterObject*(const KubernetesObject&)>;
+/// Gives an object the addresses of its parents, and their listeners' hosts if it inherits them.
+void inherit_from_parents(ClusterObject& child, const FindParent& find);
 
 class Inventory {
   public:
@@ -53,10 +79,8 @@ class Inventory {
     /// If `space` is not empty, the list covers that namespace only.
     void replace(std::vector<ClusterObject> all, std::size_t certain = 0, std::string_view space = {});
 
-    /// Gives a route the addresses that its parents have in this inventory of gateways.
-    void lend_addresses(ClusterObject& route) const;
-    /// Updates all routes of this inventory after a change of the gateways.
-    void follow_parents(const Inventory& gateways);
+    /// Updates all objects of this inventory after a change of their parents.
+    void follow_parents(const FindParent& find_parent);
 
     /// Missing in the latest list, and kept.
     std::vector<KubernetesObject> missing() const;

@@ -95,6 +95,17 @@ def _(world: World) -> None:
     check(not any("//" in path for _, path in north.asked), "a path has two slashes")
 
 
+@story("a drain annotation on an object that the file names is reported as ignored, until it is removed")
+def _(world: World) -> None:
+    world.north.has("ingresses", "shop/web", "192.0.2.31", more={"annotations": {"fairway.io/drain": "true"}})
+    wait_until("status reports it", lambda: f"fairway.io/drain is ignored for {WWW}" in world.fairway.ctl("status"), 15, every=0.5)
+    world.fairway.reload()
+    equal(world.fairway.log().count(f"fairway.io/drain is ignored for {WWW}"), 1, "lines in the log")
+    world.answers(WWW, "192.0.2.31")
+    world.north.has("ingresses", "shop/web", "192.0.2.31", more={"annotations": {"fairway.io/drain": "false"}})
+    wait_until("status no longer reports it", lambda: not world.fairway.status().get("ignored"), 15, every=0.2)
+
+
 @story("a second object for one service waits until the first is deleted, and then follows it without a gap")
 def _(world: World) -> None:
     with world.fairway.watch(SHOP) as watch:

@@ -10,6 +10,7 @@ import typing
 
 from world import HEAD, ROOT, ZONE, Fairwayd, Silence, check, equal, needs_namespaces, story, tell, wait_until
 from lab.kubernetes import ApiServer
+from lab.web import WebServer
 
 EXAMPLES = ROOT / "packaging" / "examples" / "kubernetes"
 WWW, SHOP, BLOG, WIKI = (f"{name}.{ZONE}" for name in ("www", "shop", "blog", "wiki"))
@@ -29,9 +30,11 @@ ROUTES = '- {namespaces: [shop], kinds: [httproute, route], names: ["*.gtm.examp
 class World:
     def __init__(self, lab: typing.Any) -> None:
         needs_namespaces()
+        self.lab = lab
         self.cluster = ApiServer(lab, "west", 40).start()
         self.cluster.allow_gateways()
         self.cluster.define("HTTPRoute")
+        self.cluster.define("ListenerSet")
         self.cluster.define("Route")
         self.cluster.has("ingress", "shop/web", "192.0.2.1", "10.0.0.1")
         self.cluster.has("gateway", "edge/front", "192.0.2.2", "10.0.0.2")
@@ -41,8 +44,8 @@ class World:
         self.grant("shop", "ingresses")
         self.hosts = lab.directory / "hosts"
         self.hosts.write_text("192.0.2.9 router.apps.test\n10.0.0.9 router.apps.test\n")
-        kubeconfig = self.cluster.write_kubeconfig("fairway.kubeconfig", token=self.cluster.token("fairway", "fairway"))
-        self.fairway = Fairwayd(lab, CONFIG, kubeconfig=kubeconfig, addresses="public", rule="")
+        self.kubeconfig = self.cluster.write_kubeconfig("fairway.kubeconfig", token=self.cluster.token("fairway", "fairway"))
+        self.fairway = Fairwayd(lab, CONFIG, kubeconfig=self.kubeconfig, addresses="public", rule="")
         self.start()
 
     def start(self) -> None:
@@ -152,6 +155,32 @@ def _(world: World) -> None:
     world.cluster.status("gateway", "edge/other", "10.0.0.7")
     world.answers(SHOP, "10.0.0.7")
     equal(world.alarm(), "", "alarm")
+
+
+@story("a route of a ListenerSet has the addresses of its Gateway, and is checked with the listener's host")
+def _(world: World) -> None:
+    hosts: list[str] = []
+    address = world.lab.address(50)
+    server = WebServer(address, respond=lambda request: (hosts.append(request.headers["Host"].partition(":")[0]), request.reply()))
+    checked = CONFIG.replace("unchecked: true", f"application: {{type: http, port: {server.port}}}").partition("\nservices:")[0]
+    for kind, place in (("ingress", "shop/wiki"), ("route", "shop/blog"), ("httproute", "shop/shop")):  # nothing may probe their addresses
+        world.cluster.delete(kind, place)
+    world.fairway.stop()
+    world.fairway = Fairwayd(world.lab, checked, name="fairwayd-checking", kubeconfig=world.kubeconfig, addresses="all", rule=ROUTES).start()
+    world.cluster.has("gateway", "edge/shared", address)
+    parent, accepted = {"kind": "ListenerSet", "name": "own", "sectionName": "www"}, [{"type": "Accepted", "status": "True"}]
+
+    def listener_set(host: str) -> None:
+        listeners = [{"name": name, "port": 80, "protocol": "HTTP", "hostname": its} for name, its in (("other", "other.example.com"), ("www", host))]
+        world.cluster.apply({"apiVersion": "gateway.networking.k8s.io/v1", "kind": "ListenerSet", "metadata": {"namespace": "shop", "name": "own"},
+                             "spec": {"parentRef": {"namespace": "edge", "name": "shared"}, "listeners": listeners}, "status": {"conditions": accepted}})
+    listener_set("www.example.com")
+    world.cluster.apply({"apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "metadata": joining(SHOP),
+                         "spec": {"parentRefs": [parent]}, "status": {"parents": [{"parentRef": parent, "conditions": accepted}]}})
+    world.answers(SHOP, address)
+    equal(set(hosts), {"www.example.com"}, "the hosts of the checks")
+    listener_set("new.example.com")
+    wait_until("a check of the new host", lambda: "new.example.com" in hosts, 20)
 
 
 tell(World)

@@ -1,4 +1,4 @@
-"""A Kubernetes API server of conda-forge's `kubernetes-server`, on Debian's etcd: no node, no controller, all of the API.
+"""A Kubernetes API server of conda-forge's `kubernetes-server`, on Debian's etcd: no node, all of the API, and a few controllers on request.
 
 What load balancers and controllers would write into a status, `status` writes in their place. `kubectl` may be as old as
 Debian 12's (1.20), so what it cannot do yet is asked of the API itself.
@@ -21,7 +21,7 @@ from .world import Failure, Process, wait_until
 
 PACKAGE = "kubernetes-server=1.33"
 PLACES = {"ingress": "apis/networking.k8s.io/v1", "service": "api/v1", "gateway": "apis/gateway.networking.k8s.io/v1",
-          "httproute": "apis/gateway.networking.k8s.io/v1", "route": "apis/route.openshift.io/v1"}
+          "httproute": "apis/gateway.networking.k8s.io/v1", "listenerset": "apis/gateway.networking.k8s.io/v1", "route": "apis/route.openshift.io/v1"}
 GATEWAYS = pathlib.Path(__file__).with_name("gateways.yaml")
 
 
@@ -72,6 +72,18 @@ class ApiServer:
             return self.try_kubectl("get", "--raw", "/readyz").returncode == 0
         wait_until(f"{self.name} is ready", ready, 90, every=0.3)
 
+    def start_controllers(self) -> Process:
+        """Those that an installation needs: they create tokens, publish the CA, and create the pods of StatefulSets."""
+        return Process(self.lab, f"{self.name}-controllers", [
+            self.program.with_name("kube-controller-manager"), f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0",
+            "--controllers=serviceaccount-token-controller,root-ca-certificate-publisher-controller,statefulset-controller",
+            f"--service-account-private-key-file={self.home}/accounts.key", f"--root-ca-file={self.home}/ca.pem"])
+
+    def pod(self, space: str, name: str) -> dict[str, typing.Any]:
+        """Waits until a controller has created it, which Pod Security must have admitted."""
+        wait_until(f"the pod {name}", lambda: self.try_kubectl("get", "pod", name, f"--namespace={space}").returncode == 0, 60, every=1)
+        return self.ask("GET", f"api/v1/namespaces/{space}/pods/{name}", None)
+
     # ---- kubectl
 
     def write_kubeconfig(self, name: str, *, token: str = "", token_file: str = "", **more: object) -> pathlib.Path:
@@ -105,7 +117,7 @@ class ApiServer:
         wait_until("gateways are served", lambda: self.try_kubectl("get", "--raw", f"/{PLACES['gateway']}/gateways").returncode == 0, 20)
 
     def define(self, kind: str) -> None:
-        """Serves HTTPRoute or OpenShift's Route, with the group, version and names of the real definition and any content."""
+        """Serves HTTPRoute, ListenerSet or OpenShift's Route, with the group, version and names of the real definition and any content."""
         singular = kind.lower()
         _, group, version = PLACES[singular].split("/")
         anything = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
@@ -119,7 +131,7 @@ class ApiServer:
 
     def ask(self, method: str, path: str, body: object, kind: str = "application/json") -> dict[str, typing.Any]:
         trusted = ssl.create_default_context(cafile=str(self.home / "ca.pem"))
-        request = urllib.request.Request(f"{self.url}/{path}", method=method, data=json.dumps(body).encode(),
+        request = urllib.request.Request(f"{self.url}/{path}", method=method, data=None if body is None else json.dumps(body).encode(),
                                          headers={"Authorization": f"Bearer {self.admin}", "Content-Type": kind})
         with urllib.request.urlopen(request, timeout=20, context=trusted) as reply:
             answer: dict[str, typing.Any] = json.loads(reply.read())

@@ -1,4 +1,6 @@
 // cluster: which node this one is, and what is warned of.
+#include "config/load/writing.hpp"
+#include "config/load/yaml.hpp"
 #include "tests/unit/config/fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -47,6 +49,19 @@ TEST_CASE("nodes compare the sections that should be equal, whatever their order
     const auto other = sections(with("{name: ns1}", three, "  no_quorum: hold\n"));
     CHECK(other.at("cluster") != first.at("cluster"));
     CHECK(other.at("datacenters") == first.at("datacenters"));
+}
+
+TEST_CASE("nodes may reach a Kubernetes cluster by different addresses and credentials") {
+    const auto hash = [](const std::string& clusters) {
+        Diagnostics problems;
+        const auto document = parse_yaml("kubernetes: {" + clusters + "}", "fairway.yaml", problems);
+        return section_hashes(document.value()).at("kubernetes");
+    };
+    const auto first = hash("east: {server: a, ca: b, token_file: c}");
+    CHECK(first == hash("east: {kubeconfig: d, context: e}"));
+    CHECK(first != hash("east: {kubeconfig: d, addresses: public}"));
+    CHECK(first != hash("east: {kubeconfig: d}, ca: {kubeconfig: d}"));
+    CHECK(first != hash("east: {kubeconfig: d}, services: [{template: web}]"));
 }
 
 TEST_CASE("a witness answers no queries") {

@@ -55,13 +55,14 @@ struct Api : OperatorRequests {
     std::string path = (scratch.path / "control.sock").string();
     std::vector<Command> commands;        // only touched in the control thread and after an answer
     std::optional<std::string> disk = ""; ///< what it says; unset: the daemon ends before
+    Liveness liveness{now().mono};
     Routes routes;
     HttpServer server{listen_unix(path),
                       [this](const HttpRequest& r) { return routes.answer(r, peer_user(r.connection)); }};
     Client client{{.socket = path}};
 
     Api() {
-        add_status_routes(routes, control.reports, {"1.2.3", "/etc/fairway.yaml", {}, 42});
+        add_status_routes(routes, control.reports, liveness, {"1.2.3", "/etc/fairway.yaml", {}, 42});
         add_command_routes(routes, control.control_thread, *this);
     }
 
@@ -402,12 +403,24 @@ TEST_CASE("not ready while a service is undecided") {
         now);
     std::thread thread([&] { loop.run(); });
     Routes routes;
-    add_status_routes(routes, reports, {});
+    const Liveness liveness(now().mono);
+    add_status_routes(routes, reports, liveness, {});
     const auto ready = routes.answer({.method = "GET", .path = "/readyz", .anybody = true}, "");
     CHECK(ready.status == 503);
     CHECK(ready.body == "b.test: undecided\n");
     loop.stop();
     thread.join();
+}
+
+TEST_CASE("/healthz fails while the control thread is stuck") {
+    Api api;
+    const auto status = [&] { return api.routes.answer({.method = "GET", .path = "/healthz"}, "").status; };
+    api.liveness.beat(now().mono - Liveness::stuck_after / 2);
+    CHECK(status() == 200);
+    api.liveness.beat(now().mono - Liveness::stuck_after);
+    CHECK(status() == 503);
+    api.liveness.beat(now().mono);
+    CHECK(status() == 200);
 }
 
 TEST_CASE("nobody at the socket is said, with what to do") {

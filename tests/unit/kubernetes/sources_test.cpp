@@ -28,6 +28,10 @@ ClusterObject parsed(Kind kind, const std::string& fields) {
     return feed.take_news().list.value().at(0);
 }
 
+FindParent in(const Inventory& parents) {
+    return [&parents](const KubernetesObject& id) { return parents.find(id); };
+}
+
 } // namespace
 
 TEST_CASE("a refusal is a fault only if the objects are used, or if a rule could never work") {
@@ -103,20 +107,60 @@ TEST_CASE("an HTTPRoute has the addresses of the gateways that it names and that
         {"parentRef":{"group":"","kind":"Service","name":"mesh"},"conditions":[{"type":"Accepted","status":"True"}]}, 7]})");
     const KubernetesObject near{Kind::gateway, "shop", "near", "east"},
         far{Kind::gateway, "edge", "far", "east"};
-    REQUIRE(route.parents == std::vector{near, far});
+    REQUIRE(route.parents == std::vector<ParentReference>{{near}, {far}});
 
     const IpAddress address = *IpAddress::parse("192.0.2.1");
     Inventory gateways({{.id = near, .addresses = {address}, .hosts = {}},
                         {.id = far, .addresses = {address}, .hosts = {"lb.test"}}});
     Inventory routes({route});
-    routes.follow_parents(gateways);
+    routes.follow_parents(in(gateways));
     CHECK(routes.find(route.id)->addresses == std::vector{address});
     CHECK(routes.find(route.id)->hosts == std::vector<std::string>{"lb.test"});
     routes.replace({});
     gateways.remove(far);
-    routes.follow_parents(gateways);
+    routes.follow_parents(in(gateways));
     CHECK(routes.find(route.id)->hosts.empty());
     CHECK(routes.missing().size() == 1);
+}
+
+TEST_CASE("an HTTPRoute without hostnames routes the hosts of the listeners that it is attached to") {
+    ClusterObject gateway = parsed(Kind::gateway, R"("spec":{"listeners":[
+        {"name":"tls","port":443,"protocol":"TLS","hostname":"tls.test","allowedRoutes":{"namespaces":{"from":"All"}}},
+        {"name":"own","port":80,"protocol":"HTTP","hostname":"own.test"},
+        {"name":"www","port":443,"protocol":"HTTPS","hostname":"www.test","allowedRoutes":{"namespaces":{"from":"All"}}},
+        {"name":"below","port":81,"protocol":"HTTP","hostname":"*.example.com"},
+        {"name":"any","port":82,"protocol":"HTTP"}]})");
+    gateway.id.space = "edge";
+    const Inventory gateways({gateway});
+    const std::string service = "shop.gtm.example.com";
+    for (const auto& [reference, host] :
+         std::map<std::string, std::string>{{"", "www.test"},
+                                            {R"(,"sectionName":"own")", "own.test"},
+                                            {R"(,"port":443)", "www.test"},
+                                            {R"(,"port":81)", service},
+                                            {R"(,"sectionName":"any")", service}}) {
+        const std::string fields = reference;
+        CAPTURE(fields);
+        ClusterObject route = parsed(
+            Kind::httproute, R"("spec":{"parentRefs":[{"namespace":"edge","name":"web")" + fields + R"(}]},
+          "status":{"parents":[{"parentRef":{"namespace":"edge","name":"web"},"conditions":[{"type":"Accepted","status":"True"}]}]})");
+        route.service = service;
+        route.inherits_hosts = true;
+        inherit_from_parents(route, in(gateways));
+        CHECK(route.routed == std::vector{host});
+    }
+}
+
+TEST_CASE("a ListenerSet has its Gateway as parent once it is accepted, and cannot be an endpoint") {
+    const std::string spec = R"("spec":{"parentRef":{"namespace":"edge","name":"front"}},)";
+    const KubernetesObject front{Kind::gateway, "edge", "front", "east"};
+    CHECK(parsed(Kind::listenerset, spec + R"("status":{"conditions":[{"type":"Accepted","status":"True"}]})")
+              .parents == std::vector<ParentReference>{{front}});
+    CHECK(parsed(Kind::listenerset,
+                 spec + R"("status":{"conditions":[{"type":"Accepted","status":"Unknown"}]})")
+              .parents.empty());
+    CHECK_FALSE(KubernetesObject::parse("listenerset/shop/web"));
+    CHECK_FALSE(kubernetes_kind("listenerset"));
 }
 
 TEST_CASE("a Route of OpenShift has the names of the routers that have admitted it, and never its own host") {
