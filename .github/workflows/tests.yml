@@ -1,11 +1,11 @@
-# The first two test tiers, for every change.
+# The first two test tiers, for every change. release.yml calls this for a tag.
 name: Tests
 
 on:
   push:
     branches: [main]
-    tags: ["v*"]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read

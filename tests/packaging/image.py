@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """The OCI image: built from its recipe on a fresh Debian 12, it serves as its own user, reloads, and remembers.
 
-Takes the package that FAIRWAY_DEB names, or builds it. Needs root, buildah and a Debian mirror; Docker's Debian is not to be had
-everywhere, so the base is debootstrap's. No container engine is asked: it runs in a network of its own, by buildah.
+Installs the package that FAIRWAY_DEB names; without it the build stage compiles the source tree, unoptimized. Needs root, buildah and
+a Debian mirror; Docker's Debian is not to be had everywhere, so the base is debootstrap's, without documents like the slim image.
+No container engine is asked: it runs in a network of its own, by buildah.
 """
 
 import json
@@ -10,7 +11,7 @@ import os
 import pathlib
 import signal
 
-from packages import PACKAGING, Process, built_package, check, debootstrap, equal, run, story, tell, wait_until
+from packages import ROOT, UNREACHABLE, Process, check, debootstrap, equal, run, story, tell, wait_until
 
 CONFIG = """
 dns: {listen: ["127.0.0.1:53"]}
@@ -32,14 +33,17 @@ class World:
         check(os.geteuid() == 0, "this test needs root: it builds an image")
         self.lab = lab
         self.buildah = ["buildah", "--root", lab.directory / "images", "--runroot", lab.directory / "containers", "--storage-driver", "vfs"]
-        packages = lab.directory / "packages"
-        packages.mkdir()
-        run("cp", built_package(lab), packages)
+        source = "--build-arg=FAIRWAY_MESON=-Doptimization=0"
+        if package := os.environ.get("FAIRWAY_DEB"):
+            (lab.directory / "packages").mkdir()
+            run("cp", package, lab.directory / "packages")
+            source = f"--build-context=package={lab.directory}/packages"
         debootstrap("bookworm", lab.directory / "debian")
+        (lab.directory / "debian/etc/dpkg/dpkg.cfg.d/slim").write_text("path-exclude /usr/share/doc/*\npath-exclude /usr/share/man/*\n")
         base = self.run("from", "scratch")
         self.run("add", base, lab.directory / "debian", "/")
         self.run("commit", base, "localhost/base")
-        self.run("build", "--isolation=chroot", "--build-arg=BASE=localhost/base", "--tag=fairway", f"--file={PACKAGING}/oci/Containerfile", packages)
+        run(*self.buildah, "build", "--isolation=chroot", "--build-arg=BASE=localhost/base", source, "--tag=fairway", ROOT, within=5400)
         self.image = json.loads(self.run("inspect", "--type=image", "localhost/fairway"))["OCIv1"]["config"]
         equal(sorted(self.image["Volumes"]), ["/run/fairway", "/var/lib/fairway"], "volumes")
         self.state, self.config = lab.directory / "volume", lab.directory / "fairway.yaml"
@@ -100,10 +104,16 @@ def _(world):
     check("www.gtm.example.com" in world.inside("fairwayctl", "status", "--wide"), "fairwayctl status")
 
 
-@story("it has the hooks and the programs that they call")
+@story("it runs the fence of each product, has the programs that the hooks call, and has no compiler")
 def _(world):
-    for command in (("ssh", "-V"), ("curl", "--version"), ("jq", "--version"), ("test", "-x", "/usr/libexec/fairway/patroni/fence.sh")):
+    for command in (("ssh", "-G", "localhost"), ("curl", "--version"), ("jq", "--version"), ("sleep", "0"), ("test", "!", "-e", "/usr/bin/g++")):
         world.inside(*command)
+    for product in ("postgresql", "patroni", "mysql", "rbd", "postgresql-backup"):
+        settings = (ROOT / "packaging/runbooks" / product / "sites.conf").read_text() + UNREACHABLE
+        (world.state / "sites.conf").write_text(settings + ("stream_host[east]=127.0.0.1\n" if product == "patroni" else ""))
+        output = world.inside("env", "FAIRWAY_FROM=east", "FAIRWAY_TO=west", f"FAIRWAY_{product.upper().replace('-', '_')}=/var/lib/fairway/sites.conf",
+                              f"/usr/libexec/fairway/{product}/fence.sh")
+        check("cut off east" in output, f"{product}: {output}")
 
 
 @story("HUP takes a new configuration into force")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The GitHub workflows: actionlint accepts them, they can only read, and together they run every test program."""
+"""The GitHub workflows: actionlint accepts them, only a release can write, and together they run every test program."""
 
 import pathlib
 import re
@@ -20,12 +20,23 @@ BUILD_SECONDS = 1800  # allowed for each build of a part
 SLOWDOWN = 3  # allowed for sanitizers and a slow machine
 
 
-@story("the workflows can only read the repository, and changes run the first two tiers")
+@story("only the job that publishes a release can write, and changes run the first two tiers")
 def _(lab: Lab) -> None:
     for name, workflow in WORKFLOWS.items():
         equal(workflow["permissions"], {"contents": "read"}, f"permissions of {name}")
-        equal([job for job, settings in workflow["jobs"].items() if "permissions" in settings], [], f"jobs of {name} with other permissions")
+        equal([job for job, settings in workflow["jobs"].items() if "permissions" in settings], ["publish"] if name == "release" else [],
+              f"jobs of {name} with other permissions")
     equal([job["with"].get("options", "") for job in WORKFLOWS["tests"]["jobs"].values()], ["", "--full"], "options")
+
+
+@story("only a tag is published, after its tests, and under the owner of the repository")
+def _(lab: Lab) -> None:
+    release = WORKFLOWS["release"]
+    equal(release[True], {"push": {"tags": ["v*"]}}, "events")  # YAML 1.1 reads `on` as a boolean
+    equal(release["jobs"]["tests"]["uses"], "./.github/workflows/tests.yml", "the tests")
+    equal(release["jobs"]["publish"]["needs"], ["tests", "package"], "what publishing needs")
+    scripts = "".join(step.get("run", "") for step in release["jobs"]["publish"]["steps"])
+    equal(re.findall(r"ghcr\.io/[^\"]*", scripts), ["ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"], "places in the registry")
 
 
 @story("the parts of --all run every program once, and each fits the time limit even if its programs run one at a time")
