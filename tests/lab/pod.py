@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import pathlib
@@ -11,9 +12,12 @@ import shutil
 import subprocess
 import tempfile
 import typing
+import urllib.error
+import urllib.request
 
 from .fairwayd import SANITIZERS, program
-from .world import ROOT, Process
+from .kubernetes import ApiServer
+from .world import ROOT, Failure, Process, wait_until
 
 # An id that no image knows, as OpenShift assigns them.
 ARBITRARY_ID = 1000680000
@@ -41,13 +45,12 @@ def project(volume: pathlib.Path, files: dict[str, str], mode: int = 0o440, grou
 class Pod:
     """Runs the built fairwayd as the image's entry point, on a read-only root, in the caller's network. Needs root.
 
-    `content` returns the files of a volume's source, such as content("secret", {"secretName": "west"}).
+    `pod` is the object that `api` has stored. `hosts` is the text of its /etc/hosts, and `address` is where the test reaches it.
     """
 
-    def __init__(self, lab: typing.Any, name: str, spec: dict[str, typing.Any],
-                 content: typing.Callable[[str, typing.Any], dict[str, str]], hosts: str) -> None:
-        self.lab, self.name, self.spec, self.content = lab, name, spec, content
-        self.container, = spec["containers"]
+    def __init__(self, lab: typing.Any, api: ApiServer, pod: dict[str, typing.Any], hosts: str, address: str = "127.0.0.1") -> None:
+        spec, name = pod["spec"], f"fairway-pod-{pod['metadata']['name']}"
+        self.lab, self.api, self.name, self.metadata, self.address = lab, api, name, pod["metadata"], address
         self.user = spec["securityContext"].get("runAsUser", ARBITRARY_ID)
         self.group = spec["securityContext"].get("runAsGroup", 0)
         self.volume_group = spec["securityContext"].get("fsGroup", ARBITRARY_ID)
@@ -61,23 +64,49 @@ class Pod:
         (self.root / "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
         shutil.copy(program("fairwayd"), self.root / "usr/sbin")
         shutil.copy(program("fairwayctl"), self.root / "usr/local/bin")
+        self.replace(pod)
+
+    def replace(self, pod: dict[str, typing.Any]) -> None:
+        """Takes the specification of the next pod of this name, while none runs."""
+        self.spec = pod["spec"]
+        self.container, = self.spec["containers"]
         for mount in self.container["volumeMounts"]:
-            (self.home / mount["name"]).mkdir()
+            (self.home / mount["name"]).mkdir(exist_ok=True)
             os.chown(self.home / mount["name"], 0, self.volume_group)
             (self.home / mount["name"]).chmod(0o2775)
         self.sync()
+
+    def content(self, kind: str, source: typing.Any) -> dict[str, str]:
+        """The files of a volume's source."""
+        space = self.metadata["namespace"]
+        if kind == "serviceAccountToken":
+            return {source["path"]: self.api.token(space, self.spec["serviceAccountName"])}
+        if kind == "secret":
+            secret = self.api.ask("GET", f"api/v1/namespaces/{space}/secrets/{source['secretName']}", None)
+            return {name: base64.b64decode(text).decode() for name, text in secret["data"].items()}
+        return dict(self.api.ask("GET", f"api/v1/namespaces/{space}/configmaps/{source['name']}", None)["data"])
 
     def sync(self, *names: str) -> None:
         """Brings these volumes, or all, up to date."""
         for volume in self.spec["volumes"]:
             kind, = set(volume) - {"name"}
-            if kind != "emptyDir" and (not names or volume["name"] in names):
+            if kind not in ("emptyDir", "persistentVolumeClaim") and (not names or volume["name"] in names):
                 sources = [next(iter(s.items())) for s in volume[kind].get("sources", [{kind: volume[kind]}])]
                 files = {name: text for source in sources for name, text in self.content(*source).items()}
                 project(self.home / volume["name"], files, volume[kind].get("defaultMode", 0o644) | 0o440, self.volume_group)
 
+    def environment(self) -> dict[str, str]:
+        """A value may refer to an earlier variable as $(NAME)."""
+        variables: dict[str, str] = {}
+        for variable in self.container.get("env", []):
+            if source := variable.get("valueFrom"):
+                variables[variable["name"]] = self.metadata[source["fieldRef"]["fieldPath"].removeprefix("metadata.")]
+            else:
+                variables[variable["name"]] = re.sub(r"\$\((\w+)\)", lambda found: variables.get(found[1], found[0]), variable["value"])
+        return variables
+
     def as_its_user(self, *command: str) -> list[str]:
-        variables = [f"{variable['name']}={variable['value']}" for variable in self.container.get("env", [])]
+        variables = [f"{name}={value}" for name, value in self.environment().items()]
         return ["setpriv", f"--reuid={self.user}", f"--regid={self.group}", f"--groups={self.volume_group}", "--no-new-privs",
                 "--bounding-set=-all", "env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin",
                 *(f"{key}={value}" for key, value in SANITIZERS.items()), *variables, *command]
@@ -96,7 +125,33 @@ class Pod:
         steps.append(["exec", "chroot", str(self.root), *self.as_its_user(*entry_point, *self.container.get("args", []))])
         self.process = Process(self.lab, self.name, ["unshare", "--mount", "sh", "-ec", "\n".join(map(shlex.join, steps))])
 
-    def execute(self, *command: str) -> subprocess.CompletedProcess[str]:
-        """As `kubectl exec`."""
-        return subprocess.run(["nsenter", f"--target={self.process.pid}", "--mount", "--root", "--wd", *self.as_its_user(*command)],
-                              capture_output=True, text=True, timeout=120)
+    def port(self, name: str) -> int:
+        return int(next(port["containerPort"] for port in self.container["ports"] if port["name"] == name))
+
+    def http_status(self, path: str, host: str = "") -> int:
+        """0: there is no response."""
+        request = urllib.request.Request(f"http://{self.address}:{self.port('http')}{path}", headers={"Host": host} if host else {})
+        try:
+            with urllib.request.urlopen(request, timeout=5) as reply:
+                return int(reply.status)
+        except urllib.error.HTTPError as refusal:
+            return refusal.code
+        except OSError:
+            return 0
+
+    def passes(self, probe: str) -> bool:
+        if not self.process.alive():
+            raise Failure(f"{self.name} has ended:\n{self.process.tail()}")
+        request = self.container[probe]["httpGet"]
+        return request["port"] == "http" and self.http_status(request["path"]) == 200
+
+    def wait_ready(self) -> None:
+        for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
+            wait_until(f"{probe} of {self.name}", lambda: self.passes(probe), 40, every=0.2)
+
+    def inside(self, *command: str) -> list[str]:
+        return ["nsenter", f"--target={self.process.pid}", "--mount", "--net", "--root", "--wd", *self.as_its_user(*command)]
+
+    def execute(self, *command: str, text: str = "") -> subprocess.CompletedProcess[str]:
+        """As `kubectl exec -i`."""
+        return subprocess.run(self.inside(*command), input=text, capture_output=True, text=True, timeout=120)

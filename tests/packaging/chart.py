@@ -4,22 +4,22 @@ with the files, modes and arguments that the API server has stored."""
 
 from __future__ import annotations
 
-import base64
 import ctypes
 import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
+import time
 import typing
-import urllib.request
 
 import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from lab import Failure, Silence, ask, check, equal, needs_namespaces, story, tell, wait_until  # noqa: E402
+from lab import Failure, Process, Silence, ask, check, equal, needs_namespaces, story, tell, wait_until  # noqa: E402
 from lab.conda import installed  # noqa: E402
 from lab.kubernetes import PACKAGE, ApiServer  # noqa: E402
 from lab.manual import Page  # noqa: E402
@@ -29,13 +29,14 @@ from lab.web import WebServer  # noqa: E402
 from lab.world import ROOT  # noqa: E402
 
 CHART = "packaging/helm/fairway"
+NAME = "ns1-fairway"  # of the objects of the manual's release
 PAGE = "kubernetes-deployment.md"
 EXAMPLE = (ROOT / "packaging/examples/kubernetes/fairway-in-cluster.yaml").read_text()
 NAMES = ("kubernetes.default.svc.cluster.local", "api.west.example.com")  # one server stands for both clusters
 SHOP = "shop.gtm.example.com"
 LISTEN = 'http: {listen: "0.0.0.0:9553"}\n'
 KINDS = [("", "services"), ("networking.k8s.io", "ingresses"), ("gateway.networking.k8s.io", "gateways"),
-         ("gateway.networking.k8s.io", "httproutes"), ("route.openshift.io", "routes")]
+         ("gateway.networking.k8s.io", "httproutes"), ("gateway.networking.k8s.io", "listenersets"), ("route.openshift.io", "routes")]
 CLONE_NEWNET = 0x40000000
 
 
@@ -54,10 +55,11 @@ class World:
         self.api.port = 443
         self.api.kubeconfig = self.api.write_kubeconfig("admin.kubeconfig", token=self.api.admin)
         issue(self.api.home, "server", f"subjectAltName=IP:{self.api.address}," + ",".join(f"DNS:{name}" for name in NAMES))
-        self.api.start()
+        self.api.start().start_controllers()
         self.work = lab.directory / "work"
         self.work.mkdir()
-        (self.work / "packaging").symlink_to(ROOT / "packaging")
+        for folder in (CHART, "packaging/examples"):  # a link that leaves the chart's folder is broken in the copy
+            shutil.copytree(ROOT / folder, self.work / folder, symlinks=True)
         self.environment = {"PATH": f"{helm}:{os.environ['PATH']}", "KUBECONFIG": str(self.api.kubeconfig), "HOME": str(self.work)}
         self.sites = [lab.address(21), lab.address(22)]
         self.servers = [WebServer(address, 80) for address in self.sites]
@@ -78,6 +80,8 @@ class World:
 
     def follow(self, section: str, step: int = 0) -> None:
         for command in self.page.commands(section, step):
+            if command.startswith("kubectl exec"):  # needs a kubelet
+                command = shlex.join(self.pod.inside()) + command.partition(" --")[2]
             said = self.shell(command)
             check("PodSecurity" not in said, said)
 
@@ -88,48 +92,27 @@ class World:
     def get(self, kind: str, name: str) -> typing.Any:
         return json.loads(self.api.kubectl("get", kind, name, "--namespace=fairway", "--output=json"))
 
-    def template(self, name: str = "fairway") -> typing.Any:
+    def template(self, name: str = NAME) -> typing.Any:
         return self.get("statefulset", name)["spec"]["template"]
 
-    def content(self, kind: str, source: typing.Any) -> dict[str, str]:
-        if kind == "serviceAccountToken":
-            return {source["path"]: self.api.token("fairway", self.account)}
-        if kind == "secret":
-            return {name: base64.b64decode(text).decode() for name, text in self.get("secret", source["secretName"])["data"].items()}
-        if source["name"] == "kube-root-ca.crt":  # a controller would publish it
-            return {"ca.crt": (self.api.home / "ca.pem").read_text()}
-        return dict(self.get("configmap", source["name"])["data"])
-
     def run(self, name: str) -> None:
-        """Creates the pod as the controller would, which Pod Security must admit, and runs it until its probes pass."""
-        spec = self.template(name)["spec"]
-        self.account = spec["serviceAccountName"]
-        claim = {"name": "state", "persistentVolumeClaim": {"claimName": f"state-{name}-0"}}
-        self.api.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"{name}-0", "namespace": "fairway"},
-                        "spec": {**spec, "volumes": [*spec["volumes"], claim]}})
-        self.pod = Pod(self.lab, f"fairway-pod-{name}", spec, self.content, f"{self.api.address} {' '.join(NAMES)}\n")
+        """Runs the release's pod until its probes pass."""
+        self.account = name
+        self.pod = Pod(self.lab, self.api, self.api.pod("fairway", f"{name}-0"), f"{self.api.address} {' '.join(NAMES)}\n")
         self.start()
 
-    def port(self, name: str) -> int:
-        return int(next(port["containerPort"] for port in self.pod.container["ports"] if port["name"] == name))
-
     def start(self) -> None:
-        def passes(probe: dict[str, str]) -> bool:
-            check(self.pod.process.alive(), f"it has ended:\n{self.pod.process.tail()}")
-            try:
-                with urllib.request.urlopen(f"http://127.0.0.1:{self.port(probe['port'])}{probe['path']}", timeout=5):
-                    return True
-            except OSError:
-                return False
         self.pod.start()
-        for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
-            wait_until(kind, lambda: passes(self.pod.container[kind]["httpGet"]), 40, every=0.2)
+        self.pod.wait_ready()
+
+    def rendered(self, values: dict[str, object]) -> dict[tuple[str, str], typing.Any]:
+        return {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(self.helm("template a", values)) if o}
 
     def answers(self, name: str, address: str) -> None:
         """At the target of each port of the Service."""
         def found(port: dict[str, str]) -> bool:
             try:
-                return address in ask(("127.0.0.1", self.port(port["targetPort"])), name, tcp=port["protocol"] == "TCP").addresses
+                return address in ask(("127.0.0.1", self.pod.port(port["targetPort"])), name, tcp=port["protocol"] == "TCP").addresses
             except Silence:
                 return False
         ports = self.get("service", self.account)["spec"]["ports"]
@@ -162,6 +145,7 @@ def in_own_network(lab: typing.Any) -> World:
 @story("helm lint accepts the chart, which has the version of the programs")
 def _(world: World) -> None:
     world.shell(f"helm lint --strict {CHART}")
+    check((ROOT / "packaging/prometheus/fairway-rules.yml").samefile(ROOT / CHART / "fairway-rules.yml"), "the alert rules exist twice")
     version = yaml.safe_load((ROOT / CHART / "Chart.yaml").read_text())["appVersion"]
     check(f"version: '{version}'" in (ROOT / "meson.build").read_text(), f"appVersion {version} is not that of meson.build")
 
@@ -170,13 +154,13 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     for step in (2, 3, 4):
         world.follow("Install", step)
-    world.run("fairway")
+    world.run(NAME)
     for address in world.sites:
         world.answers(SHOP, address)
     said = world.ctl("check-config", "/etc/fairway/fairway.yaml")
     check("warning" not in said, said)
     check("Read-only" in world.pod.execute("touch", "/etc/file").stderr, "the root is writable")
-    equal(world.get("poddisruptionbudget", "fairway")["spec"]["selector"], world.get("statefulset", "fairway")["spec"]["selector"], "selector")
+    equal(world.get("poddisruptionbudget", NAME)["spec"]["selector"], world.get("statefulset", NAME)["spec"]["selector"], "selector")
 
 
 @story("the namespace would refuse a pod that is not restricted")
@@ -197,6 +181,27 @@ def _(world: World) -> None:
     equal(world.pod.process.stop(), 0, "its end")
     world.start()
     check("outlives-the-pod" in world.ctl("status", "--json"), "the drain is gone")
+
+
+@story("the status page accepts the names of its Service and its pod, and no other")
+def _(world: World) -> None:
+    for host in (f"{NAME}-pods", f"{NAME}-pods.fairway:9553", f"{NAME}-pods.fairway.svc", f"{NAME}-0.{NAME}-pods.fairway.svc.cluster.local."):
+        equal(world.pod.http_status("/", host), 200, host)
+    equal(world.pod.http_status("/", f"{NAME}-pods.example.com"), 421, "a foreign name")
+
+
+@story("a terminating pod answers until its hook has waited, within the grace period")
+def _(world: World) -> None:
+    command = world.pod.container["lifecycle"]["preStop"]["exec"]["command"]
+    began, hook = time.monotonic(), Process(world.lab, "pre-stop", world.pod.inside(*command))
+
+    def has_ended() -> bool:
+        check(ask(("127.0.0.1", world.pod.port("dns-udp")), SHOP).addresses, "no answer")
+        return not hook.alive()
+    wait_until("the hook ends", has_ended, 40, every=0.5)
+    equal(hook.stop(), 0, "the hook's status")
+    check(30 <= time.monotonic() - began, "the hook has not waited")
+    check(world.pod.spec["terminationGracePeriodSeconds"] >= int(command[1]) + 30, "fairwayd has no time left to stop")
     equal(world.pod.process.stop(), 0, "its end")
 
 
@@ -204,14 +209,14 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     before = world.template()
     (world.work / "fairway.yaml").write_text(EXAMPLE + "log: {format: json}\n")
-    world.follow("Change the configuration")
+    world.shell(world.page.commands("Change the configuration")[-1])
     check(world.template() != before, "the pod's template is the same")
 
 
 @story("with the manual's values it runs at port 53 under an arbitrary user id, and the alert rules are the packaged ones")
 def _(world: World) -> None:
     values: dict[str, object] = {"config": EXAMPLE.replace(":5353", ":53"), "secrets": ["west"]}
-    for block in re.findall(r"```yaml\n(.*?)```", (ROOT / "docs" / PAGE).read_text(), re.S):
+    for block in re.findall(r"not fairway.yaml -->\n```yaml\n(.*?)```", (ROOT / "docs" / PAGE).read_text(), re.S):
         values.update(yaml.safe_load(block))
     world.helm("install open", values)
     world.run("open-fairway")
@@ -219,7 +224,9 @@ def _(world: World) -> None:
     for address in world.sites:
         world.answers(SHOP, address)
     world.ctl("status")
-    equal(world.get("prometheusrule", "open-fairway")["spec"], yaml.safe_load((ROOT / "packaging/prometheus/fairway-rules.yml").read_text()), "rules")
+    packaged = yaml.safe_load((ROOT / "packaging/prometheus/fairway-rules.yml").read_text())
+    equal(world.get("prometheusrule", "open-fairway")["spec"]["groups"][:-1], packaged["groups"], "rules")
+    equal(world.get("service", "open-fairway")["spec"]["ipFamilyPolicy"], "PreferDualStack", "a key of service.spec")
     monitor, service = world.get("servicemonitor", "open-fairway")["spec"], world.get("service", "open-fairway-pods")
     check(monitor["selector"]["matchLabels"].items() <= service["metadata"]["labels"].items(), "the monitor selects no Service")
     equal(monitor["endpoints"][0]["port"], service["spec"]["ports"][0]["name"], "the monitored port")
@@ -229,10 +236,10 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     for kind in KINDS:
         for verb in ("list", "watch"):
-            equal([world.may(account, verb, kind, space) for account in ("fairway", "open-fairway") for space in ("", "shop")],
+            equal([world.may(account, verb, kind, space) for account in (NAME, "open-fairway") for space in ("", "shop")],
                   [True, True, False, True], f"{verb} {kind}")
-        check(not world.may("fairway", "update", kind, "shop"), f"it may update {kind}")
-    check(not world.may("fairway", "list", ("", "secrets"), "fairway"), "it may list secrets")
+        check(not world.may(NAME, "update", kind, "shop"), f"it may update {kind}")
+    check(not world.may(NAME, "list", ("", "secrets"), "fairway"), "it may list secrets")
 
 
 @story("remote control and the cluster link get a Service of their own, and files arrive unchanged")
@@ -247,12 +254,59 @@ cluster: {nodes: {ns1: {url: "https://ns1.example.net:9555"}, ns2: {url: "https:
     equal(world.get("configmap", "node-fairway")["data"]["a.zone"], files["a.zone"], "the file")
 
 
+@story("an alert fires for the pod that is missing, and not during a replacement")
+def _(world: World) -> None:
+    values: dict[str, object] = {"replicaCount": 2, "serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True, "shared": False}}
+    (world.work / "rules.yml").write_text(json.dumps(world.rendered(values)["PrometheusRule", "a-fairway"]["spec"]))
+    up = 'up{{job="fairway", namespace="fairway", instance="a-fairway-{}"}}'.format
+    firing = 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+    missing = {"labels": '{alertname="FairwayPodMissing", instance="a-fairway-1"}', "value": 1}
+    (world.work / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": [{
+        "interval": "1m", "input_series": [{"series": up(0), "values": "1 1 stale _ 1x10"}, {"series": up(1), "values": "1x4 stale"}],
+        "promql_expr_test": [{"expr": firing, "eval_time": "3m"}, {"expr": firing, "eval_time": "7m"},
+                             {"expr": firing, "eval_time": "9m", "exp_samples": [missing]}]}]}))
+    world.shell("promtool test rules test.yml")
+
+
+@story("the API server accepts a digest, another name, spread constraints and the spec of each Service")
+def _(world: World) -> None:
+    digest, ranges = "sha256:" + "0" * 64, ["10.0.0.0/8"]
+    specs: dict[str, dict[str, object]] = {"": {"loadBalancerClass": "example.net/internal", "loadBalancerSourceRanges": ranges, "clusterIP": "10.96.0.53"},
+                                           "-pods": {"ipFamilyPolicy": "PreferDualStack"}, "-control": {"type": "NodePort"}}
+    world.helm("install more", {
+        "config": LISTEN + 'control: {listen: "0.0.0.0:9554"}', "fullnameOverride": "dns", "image": {"tag": "1", "digest": digest}, "shutdownDelaySeconds": 0,
+        "service": {"spec": specs[""]}, "podsService": {"spec": specs["-pods"]}, "controlService": {"spec": specs["-control"]},
+        "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}]})
+    for suffix, spec in specs.items():
+        stored = world.get("service", f"dns{suffix}")["spec"]
+        equal({key: stored[key] for key in spec}, spec, f"dns{suffix}")
+    pod = world.template("dns")["spec"]
+    equal((pod["containers"][0]["image"], pod["containers"][0].get("lifecycle")), (f"fairway@{digest}", None), "the image and the hook")
+    equal(pod["topologySpreadConstraints"][0]["labelSelector"], world.get("statefulset", "dns")["spec"]["selector"], "the constraint's pods")
+    check("docker build" in world.shell("helm get notes more --namespace fairway"), "the notes do not say how to build the default image")
+
+
+@story("a release of 0.2.0 is upgraded with its values")
+def _(world: World) -> None:
+    (world.work / "old").mkdir()
+    world.shell(f"git -C {ROOT} archive 056eac3 {CHART} packaging/prometheus | tar -x -C old")
+    world.shell(f"helm install old old/{CHART} --namespace fairway --set prometheusRule.enabled=true,service.loadBalancerIP=192.0.2.53")
+    world.shell(f"helm upgrade old {CHART} --namespace fairway --reuse-values")
+    equal(world.get("service", "old-fairway")["spec"]["loadBalancerIP"], "192.0.2.53", "the address")
+    equal(world.template("old-fairway")["spec"]["terminationGracePeriodSeconds"], 60, "the grace period")
+    check(world.get("prometheusrule", "old-fairway")["spec"]["groups"], "the rules are gone")
+
+
 @story("values that cannot work are refused with the remedy")
 def _(world: World) -> None:
     world.helm("template two", {"replicaCount": 2, "config": EXAMPLE})
     for values, remedy in (({"config": "dns: {}"}, "Set http.listen"),
                            ({"config": LISTEN + 'dns: {listen: ["192.0.2.53:53"]}'}, "Set dns.listen"),
                            ({"config": LISTEN + "state: {directory: /tmp/state}"}, "Remove state.directory"),
+                           ({"service": {"loadBalancerClass": "example.net/internal"}}, "loadBalancerClass"),
+                           ({"service": {"spec": {"sourceRanges": []}}}, "sourceRanges"),
+                           ({"replicas": 2}, "replicas"),
+                           ({"image": {"digest": "latest"}}, "digest"),
                            ({"config": "dns: ["}, "not valid YAML"),
                            ({"config": {"dns": {}}}, "--set-file"),
                            ({"replicaCount": 2, "files": {"a.yaml": "services: {a: {hooks: {}}}"}}, "each pod would run them")):
