@@ -46,13 +46,15 @@ ServerView ask_server(const Question& q, const Delegation& parent, const std::st
     return v;
 }
 
-std::vector<ServerView> ask_servers(Context& c, const Question& q, const Delegation& parent) {
+std::vector<ServerView> ask_servers(Context& c, const Question& q, Delegation& parent) {
     std::vector<ServerView> views;
-    for (const auto& [server, addresses] : servers_of(parent))
+    for (const auto& [server, addresses] : servers_of(parent)) {
+        if (addresses.empty()) parent.unresolved.insert(server);
         for (const auto& address : addresses) {
             if (!c.json) c.terminal.note("querying " + server + " " + address);
             views.push_back(ask_server(q, parent, server, address));
         }
+    }
     return views;
 }
 
@@ -95,7 +97,7 @@ int run_check_delegation(Context& c) {
     if (q.zone.empty() || q.zone == ".") return complain(c, c.text("zone") + " is not a valid zone name");
     if (const std::string why = read_port_and_parent(c.text("port"), c.text("parent"), q); !why.empty())
         return complain(c, why);
-    const auto parent = ask_parent(q);
+    auto parent = ask_parent(q);
     if (!parent)
         return complain(c,
                         "no name server of the parent zone of " + q.zone +

@@ -57,6 +57,9 @@ class Judge {
             if (within(server, parent_.zone) && !parent_.glue.contains(server))
                 bad("the parent", server + " is within the zone and has no glue, so resolvers cannot find "
                                            "it. Add its addresses to the parent zone");
+            else if (parent_.unresolved.contains(server))
+                bad(server, "this name has no address, so resolvers cannot use it. Check its spelling, its A "
+                            "and AAAA records, and this machine's resolver");
     }
 
     void server(const ServerView& v) {

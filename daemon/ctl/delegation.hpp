@@ -23,6 +23,7 @@ struct Delegation {
     std::uint32_t ttl = 0;                 ///< of NS
     std::map<std::string, Addresses> glue; ///< by name of the server
     std::set<std::string> ds;              ///< data of its DS records, "12345 13 2 ab..."
+    std::set<std::string> unresolved{};    ///< of `servers`: no address was found
 };
 
 /// What a name server shows of the keys that sign the zone (DNSSEC).

@@ -138,6 +138,11 @@ TEST_CASE("each fault is found, alone, and says where it is") {
         {"TTL of 60 s, the parent's 3600 s", false, [](World& w) { w.views[1].ttl = 60; }},
         {"at 192.0.2.54 in the zone, but at 192.0.2.53 in the parent's glue", true,
          [](World& w) { w.views[0].own["ns1.gtm.example.com."] = {"192.0.2.54"}; }},
+        {"this name has no address", true,
+         [](World& w) {
+             w.parent.unresolved = {"ns2.example.net."};
+             w.views.pop_back();
+         }},
         {"serials differ (1, 2)", false, [](World& w) { w.views[1].serial = 2; }},
     };
     for (const Row& row : rows) {
