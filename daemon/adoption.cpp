@@ -75,7 +75,7 @@ void Adoption::reload(const Loaded& loaded, bool forced) {
     parts_.neighbours.configure(loaded.model->cluster);
     parts_.front.adopt(loaded);
     parts_.controller.reload(loaded.model);
-    parts_.zones.served(loaded.serials);
+    parts_.zones.served(loaded);
     parts_.kubernetes.configure(loaded.joining, forced);
     parts_.alarms.data_files("");
     parts_.alarms.zone_keys(loaded.keys.losses);
@@ -105,7 +105,7 @@ void Adoption::update(const Loaded& loaded, Loader::Update what) {
         parts_.front.adopt(loaded);
         parts_.controller.update(loaded.model);
     }
-    parts_.zones.served(loaded.serials);
+    parts_.zones.served(loaded);
     refused(what, "");
 }
 

@@ -134,7 +134,7 @@ struct Daemon::State {
                [this](const ServiceOutage& outage) { evidence.heard(outage); }}),
           zones(
               {loop, log, controller, reports, front, neighbours, loader, [this] { return handover.done(); }},
-              configured.serials),
+              configured),
           handover(std::move(program), {loop, control_thread, controller, front, listeners, neighbours,
                                         storage, learner, loader, metrics, alerts, carried, recorder, log,
                                         model->state.directory, model->control.socket, given.control_stays}),
@@ -232,6 +232,7 @@ struct Daemon::State {
         front.observe(r);
         kubernetes.observe(r);
         if (settled) readiness.observe(r);
+        zones.observe(r);
         return r;
     }
 

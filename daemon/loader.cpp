@@ -87,7 +87,7 @@ void compile(Model model, const Before& before, Loaded& loaded) {
     };
     if (std::ranges::any_of(model.zones, [](const Zone& z) { return z.transfer.on(); })) {
         Serials serials = before.serials ? *before.serials : Serials(model.state.directory);
-        loaded.names = serials.compile(model, unix_time(), build);
+        loaded.names = serials.compile(model, *loaded.digests, unix_time(), build);
         loaded.serials = std::make_shared<const Serials>(std::move(serials));
     } else {
         loaded.names = build(model);
@@ -172,6 +172,7 @@ Loaded load_all(const std::filesystem::path& file, Diagnostics& problems, const 
     if (starts && !link_disabled_by(model->cluster).empty()) model->node.runbook = false;
     std::ranges::move(name_servers(*model), std::back_inserter(web->hosts));
     loaded.keys = review_zone_keys(*model, before, copy, problems);
+    loaded.digests = std::make_shared<const policies::ZoneDigests>(policies::zone_digests(*model));
     if (starts) loaded.pending = dns::pending_at_start(*model);
     compile(std::move(*model), before, loaded);
     return loaded;

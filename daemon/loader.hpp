@@ -56,6 +56,8 @@ struct Loaded {
     std::shared_ptr<const load::Inputs> inputs{};
     dns::PendingZones pending{}; ///< large zones that a start has left to renew_signatures()
     policies::KeyReview keys{}; ///< what is remembered of signed zones once this is in force
+    /// What the nodes of a cluster compare. Never null.
+    std::shared_ptr<const policies::ZoneDigests> digests = std::make_shared<const policies::ZoneDigests>();
 };
 
 /// What a configuration goes on with: signatures that were made, and serial numbers.

@@ -94,7 +94,7 @@ void Secondaries::offer(const Name& zone, const TransferSettings& settings, std:
 void Secondaries::offer(Copy& copy, std::uint32_t serial) {
     const Instant now = loop_.now().mono;
     const bool first = std::exchange(copy.serial, serial) == 0;
-    if (first) copy.missing.clear(), copy.reply.reset();
+    if (first) copy.missing.clear(), copy.reply.reset(), copy.refused_since.reset();
     if (copy.missing.size() < most_missing_serials)
         copy.missing.emplace_back(serial, copy.outdated_since.value_or(now));
     else copy.missing.back().first = serial;
@@ -113,6 +113,12 @@ void Secondaries::set_outdated(const std::set<Name>& zones) {
             if (!zones.contains(zone)) copy.outdated_since.reset();
             else if (!copy.outdated_since) copy.outdated_since = loop_.now().mono;
         }
+}
+
+void Secondaries::offered_elsewhere(const Name& zone) {
+    for (auto& [who, s] : secondaries_)
+        if (const auto copy = s.zones.find(zone); copy != s.zones.end() && copy->second.serial == 0)
+            copy->second.missing = {{0, loop_.now().mono}};
 }
 
 void Secondaries::open(const SocketAddress& who, Secondary& s) {
@@ -173,8 +179,13 @@ void Secondaries::take(const SocketAddress& who, std::size_t source, dns::Bytes 
     const std::uint64_t now = tsig_time(loop_.now().wall);
     for (auto& [zone, copy] : s.zones)
         for (Exchange* x : {&copy.notify, &copy.poll}) {
-            const auto reply =
-                x->since ? dns::read_reply(x->question, message, x->signature, now) : std::nullopt;
+            if (!x->since) continue;
+            // A secondary that does not know this node or its key may not sign the error. That ends no
+            // exchange, but it counts for the alarm.
+            if (const auto any = dns::read_reply(x->question, message, std::nullopt, now);
+                x == &copy.notify && any && any->rcode != 0 && !copy.refused_since)
+                copy.refused_since = loop_.now().mono;
+            const auto reply = dns::read_reply(x->question, message, x->signature, now);
             if (!reply) continue;
             if (reply->rcode != 0 && ++x->refusals < s.sources.size()) return send(s, copy, *x);
             *x = {.question = x->question};
@@ -188,8 +199,10 @@ void Secondaries::take(const SocketAddress& who, std::size_t source, dns::Bytes 
         }
 }
 
-/// Any response ends a NOTIFY (RFC 1996 section 4.8).
+/// Any response ends a NOTIFY (RFC 1996 section 4.8). After a refusal, a later one shows whether that lasts.
 void Secondaries::notified(const SocketAddress& who, Copy& copy, const dns::ZoneReply& reply) {
+    if (reply.rcode == 0) copy.refused_since.reset();
+    else copy.notify.due = loop_.now().mono + longest_pause;
     if (std::exchange(copy.notify_logged, true)) return;
     const std::string zone = copy.notify.question.zone.to_string(), serial = std::to_string(copy.serial);
     if (reply.rcode == 0)
@@ -276,6 +289,23 @@ std::map<std::string, std::string> Secondaries::behind() const {
                  ? ". Its version comes from another primary, or from a node that this one cannot reach"
                  : ". Check its log, its list of primaries and the transfer key");
     }
+    return texts;
+}
+
+std::map<std::string, std::string> Secondaries::refusing(const std::string& own_name) const {
+    std::map<std::string, std::string> texts;
+    const auto refuses = [&](const auto& z) {
+        const std::optional<Instant>& since = z.second.refused_since;
+        return z.second.serial != 0 && since && loop_.now().mono - *since >= refusal_patience;
+    };
+    for (const auto& [who, s] : secondaries_)
+        if (const auto z = std::ranges::find_if(s.zones, refuses); z != s.zones.end())
+            texts[who.to_string()] =
+                "the secondary " + who.to_string() + " refuses the NOTIFY of " + own_name + " for " +
+                z->first.to_string() +
+                more_zones(static_cast<std::size_t>(std::ranges::count_if(s.zones, refuses))) +
+                ", so it may follow no failover. List that name server as a primary of the zone there, and "
+                "check the transfer key";
     return texts;
 }
 

@@ -25,6 +25,8 @@ class Secondaries {
     static constexpr Duration longest_pause = 30s;
     /// For so long a secondary may be silent or behind without an alarm.
     static constexpr Duration patience = 5min;
+    /// A refused NOTIFY is repeated once before it raises an alarm: the secondary may be being set up.
+    static constexpr Duration refusal_patience = longest_pause + 5s;
 
     struct Reported {
         const SocketAddress& secondary;
@@ -41,11 +43,14 @@ class Secondaries {
     void tick(); ///< sends what is due; call it every second
     /// The zones whose offered version lacks a decision. Their lag counts from the first such call.
     void set_outdated(const std::set<Name>& zones);
+    /// Another node offers this withheld zone and measures the lag. Call it for as long as that is so.
+    void offered_elsewhere(const Name& zone);
 
     std::vector<SecondaryVitals> vitals() const;
     /// For each secondary that needs an alarm, its text.
     std::map<std::string, std::string> unreachable() const;
     std::map<std::string, std::string> behind() const;
+    std::map<std::string, std::string> refusing(const std::string& own_name) const;
 
   private:
     /// A message that is repeated until it is answered, each time from the next source address.
@@ -66,6 +71,7 @@ class Secondaries {
         std::deque<std::pair<std::uint32_t, Instant>> missing{};
         std::optional<dns::ZoneReply> reply{}; ///< to the last poll
         std::optional<Instant> outdated_since{};
+        std::optional<Instant> refused_since{}; ///< unset: it has accepted the last NOTIFY that it answered
         bool notify_logged = false, silence_logged = false;
     };
     struct Source {

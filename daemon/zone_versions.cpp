@@ -1,5 +1,7 @@
 #include "daemon/zone_versions.hpp"
 
+#include "config/witness.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -13,13 +15,39 @@ constexpr Duration cluster_sync_takes = 1s;
 constexpr Duration cluster_awaited_for = 15s;
 /// A secondary that numbers the zone itself must not drive the serial up at every poll.
 constexpr Duration move_past_every = 10min;
-constexpr Duration withheld_patience = 1min;
+/// For so long without a majority, a start alone does not replace the copies at the secondaries.
+constexpr Duration unconfirmed_for = 1h;
+/// A connection that is made again, or an isolation that is yet to be detected, lets no outvoted node in.
+constexpr Duration lost_node_counts_for = 10s;
+/// After a freeze with --this-node, the other nodes send their decisions again within this time.
+constexpr Duration thaw_takes = Peers::differ_for + 5s;
+
+std::vector<std::string> zone_texts(const std::vector<Name>& zones) {
+    std::vector<std::string> texts;
+    texts.reserve(zones.size());
+    for (const Name& zone : zones) texts.push_back(zone.to_string());
+    return texts;
+}
+
+policies::NodeZones reported_zones(const ZoneNumbers& told) {
+    policies::NodeZones node{.complete = told.statuses.has_value()};
+    if (told.statuses) {
+        for (const auto& [name, status] : *told.statuses)
+            if (const auto zone = Name::parse(name)) node.zones[*zone] = status;
+        return node;
+    }
+    for (const auto& one : told.all)
+        if (const auto zone = Name::parse(one.zone))
+            node.zones[*zone] = {.transfers = true, .offers = one.version.content != 0};
+    return node;
+}
 
 } // namespace
 
-ZoneVersions::ZoneVersions(Parts parts, std::shared_ptr<const Serials> first)
+ZoneVersions::ZoneVersions(Parts parts, const Loaded& first)
     : parts_(std::move(parts)),
-      newest_(std::move(first)),
+      newest_(first.serials),
+      digests_(first.digests),
       secondaries_(parts_.loop, parts_.log, [this](const auto& reported) { return judge(reported); }) {
     if (newest_) decisions_ = newest_->decisions();
     if (const auto& transfers = parts_.front.snapshot()->fixed->transfers) transfer_logs_ = {transfers->log};
@@ -31,15 +59,19 @@ void ZoneVersions::start() {
     tick();
 }
 
-void ZoneVersions::served(std::shared_ptr<const Serials> newest) {
+void ZoneVersions::served(const Loaded& loaded) {
     const Serials::All before = versions();
-    if (newest && !newest_) decisions_ = newest->decisions();
-    newest_ = std::move(newest);
+    if (loaded.serials && !newest_) {
+        decisions_ = loaded.serials->decisions();
+        loader_has_view_ = false;
+    }
+    newest_ = loaded.serials;
+    digests_ = loaded.digests;
     if (const auto& transfers = parts_.front.snapshot()->fixed->transfers;
         transfers && std::ranges::count(transfer_logs_, transfers->log) == 0)
         transfer_logs_.push_back(transfers->log);
     const Serials::All after = versions();
-    if (after != before) parts_.neighbours.tell_zones();
+    tell_nodes();
     // Another node may have sent its version before this one transferred the zone, and does not repeat it.
     if (std::ranges::any_of(after, [&](const auto& zone) { return !before.contains(zone.first); }))
         for (const auto& [node, told] : peer_versions_) take_versions(told);
@@ -56,18 +88,55 @@ void ZoneVersions::tell_secondaries() {
 void ZoneVersions::tick() {
     log_transfers();
     if (parts_.replaced()) return secondaries_.configure(nullptr, {});
+    if (newest_ || !digests_->empty()) timer_ = parts_.loop.after(1s, [this] { tick(); });
+    review_cluster();
     if (newest_) {
-        timer_ = parts_.loop.after(1s, [this] { tick(); });
         follow_decisions();
         if (newest_->awaits_cluster()) join_cluster();
+        for (const auto& [zone, why] : newest_->withheld())
+            if (!view_.offering(zone).empty()) secondaries_.offered_elsewhere(zone);
     }
     secondaries_.tick();
-    set_alarms(policies::AlarmId::secondary_unreachable, secondaries_.unreachable());
-    set_alarms(policies::AlarmId::secondary_behind, secondaries_.behind());
-    set_alarms(policies::AlarmId::transfer_withheld, withheld_texts());
+    review_alarms();
     auto vitals = secondaries_.vitals();
     const std::scoped_lock hold(mutex_);
     vitals_ = std::move(vitals);
+}
+
+void ZoneVersions::tell_nodes() {
+    ZoneNumbers next = numbers();
+    if (next == told_) return;
+    told_ = std::move(next);
+    parts_.neighbours.tell_zones();
+}
+
+void ZoneVersions::review_cluster() {
+    const policies::Engine& engine = parts_.controller.engine();
+    const Cluster& cluster = engine.model().cluster;
+    const Instant now = parts_.loop.now().mono;
+    const policies::ClusterContact reached = contact();
+    minority_since_ = reached.majority ? std::nullopt : std::optional(minority_since_.value_or(now));
+    policies::ClusterView view{.isolated = reached.isolated,
+                               .unconfirmed = minority_since_ && now - *minority_since_ < unconfirmed_for};
+    for (const ClusterNode& node : cluster.nodes) {
+        const auto peer = peer_zones_.find(node.name);
+        if (peer == peer_zones_.end() || node.witness || is_witness(cluster)) continue;
+        if (parts_.neighbours.hears(node.name)) peer->second.heard = now;
+        if (now - peer->second.heard < lost_node_counts_for) view.nodes[node.name] = peer->second.zones;
+    }
+    if (newest_)
+        for (const Name& zone : engine.zones_frozen_here()) frozen_[zone] = now;
+    std::erase_if(frozen_, [&](const auto& zone) { return now - zone.second >= thaw_takes; });
+    for (const auto& [zone, seen] : frozen_) view.frozen.insert(zone);
+    if (view == view_ && loader_has_view_) return;
+    view_ = std::move(view);
+    loader_has_view_ = true;
+    tell_nodes();
+    parts_.reports.changed();
+    if (newest_)
+        parts_.loader.hear([view = std::make_shared<const policies::ClusterView>(view_)](Serials& s) {
+            return s.compare(view);
+        });
 }
 
 void ZoneVersions::follow_decisions() {
@@ -85,24 +154,30 @@ void ZoneVersions::follow_decisions() {
 
 void ZoneVersions::join_cluster() {
     const Instant now = parts_.loop.now().mono;
-    if (!has_majority()) majority_since_.reset();
+    // A witness makes a majority, but has no zones to compare.
+    const auto& nodes = parts_.controller.engine().model().cluster.nodes;
+    const bool compared =
+        !view_.nodes.empty() || std::ranges::count(nodes, false, &ClusterNode::witness) <= 1;
+    if (!contact().majority || !compared) majority_since_.reset();
     else if (!majority_since_) majority_since_ = now;
     if (now - majority_since_.value_or(now) >= cluster_sync_takes ||
         now - started_.value_or(now) >= cluster_awaited_for)
         parts_.loader.hear([](Serials& s) { return s.join_cluster(); });
 }
 
-bool ZoneVersions::has_majority() const {
-    const auto& nodes = parts_.controller.engine().model().cluster.nodes;
-    const auto heard = std::ranges::count_if(nodes, [&](auto& n) { return parts_.neighbours.hears(n.name); });
-    return nodes.empty() || 2 * heard > std::ssize(nodes);
+policies::ClusterContact ZoneVersions::contact() const {
+    const policies::Engine& engine = parts_.controller.engine();
+    std::set<std::string> heard;
+    for (const ClusterNode& node : engine.model().cluster.nodes)
+        if (parts_.neighbours.hears(node.name)) heard.insert(node.name);
+    return policies::cluster_contact(engine.model().cluster, heard, engine.is_cut_off());
 }
 
 bool ZoneVersions::is_served_by_peer(const Name& zone, std::uint32_t serial) const {
-    return std::ranges::any_of(peer_versions_, [&](const auto& peer) {
-        const auto theirs = peer.second.find(zone);
-        return theirs != peer.second.end() && !policies::is_later(serial, theirs->second.serial) &&
-               parts_.neighbours.hears(peer.first);
+    return std::ranges::any_of(view_.offering(zone), [&](const std::string& node) {
+        const auto& versions = peer_versions_.at(node);
+        const auto theirs = versions.find(zone);
+        return theirs != versions.end() && !policies::is_later(serial, theirs->second.serial);
     });
 }
 
@@ -116,8 +191,8 @@ bool ZoneVersions::judge(const Secondaries::Reported& r) {
          .ours = ours,
          .served_by_peer = is_served_by_peer(r.zone, r.serial),
          .reused = r.first && !newest_->is_inherited(r.zone) && last_sent_[r.zone] != ours,
-         .majority =
-             has_majority() || parts_.controller.engine().model().cluster.no_quorum == Cluster::NoQuorum::act,
+         .majority = contact().majority ||
+                     parts_.controller.engine().model().cluster.no_quorum == Cluster::NoQuorum::act,
          .lane = newest_->lane()});
     if (verdict == current || verdict == behind) return verdict == current;
     const Instant now = parts_.loop.now().mono;
@@ -163,29 +238,43 @@ void ZoneVersions::log_transfers() {
     std::erase(transfer_logs_, nullptr);
 }
 
-std::map<std::string, std::string> ZoneVersions::withheld_texts() {
-    std::map<std::string, std::string> texts;
-    std::erase_if(withheld_since_,
-                  [&](const auto& z) { return !newest_ || !newest_->withheld().contains(z.first); });
-    if (!newest_) return texts;
+void ZoneVersions::review_alarms() {
+    using enum policies::AlarmId;
     const Instant now = parts_.loop.now().mono;
-    for (const auto& [zone, why] : newest_->withheld())
-        if (now - withheld_since_.try_emplace(zone, now).first->second >= withheld_patience)
-            texts[zone.to_string()] =
-                "secondaries get no new version of " + zone.to_string() + ", because " + why;
-    return texts;
+    set_alarms(secondary_unreachable, secondaries_.unreachable());
+    set_alarms(secondary_behind, secondaries_.behind());
+    set_alarms(secondary_refuses, secondaries_.refusing(parts_.controller.engine().model().node.name));
+    const auto withheld =
+        withheld_.review(newest_ ? newest_->withheld() : std::map<Name, std::string>(), view_, now);
+    set_alarms(transfer_withheld, withheld.critical, withheld.warning);
+    const auto differences = differences_.review(*digests_, view_, now);
+    set_alarms(zones_differ, differences.zones);
+    set_alarms(keys_differ, differences.keys);
 }
 
-void ZoneVersions::set_alarms(policies::AlarmId id, std::map<std::string, std::string> texts) {
+void ZoneVersions::set_alarms(policies::AlarmId id, Texts texts, const Texts& warnings) {
     const auto set = [&](const std::string& subject, const std::string& text) {
         policies::Alarm alarm = policies::make_alarm(id, text);
         alarm.subject = subject;
+        if (warnings.contains(subject)) alarm.severity = policies::Severity::warning;
         if (parts_.controller.alarm(std::move(alarm))) parts_.reports.changed();
     };
+    texts.insert(warnings.begin(), warnings.end());
     for (const auto& [subject, text] : alarms_[id])
         if (!texts.contains(subject)) set(subject, "");
     for (const auto& [subject, text] : texts) set(subject, text);
     alarms_[id] = std::move(texts);
+}
+
+void ZoneVersions::observe(policies::Report& report) const {
+    if (!report.cluster) return;
+    for (policies::ClusterReport::Node& node : report.cluster->nodes) {
+        const auto zones = view_.nodes.find(node.name);
+        if (zones == view_.nodes.end() || !node.differs) continue;
+        const policies::ZoneDifferences found = policies::compare_zones(*digests_, *zones->second);
+        node.other_records = zone_texts(found.records);
+        node.other_keys = zone_texts(found.keys);
+    }
 }
 
 std::vector<SecondaryVitals> ZoneVersions::vitals() const {
@@ -196,6 +285,13 @@ std::vector<SecondaryVitals> ZoneVersions::vitals() const {
 ZoneNumbers ZoneVersions::numbers() const {
     ZoneNumbers numbers;
     for (const auto& [zone, version] : versions()) numbers.all.push_back({zone.to_string(), version.ours});
+    auto& statuses = numbers.statuses.emplace();
+    for (const auto& [zone, digest] : *digests_) {
+        policies::ZoneStatus& status = statuses[zone.to_string()];
+        if (newest_) status = newest_->status(zone);
+        status.digest = digest;
+        status.frozen = view_.frozen.contains(zone);
+    }
     return numbers;
 }
 
@@ -204,7 +300,10 @@ void ZoneVersions::received(const std::string& node, const ZoneNumbers& all) {
     told.clear();
     for (const auto& one : all.all)
         if (const auto zone = Name::parse(one.zone)) told[*zone] = one.version;
+    peer_zones_[node] = {std::make_shared<const policies::NodeZones>(reported_zones(all)),
+                         parts_.loop.now().mono};
     take_versions(told);
+    if (started_ && !parts_.replaced()) review_cluster();
 }
 
 void ZoneVersions::take_versions(const std::map<Name, policies::ZoneVersion>& told) {

@@ -9,6 +9,7 @@
 #include "config/load/transfer.hpp"
 #include "config/load/zone_builder.hpp"
 #include "config/load/zone_file.hpp"
+#include "config/witness.hpp"
 
 #include <sys/stat.h>
 
@@ -90,7 +91,8 @@ class ZoneBinder {
 
     void bind(const std::map<Name, Place>& services, Duration smallest_ttl) {
         keys();
-        if (const Node* n = m_.get("transfer")) transfer_ = read_transfer(*n, b_.problems);
+        if (const Node* n = m_.get("transfer"); n && !is_witness(b_.model.cluster))
+            transfer_ = read_transfer(*n, b_.problems);
         acme_zone_ = read_acme_zone(m_);
         name_servers();
         records();
@@ -111,12 +113,28 @@ class ZoneBinder {
         const Node* n = m_.get("dnssec");
         if (!n) return;
         const Mapping m(*n, "zones.*.dnssec", b_.problems);
-        if (m.read("key", key_file_)) read_ = read_zone_keys(*m.get("key"), key_file_, b_.problems);
+        if (!is_witness(b_.model.cluster) && m.read("key", key_file_))
+            read_ = read_zone_keys(*m.get("key"), key_file_, b_.problems);
         m.read("cds", publishes_cds_);
+        if (publishes_cds_) warn_of_removal(n->place());
         const Records own = key_records(zone_.name(), read_.keys, publishes_cds_);
         for (std::size_t i = 0; i < own.size(); ++i)
             zone_.add(zone_.name(), own[i].type, own[i].ttl, own[i].rdata, n->file, n->line, n->column);
         zone_.sign(); // from here on: the records above are our own
+    }
+
+    /// The file of an earlier `key remove` is easily taken for signing the zone again.
+    void warn_of_removal(const Place& place) {
+        const auto key = std::ranges::find(read_.keys, ZoneKey::State::leaving, &ZoneKey::state);
+        if (key == read_.keys.end()) return;
+        const bool released = std::ranges::count(key->released, key->tag()) > 0;
+        b_.problems.warning(place,
+                            "the zone " + zone_.name().to_string() +
+                                " asks its parent to delete the DS record, because `fairwayctl key remove` "
+                                "has changed its key file. " +
+                                (released ? "To finish unsigning the zone, remove `dnssec`. To sign it "
+                                            "again, replace the key with `fairwayctl key new`"
+                                          : "Continue with that command until it is complete"));
     }
 
     void name_servers() {

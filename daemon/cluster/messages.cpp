@@ -195,8 +195,20 @@ template<class A> void transfer(A& a, Is<ServiceAnswers> auto& answers) {
     for (auto& one : answers.all) a.fixed(one.routing);
 }
 
-void transfer(auto& a, Is<ZoneNumbers> auto& zones) {
+template<class A> void transfer(A& a, Is<ZoneStatus> auto& s) {
+    ZoneDigest digest = s.digest.value_or(ZoneDigest());
+    a.fixed(digest.records), a.fixed(digest.keys);
+    a.list(digest.published, 8, [&](auto& key) { a.fixed(key); });
+    a.flags(s.transfers, s.offers, s.frozen), a.fixed(s.last.digest), a.fixed(s.last.serial);
+    if constexpr (A::reads) s.digest = std::move(digest);
+}
+
+template<class A> void transfer(A& a, Is<ZoneNumbers> auto& zones) {
     a.list(zones.all, 9, [&](auto& z) { a(z.zone), a.fixed(z.version.content), a.fixed(z.version.serial); });
+    // Format 4 ends here.
+    if constexpr (A::reads)
+        if (!a.at_end()) zones.statuses.emplace();
+    if (zones.statuses) a.list(*zones.statuses, 31, [&](auto& status) { transfer(a, status); });
 }
 
 void transfer(auto& a, Is<Incidents> auto& incidents) {

@@ -10,9 +10,11 @@
 #include "policies/incidents/service_outage.hpp"
 #include "policies/incidents/stored_incident.hpp"
 #include "policies/node_message.hpp"
+#include "policies/zones/agreement.hpp"
 #include "policies/zones/version.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -83,6 +85,9 @@ struct ZoneNumbers {
         bool operator==(const One&) const = default;
     };
     std::vector<One> all;
+    /// Of all its zones, by name. Unset: an older node.
+    std::optional<std::map<std::string, policies::ZoneStatus>> statuses{};
+    bool operator==(const ZoneNumbers&) const = default;
 };
 
 /// The sender's incidents, whenever they change (policies/incidents/incident_tracker.hpp).

@@ -286,12 +286,30 @@ void warn_of_key_losses(const Context& c, const Model& model, const Json& runnin
     }
 }
 
-/// Where the other name servers of the cluster have other checks than this one: its daemon compares them.
+/// Secondaries learn of a failover only from a name server that survives it.
+void warn_of_single_primary(const Model& model, Diagnostics& problems) {
+    if (std::ranges::count(model.cluster.nodes, false, &ClusterNode::witness) > 1) return;
+    for (const Zone& zone : model.zones) {
+        const auto fails_over = [&](const Service& s) {
+            return s.endpoints.size() > 1 && closest_zone(s.name, model.zones, &Zone::name) == &zone;
+        };
+        if (!zone.transfer.on() || std::ranges::none_of(model.services, fails_over)) continue;
+        problems.warning({model.file}, "the secondaries of " + zone.name.to_string() +
+                                           " depend on this one name server. If it is lost with a datacenter, they keep "
+                                           "answering with that datacenter. Run several name servers as a `cluster`, and "
+                                           "list each as a primary at the secondaries");
+    }
+}
+
+/// What only the daemon knows of the cluster: where the other name servers have other checks or zones, and
+/// which secondaries do not accept this one.
 void show_other_nodes(Context& c) {
+    using enum policies::AlarmId;
     const Answer answer = c.client.get("/v1/status");
     if (!answer.ok()) return;
     for (const daemon::JsonValue& alarm : answer.body.at("alarms").items())
-        if (alarm.text("id").starts_with(alarm_name(policies::AlarmId::checks_differ))) c.terminal.note(alarm.text("text"));
+        for (const auto id : {checks_differ, zones_differ, keys_differ, secondary_refuses})
+            if (alarm.text("id").starts_with(alarm_name(id))) c.terminal.note(alarm.text("text"));
 }
 
 /// Suggestions, which are no problems.
@@ -314,6 +332,7 @@ int run_check_config(Context& c) {
     const ModelPtr model = read(c, file, problems, texts);
     const Json running = model ? compared(c, file, texts) : Json(nullptr);
     if (model) warn_of_drawn_denials(*model, problems);
+    if (model) warn_of_single_primary(*model, problems);
     if (model) warn_of_key_losses(c, *model, running, problems);
     const auto notes = model ? notes_on(*model) : std::vector<std::string>();
     if (c.json) {

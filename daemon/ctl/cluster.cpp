@@ -18,7 +18,14 @@ Cell state_cell(const JsonValue& node, const std::string& self) {
 Cell configuration_cell(const JsonValue& node) {
     if (node.text("configuration") != "differs")
         return node.text("configuration") == "same" ? "same" : "unknown";
-    return {"differs: " + items_of(node.at("differing_sections"), ", "), Colour::warn};
+    std::string what = items_of(node.at("differing_sections"), ", ");
+    for (const std::string part : {"records", "keys"}) {
+        const auto zones = node.at("differing_" + part).items();
+        if (zones.empty()) continue;
+        what += (what.empty() ? "" : ", ") + part + " of " + zones.front().text();
+        if (zones.size() > 1) what += " and " + counted(zones.size() - 1, "other zone");
+    }
+    return {"differs: " + what, Colour::warn};
 }
 
 Cell etcd_cell(const JsonValue& node) {

@@ -10,6 +10,7 @@
 #include "daemon/ctl/key_steps.hpp"
 #include "daemon/ctl/replace_secret.hpp"
 #include "daemon/ctl/zone_servers.hpp"
+#include "policies/zones/keys.hpp"
 
 #include <unistd.h>
 
@@ -104,13 +105,35 @@ load::KeyFile convert(const std::string& path) {
     return file;
 }
 
+/// Returns the exit status. An earlier backup is never replaced.
+int back_up(Context& c, const std::string& path, const std::string& text) {
+    std::string backup = path + ".old";
+    for (int n = 2; access(backup.c_str(), F_OK) == 0; ++n) backup = path + ".old." + std::to_string(n);
+    const std::string why = replace_secret(backup, text, daemon_user(c.client.place()));
+    if (!why.empty()) return complain(c, backup + " cannot be written: " + why);
+    c.terminal.line("The removed key is kept in " + backup + ".");
+    return ok;
+}
+
 int make(Context& c, const std::string& path, const Name& zone, std::uint8_t algorithm) {
-    if (access(path.c_str(), F_OK) == 0) return complain(c, path + " already exists", refused);
+    const bool exists = access(path.c_str(), F_OK) == 0;
+    const std::string old_text = exists ? read_text_file(path).text : "";
+    const load::KeyFile old = load::parse_key_file(old_text);
+    if (exists && !policies::is_removal_complete(old.keys)) {
+        const bool leaving = std::ranges::count(old.keys, ZoneKey::State::leaving, &ZoneKey::state) > 0;
+        return complain(
+            c,
+            path + " already exists" +
+                (leaving ? ", and resolvers may still need its key. Finish `key remove` first" : ""),
+            refused);
+    }
     const std::string from = c.text("from");
     load::KeyFile file;
     if (from.empty()) file.keys.push_back(load::make_zone_key(algorithm));
     else file = convert(from);
     if (!file.error.empty()) return complain(c, "cannot convert " + from + ": " + file.error);
+    succeed(file.keys.front(), old);
+    if (const int failed = exists ? back_up(c, path, old_text) : ok) return failed;
     if (const int failed = save(c, path, file, zone)) return failed;
     c.terminal.line("The key is in " + path +
                     ". Copy the file to all name servers of the zone over a secure channel. Then add this to "

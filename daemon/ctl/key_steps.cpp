@@ -1,5 +1,7 @@
 #include "daemon/ctl/key_steps.hpp"
 
+#include "policies/zones/keys.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -163,7 +165,9 @@ Step publish(KeyFile& file, std::optional<std::uint8_t> algorithm) {
     file.keys.push_back(std::move(key));
     file.keys.back().state = published;
     file.seen = 0;
-    return {Step::Kind::changed, true, "A new key is published, and does not sign yet." + copy};
+    return {Step::Kind::changed, true,
+            "A new rollover has begun. The key " + std::to_string(file.keys.back().tag()) +
+                " is published, and does not sign yet." + copy};
 }
 
 Step activate(KeyFile& file) {
@@ -217,7 +221,7 @@ Step next_roll_step(KeyFile& file, const Surroundings& around, std::optional<std
     file.ds_ttl = 0;
     return {Step::Kind::done, true,
             "The old key is removed, and the rollover is complete. Copy the file to all name servers of the "
-            "zone, and reload them."};
+            "zone, and reload them. Do not run this command again: it would begin another rollover."};
 }
 
 Step next_remove_step(KeyFile& file, const Surroundings& around) {
@@ -262,12 +266,20 @@ Step remove(KeyFile& file, const Surroundings& around) {
     return step;
 }
 
+void succeed(ZoneKey& key, const KeyFile& removed) {
+    for (const ZoneKey& old : removed.keys)
+        if (old.tag() != key.tag()) key.released.push_back(old.tag());
+}
+
 std::string stage_of(const KeyFile& file) {
+    if (policies::is_removal_complete(file.keys))
+        return "The key is released. Remove `dnssec` from the configuration, or sign the zone again with "
+               "`key new`.";
     if (has(file, leaving)) return "The zone is being unsigned. Continue with `key remove`.";
     if (has(file, published)) return "A new key is published. Continue with `key roll`.";
     if (has(file, retired))
         return "The parent zone needs the DS record of the new key. Continue with `key roll`.";
-    return "No rollover is in progress.";
+    return "No rollover is in progress. `key roll` would begin one.";
 }
 
 } // namespace fairway::ctl

@@ -49,6 +49,9 @@ std::string ds_text(const Name& zone, const ZoneKey& key); ///< "12345 13 2 ab..
 Step roll(load::KeyFile& file, const Surroundings& around, std::optional<std::uint8_t> algorithm);
 /// The next step to an unsigned zone.
 Step remove(load::KeyFile& file, const Surroundings& around);
+/// Has a new key name those of a file after `key remove` as released, for a name server that has missed the
+/// last step.
+void succeed(ZoneKey& key, const load::KeyFile& removed);
 /// Where the zone stands, and what roll() or remove() would wait for.
 std::string stage_of(const load::KeyFile& file);
 

@@ -5,6 +5,7 @@
 #include "config/load/key_records.hpp"
 #include "config/load/text_file.hpp"
 #include "config/system/text_file.hpp"
+#include "config/witness.hpp"
 
 #include <sstream>
 
@@ -65,6 +66,7 @@ policies::SignedZones read_signed_zones(const std::filesystem::path& state_direc
 }
 
 void use_known_key_files(Model& model, const policies::SignedZones& known, bool fallback) {
+    if (is_witness(model.cluster)) return;
     for (Zone& zone : model.zones) {
         const auto found = known.find(zone.name);
         if (found == known.end() || found->second.file == zone.key_file) continue;

@@ -263,6 +263,11 @@ Json json(const MemberReport& m, Now now, const std::optional<ClusterReport>& cl
     return j;
 }
 
+const char* configuration_word(const ClusterReport::Node& n) {
+    if (!n.differs) return "unknown";
+    return n.differs->empty() && n.other_records.empty() && n.other_keys.empty() ? "same" : "differs";
+}
+
 Json json(const std::optional<ClusterReport>& c, Now now) {
     if (!c) return nullptr;
     Json nodes = Json::array();
@@ -275,10 +280,10 @@ Json json(const std::optional<ClusterReport>& c, Now now) {
                          {"why", n.why},
                          {"stopped", n.stopped},
                          {"version", n.version},
-                         {"configuration", !n.differs           ? "unknown"
-                                           : n.differs->empty() ? "same"
-                                                                : "differs"},
+                         {"configuration", configuration_word(n)},
                          {"differing_sections", n.differs.value_or(std::vector<std::string>())},
+                         {"differing_records", n.other_records},
+                         {"differing_keys", n.other_keys},
                          {"etcd", n.etcd                      ? (*n.etcd ? "ok" : "no_access")
                                   : n.differs || !c->has_etcd ? "none"
                                                               : "unknown"},

@@ -85,10 +85,15 @@ Serials::Serials(const std::filesystem::path& directory) : file_(directory / "se
     for (std::string line, zone; std::getline(in, line);) { // the first one, with the format, is none
         std::istringstream words(line);
         policies::ZoneVersions v;
-        if (!(words >> zone >> v.ours.content >> v.ours.serial >> v.heard.content >> v.heard.serial))
+        if (!(words >> zone >> v.ours.content >> v.ours.serial >> v.heard.content >> v.heard.serial)) {
             others += line + '\n';
-        else if (const auto name = Name::parse(zone)) all_[*name] = v;
+        } else if (const auto name = Name::parse(zone)) {
+            all_[*name] = v;
+            policies::ZoneOffer last;
+            if (int unused = 0; words >> unused >> last.digest >> last.serial) last_offers_[*name] = last;
+        }
     }
+    saved_offers_ = last_offers_;
     saved_ = inherited_ = all_;
     saved_decisions_ = decisions_ =
         std::make_shared<const policies::StandingDecisions>(parse_standing(others));
@@ -110,12 +115,51 @@ void Serials::take_services(const Model& model) {
     else awaits_cluster_ = false;
 }
 
+void Serials::take_candidates(const Model& model, const policies::ZoneDigests& digests) {
+    candidates_.clear();
+    for (const Zone& zone : model.zones) {
+        const auto digest = digests.find(zone.name);
+        if (digest == digests.end() || !zone.transfer.on() || (zone.keys.empty() && !zone.key_fault.empty()))
+            continue;
+        candidates_[zone.name] = {digest->second.value(), verdict_on(zone.name, digest->second.value())};
+    }
+}
+
+policies::OfferVerdict Serials::verdict_on(const Name& zone, std::uint64_t digest) const {
+    return policies::judge_offer(zone, digest, status(zone).last, *view_);
+}
+
+policies::ZoneStatus Serials::status(const Name& zone) const {
+    const bool transfers = candidates_.contains(zone);
+    const auto last = last_offers_.find(zone);
+    return {.transfers = transfers,
+            .offers = transfers && !withheld_.contains(zone),
+            .last = last == last_offers_.end() ? policies::ZoneOffer() : last->second};
+}
+
+/// Of a zone that is offered: whether it needs a new serial even if its records are the same.
+bool Serials::needs_new_serial(const Zone& zone) {
+    // No signature outlives the process. Those at the secondaries last for days, so a node that may have
+    // outdated files does not replace them yet.
+    const bool resigned = !view_->unconfirmed && announced_.insert(zone.name).second && !zone.keys.empty();
+    const auto candidate = candidates_.find(zone.name);
+    const auto known = all_.find(zone.name);
+    if (candidate == candidates_.end() || known == all_.end()) return resigned;
+    const std::uint32_t superseded = candidate->second.verdict.superseded;
+    if (superseded == 0 || policies::is_later(known->second.ours.serial, superseded)) return resigned;
+    known->second = policies::with_taken(known->second, superseded, false, lane_);
+    return true;
+}
+
 /// A cluster that has never reported holds back only the first version. Later ones deny no name that an
 /// earlier one had, and secondaries must go on getting failovers and signatures.
 std::string Serials::why_withheld(const Model& model, const Zone& zone, const std::string& unknown) const {
     if (zone.keys.empty() && !zone.key_fault.empty()) return "it cannot be signed: " + zone.key_fault;
     if (zone.transfer.deferred) return "it is being signed";
     if (awaits_cluster_) return "this node is catching up with its cluster";
+    if (const auto c = candidates_.find(zone.name);
+        c != candidates_.end() && !c->second.verdict.withheld.empty())
+        return c->second.verdict.withheld;
     const auto known = all_.find(zone.name);
     const bool first = known == all_.end() || known->second.ours.content == 0;
     return first && unknown.empty() ? policies::unheard_in_zone(model, zone) : unknown;
@@ -136,8 +180,10 @@ void Serials::number(Model& model, std::size_t z, std::uint32_t now, bool anew) 
         zone.records = with_serial(zone.records, serial);
 }
 
-dns::SnapshotPtr Serials::compile(Model& model, std::uint32_t now, const Build& build) {
+dns::SnapshotPtr Serials::compile(Model& model, const policies::ZoneDigests& digests, std::uint32_t now,
+                                  const Build& build) {
     take_services(model);
+    take_candidates(model, digests);
     withheld_.clear();
     for (std::size_t z = 0; z < model.zones.size(); ++z) {
         Zone& zone = model.zones[z];
@@ -150,8 +196,7 @@ dns::SnapshotPtr Serials::compile(Model& model, std::uint32_t now, const Build& 
             offered_[zone.name] = std::make_shared<const policies::OfferedAnswers>(std::move(*offer));
         zone.transfer.withheld = !why.empty();
         if (!why.empty()) withheld_[zone.name] = why;
-        // No signature outlives the process.
-        number(model, z, now, !zone.keys.empty() && !issued_.contains(zone.name));
+        number(model, z, now, why.empty() && needs_new_serial(zone));
     }
     dns::SnapshotPtr names = build(model);
     bool raised = false;
@@ -169,8 +214,11 @@ dns::SnapshotPtr Serials::compile(Model& model, std::uint32_t now, const Build& 
         names = build(model);
     }
     for (const Zone& zone : model.zones)
-        if (const dns::ZoneCopy* copy = offered_copy(*names, zone.name))
+        if (const dns::ZoneCopy* copy = offered_copy(*names, zone.name)) {
             issued_[zone.name] = {copy->serial(), copy->digest()};
+            if (const auto c = candidates_.find(zone.name); c != candidates_.end())
+                last_offers_[zone.name] = {c->second.digest, copy->serial()};
+        }
     return names;
 }
 
@@ -212,6 +260,17 @@ bool Serials::follow(policies::StandingDecisions decisions) {
 
 bool Serials::join_cluster() { return std::exchange(awaits_cluster_, false); }
 
+bool Serials::compare(std::shared_ptr<const policies::ClusterView> view) {
+    const bool confirmed = std::exchange(view_, std::move(view))->unconfirmed && !view_->unconfirmed;
+    return !awaits_cluster_ && std::ranges::any_of(candidates_, [&](const auto& entry) {
+        const auto& [zone, candidate] = entry;
+        const policies::OfferVerdict verdict = verdict_on(zone, candidate.digest);
+        return verdict.withheld != candidate.verdict.withheld ||
+               (!withheld_.contains(zone) &&
+                (verdict.superseded != 0 || (confirmed && !announced_.contains(zone))));
+    });
+}
+
 bool Serials::put(const Name& zone, const policies::ZoneVersions& versions) {
     policies::ZoneVersions& ours = all_[zone];
     const bool changed = ours.ours != versions.ours;
@@ -230,15 +289,19 @@ bool Serials::taken(const Name& zone, std::uint32_t by_a_secondary, bool move_pa
 }
 
 std::string Serials::save() {
-    if (all_ == saved_ && decisions_ == saved_decisions_) return {};
+    if (all_ == saved_ && decisions_ == saved_decisions_ && last_offers_ == saved_offers_) return {};
     std::ostringstream text;
     text << "# Format 1. The serial numbers of zones that secondaries take. fairwayd writes this file.\n";
-    for (const auto& [zone, v] : all_) // the last field has older versions ask the secondaries at their start
+    for (const auto& [zone, v] : all_) { // the 1 has older versions ask the secondaries at their start
         text << zone.to_string() << ' ' << v.ours.content << ' ' << v.ours.serial << ' ' << v.heard.content
-             << ' ' << v.heard.serial << " 1\n";
+             << ' ' << v.heard.serial << " 1";
+        if (const auto last = last_offers_.find(zone); last != last_offers_.end())
+            text << ' ' << last->second.digest << ' ' << last->second.serial;
+        text << '\n';
+    }
     text << standing_text(*decisions_);
     std::string why = replace_file(file_, text.str());
-    if (why.empty()) saved_ = all_, saved_decisions_ = decisions_;
+    if (why.empty()) saved_ = all_, saved_decisions_ = decisions_, saved_offers_ = last_offers_;
     return why;
 }
 

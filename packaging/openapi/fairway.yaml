@@ -530,6 +530,8 @@ components:
               version: {type: string, description: as last reported; empty if it has never connected}
               configuration: {enum: [same, differs, unknown], description: compared with this node's}
               differing_sections: {type: array, items: {type: string}}
+              differing_records: {type: array, items: {type: string}, description: the zones whose configured records differ}
+              differing_keys: {type: array, items: {type: string}, description: the zones whose public keys differ}
               etcd: {enum: [ok, no_access, none, unknown]}
               clock_offset_ms: {type: integer, nullable: true, description: how far its clock is ahead of this node's}
         hooks:

@@ -117,8 +117,13 @@ class Engine {
 
     ClientView client_view(ServiceIndex s, Now now) const; ///< policies/incidents/service_outage.hpp
 
-    /// For the services of zones with `transfer`. What is not known yet stays as it is in `earlier`.
+    /// For the services of zones with `transfer`. What is not known yet stays as it is in `earlier`. In a
+    /// cluster, overrides with --this-node are left out.
     StandingDecisions standing_decisions(const StandingDecisions& earlier, Now now) const;
+    /// The zones with `transfer` in which a service is frozen under an override with --this-node. This node
+    /// may not know the cluster's decision about it.
+    std::set<Name> zones_frozen_here() const;
+    bool is_cut_off() const; ///< L25
 
     Report report(Now now) const;
     std::vector<Alarm> alarms(Now now) const; ///< those of report(), without the cost of the rest

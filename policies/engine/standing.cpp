@@ -1,7 +1,12 @@
 // The standing decisions of services, which secondary name servers follow.
 #include "policies/engine/state.hpp"
 
+#include "policies/choose/selection.hpp"
+#include "policies/service/overrides.hpp"
+#include "policies/service/steering.hpp"
+
 #include <algorithm>
+#include <iterator>
 
 namespace fairway::policies {
 
@@ -10,10 +15,32 @@ namespace {
 /// A new service may look for its primary for so long before secondaries get it in the configured order.
 constexpr Duration primary_search_limit = 30s;
 
-std::optional<EndpointIndex> standing_place(const ServiceState& s, const Service& service) {
+/// Whether an override with --this-node applies to the service in any datacenter.
+bool is_overridden_here(const Model& model, const Service& service, std::span<const Override> overrides) {
+    return model.cluster && std::ranges::any_of(overrides, [&](const Override& o) {
+               return o.this_node &&
+                      covers({o.scope.service, "", o.scope.tag}, place_of(model, service, service.title()));
+           });
+}
+
+/// `local`: an override with --this-node applies, and may be the cause of a move that is still provisional.
+std::optional<EndpointIndex> standing_place(const ServiceState& s, const Service& service, bool local) {
     if (service.follows_primary()) return s.followed ? std::optional(s.followed->endpoint) : std::nullopt;
     if (!std::holds_alternative<ActivePassive>(service.policy)) return std::nullopt;
-    return s.provisional && s.provisional->refuted ? std::optional(s.provisional->agreed) : s.active;
+    if (!s.provisional) return s.active;
+    const EndpointIndex agreed = s.provisional->agreed;
+    const bool stays = local ? s.endpoints[agreed].readiness != Readiness::unready : s.provisional->refuted;
+    return stays ? agreed : s.active;
+}
+
+/// The endpoint as the other nodes have it, which know only the `shared` overrides.
+EndpointState under_shared(EndpointState state, const Service& service, EndpointIndex e, const Place& place,
+                           std::span<const Override> shared, WallTime now) {
+    std::erase_if(state.drained, [&](const IpAddress& a) { return !address_drain(shared, place, a, now); });
+    state.excluded = excludes(ruling(shared, place, now)) ||
+                     are_last_addresses(state.drained, service.endpoints[e], nullptr) ||
+                     !named(service, e, state.weight);
+    return state;
 }
 
 /// Whether the addresses of the alias or object are known, or it is known to have none.
@@ -61,17 +88,29 @@ const StandingDecision* decision_of(const StandingDecisions& all, const std::str
 
 /// Without the addresses of aliases and objects. Unset: the service is still looking for its primary.
 std::optional<StandingDecision> standing_decision(const ServiceState& s, const Model& model,
+                                                  std::span<const Override> overrides,
                                                   const StandingDecision* before, Now now) {
     const Service& service = model.services[s.index];
+    const bool local = is_overridden_here(model, service, overrides);
+    std::vector<Override> shared;
+    if (local) std::ranges::remove_copy(overrides, std::back_inserter(shared), true, &Override::this_node);
+    const std::string title = local ? service.title() : "";
     StandingDecision decision;
-    if (const auto place = standing_place(s, service))
+    if (const auto place = standing_place(s, service, local))
         decision.place = model.datacenter_of(service, *place).name;
     else if (before) decision.place = before->place;
     else if (service.follows_primary() && now.mono < s.born + primary_search_limit) return std::nullopt;
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-        if (auto site = standing_site(s.endpoints[e], service, e); site != StandingDecision::Site{})
-            decision.sites.emplace(model.datacenter_of(service, e).name, std::move(site));
-    if (s.frozen) freeze_standing(decision, model, service, frozen_choices(*s.frozen, service));
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        const std::string& datacenter = model.datacenter_of(service, e).name;
+        auto site =
+            local ? standing_site(under_shared(s.endpoints[e], service, e,
+                                               place_of(model, service, title, datacenter), shared, now.wall),
+                                  service, e)
+                  : standing_site(s.endpoints[e], service, e);
+        if (site != StandingDecision::Site{}) decision.sites.emplace(datacenter, std::move(site));
+    }
+    if (s.frozen && (!local || freezing(shared, place_of(model, service, title), now.wall)))
+        freeze_standing(decision, model, service, frozen_choices(*s.frozen, service));
     return decision;
 }
 
@@ -85,7 +124,8 @@ StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, N
         const auto has_it = [&](const Zone& z) { return z.transfer.on() && service.name.is_under(z.name); };
         if (std::ranges::none_of(in_force.zones, has_it)) continue;
         std::string title = service.title();
-        if (auto decision = standing_decision(s, in_force, decision_of(earlier, title), now))
+        if (auto decision =
+                standing_decision(s, in_force, state_->overrides, decision_of(earlier, title), now))
             all.emplace(std::move(title), std::move(*decision));
     }
     for (const auto& [key, a] : state_->aliases) {
@@ -103,5 +143,20 @@ StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, N
     }
     return all;
 }
+
+std::set<Name> Engine::zones_frozen_here() const {
+    const Model& in_force = *state_->model;
+    std::set<Name> zones;
+    for (const ServiceState& s : state_->services) {
+        const Service& service = in_force.services[s.index];
+        if (!s.frozen || !is_overridden_here(in_force, service, state_->overrides)) continue;
+        if (const Zone* zone = closest_zone(service.name, in_force.zones, &Zone::name);
+            zone && zone->transfer.on())
+            zones.insert(zone->name);
+    }
+    return zones;
+}
+
+bool Engine::is_cut_off() const { return state_->votes.cut_off.has_value(); }
 
 } // namespace fairway::policies

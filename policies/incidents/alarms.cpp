@@ -250,10 +250,14 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::secondary_unreachable, "secondary_unreachable", warning,
      "A secondary name server has not answered queries for its serial for 5 minutes.",
      "Check that server, the firewall and the transfer key."},
+    {A::secondary_refuses, "secondary_refuses", warning,
+     "A secondary name server has refused this node's NOTIFY for more than 30 s. It follows no failover if the nodes that it"
+     " knows are lost.",
+     "List every node as a primary of the zone there, and check the transfer key."},
     {A::transfer_withheld, "transfer_withheld", critical,
-     "A zone has not been offered to secondaries for a minute, because it cannot be signed or the addresses of"
-     " a service are unknown. They keep their old copy, and follow no failover.",
-     "Restore the key file, or the connection to the Kubernetes cluster that the alarm names."},
+     "A zone has been [withheld](transfer.md#when-a-zone-is-withheld) from secondaries for a minute. They keep their old copy,"
+     " and follow no failover. While another node offers the zone, this is a warning that begins after 10 minutes.",
+     "Fix the cause that the alarm names."},
     {A::node_lost, "node_lost", warning,
      "Another node is unreachable.",
      "Check that node, its port and its certificate.", {{C::node_lost}}, {{C::node_heard}}},
@@ -275,6 +279,13 @@ std::span<const AlarmKind> alarm_kinds() {
      "The configurations have had different checks for a minute. Nodes vote only on those that they share. The id has the"
      " first node that differs. For 10 minutes it counts as planned work.",
      "Finish the rollout."},
+    {A::zones_differ, "zones_differ", warning,
+     "Another node has had other records or public keys of a zone for 10 minutes.",
+     "Give all nodes the same configuration, zone files and key files, then `fairwayctl reload`."},
+    {A::keys_differ, "keys_differ", critical,
+     "Two nodes have signed a zone for 30 s with no published key in common. Validating resolvers reject the answers of one of"
+     " them. `fairwayctl check-delegation` shows which.",
+     "Copy the key file that matches the DS record to all nodes, then `fairwayctl reload`."},
     {A::duplicate_name, "duplicate_name_", critical,
      "Two machines use one `node.name`. The alarm names both addresses.",
      "Stop one, or give it its own name and certificate.", {{}, "cluster-problem"}},

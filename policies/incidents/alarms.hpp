@@ -29,10 +29,10 @@ enum class AlarmId : std::uint8_t {
     kubernetes_joins, store, state_gone, state_set_aside, descriptors, hook_helper, http_host, remote_control, remote_certificate,
     notifications, clock_wrong, clock_set, clock_doubt, signatures, zone_key,
     // Secondary name servers
-    secondary_behind, secondary_unreachable, transfer_withheld,
+    secondary_behind, secondary_unreachable, secondary_refuses, transfer_withheld,
     // The cluster
-    node_lost, cut_off, old_state, seen_differently, answers_differ, checks_differ, duplicate_name, clock,
-    cluster_certificate, cluster_link, cluster, runbook, shared_records, etcd_member,
+    node_lost, cut_off, old_state, seen_differently, answers_differ, checks_differ, zones_differ, keys_differ,
+    duplicate_name, clock, cluster_certificate, cluster_link, cluster, runbook, shared_records, etcd_member,
 };
 // clang-format on
 

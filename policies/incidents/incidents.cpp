@@ -52,10 +52,20 @@ constexpr std::array of_isolation{
     AlarmId::self_doubt, AlarmId::shared_records,    AlarmId::notifications,
     AlarmId::own_fault,  AlarmId::references_silent, AlarmId::transfer_withheld};
 /// Alarms without a service that all nodes of a cluster raise for one cause.
-constexpr std::array of_cluster{
-    AlarmId::node_lost,   AlarmId::etcd_member,      AlarmId::shared_records,       AlarmId::notifications,
-    AlarmId::old_state,   AlarmId::answers_differ,   AlarmId::checks_differ,        AlarmId::runbook,
-    AlarmId::hold_window, AlarmId::secondary_behind, AlarmId::secondary_unreachable};
+constexpr std::array of_cluster{AlarmId::node_lost,
+                                AlarmId::etcd_member,
+                                AlarmId::shared_records,
+                                AlarmId::notifications,
+                                AlarmId::old_state,
+                                AlarmId::answers_differ,
+                                AlarmId::checks_differ,
+                                AlarmId::runbook,
+                                AlarmId::hold_window,
+                                AlarmId::secondary_behind,
+                                AlarmId::secondary_unreachable,
+                                AlarmId::secondary_refuses,
+                                AlarmId::zones_differ,
+                                AlarmId::keys_differ};
 /// What the loss or the return of a name server's machine brings about on the other nodes and on itself.
 constexpr std::array of_lost_node{AlarmId::etcd_member, AlarmId::shared_records,   AlarmId::notifications,
                                   AlarmId::old_state,   AlarmId::seen_differently, AlarmId::answers_differ};

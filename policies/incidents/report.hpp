@@ -47,6 +47,7 @@ struct ClusterReport {
         std::optional<Duration> clock{};                    ///< how far it is ahead of this node's
         std::optional<bool> etcd{};                         ///< it can write there; unset: not known, or none
         std::optional<std::vector<std::string>> differs{}; ///< sections of its configuration; unset: not known
+        std::vector<std::string> other_records{}, other_keys{}; ///< the zones in which it has them
     };
     /// Who would run the hooks of some services if a datacenter were lost with its nodes.
     struct Runner {

@@ -1,5 +1,7 @@
 #include "policies/zones/keys.hpp"
 
+#include "config/witness.hpp"
+
 #include <algorithm>
 
 namespace fairway::policies {
@@ -42,7 +44,7 @@ std::vector<ZoneKey> trusted_keys(const Zone& zone) {
 KeyReview review_keys(SignedZones known, const Model& model, const KeyLosses& accepted) {
     KeyLosses losses;
     for (const Zone& zone : model.zones) {
-        if (!zone.key_fault.empty()) continue;
+        if (!zone.key_fault.empty() || is_witness(model.cluster)) continue;
         KnownKeys& ours = known[zone.name];
         if (!zone.keys.empty()) ours.file = zone.key_file;
         const std::string loss = key_loss(ours, zone);
@@ -53,6 +55,12 @@ KeyReview review_keys(SignedZones known, const Model& model, const KeyLosses& ac
         if (ours.keys.empty()) known.erase(zone.name);
     }
     return {std::move(known), std::move(losses)};
+}
+
+bool is_removal_complete(const std::vector<ZoneKey>& keys) {
+    return !keys.empty() && std::ranges::all_of(keys, [](const ZoneKey& k) {
+        return k.state != ZoneKey::State::active && std::ranges::count(k.released, k.tag()) > 0;
+    });
 }
 
 } // namespace fairway::policies

@@ -29,7 +29,11 @@ struct KeyReview {
 };
 
 /// Compares the keys of `model` with the known ones. A loss that is in `accepted` is not reported again. A
-/// zone that the model lacks, or whose key file is faulty, stays as it is known.
+/// zone that the model lacks, or whose key file is faulty, stays as it is known. So do all zones of a
+/// witness.
 KeyReview review_keys(SignedZones known, const Model& model, const KeyLosses& accepted = {});
+
+/// Whether these are the keys of a file after the last step of `key remove`.
+bool is_removal_complete(const std::vector<ZoneKey>& keys);
 
 } // namespace fairway::policies

@@ -2,6 +2,7 @@
 """A signed zone over reloads and restarts: its key is remembered, and a large one is signed after the start."""
 
 import json
+import re
 import time
 
 from world import Fairwayd, check, equal, story, tell, wait_until
@@ -74,6 +75,29 @@ def _(fairway: Fairwayd) -> None:
     fairway.ctl("reload", "--force")
     expect_alarm(fairway, False)
     equal(warnings(fairway, "--offline"), [], "warnings")
+
+
+@story("a removed key is warned of, and `key new` replaces its file only after the last step")
+def _(fairway: Fairwayd) -> None:
+    file = fairway.home / "removed.key"
+    new = ("key", "new", "example.com", "--file", file)
+    fairway.ctl(*new)
+    tag = re.findall(r"(\d+) 13 2 ", fairway.ctl("key", "status", "example.com", "--file", file))[0]
+    fairway.ctl(*new, expect=1)
+    file.write_text(file.read_text().replace("state: active", "state: leaving"))
+    check("Finish `key remove` first" in fairway.ctl(*new, expect=1), "the refusal names the next step")
+    removed = f"# released: {tag}\n{file.read_text()}"
+    file.write_text(removed)
+    fairway.configure(CONFIG, dnssec=", dnssec: {key: removed.key}")
+    for output in (fairway.ctl("--json", "check-config", fairway.config), fairway.ctl("--json", "reload")):
+        check("asks its parent to delete the DS record" in output and "key new" in output, output)
+    for backup in ("removed.key.old", "removed.key.old.2"):
+        file.write_text(removed)
+        check(backup in fairway.ctl(*new), "the backup is named")
+        equal(((fairway.home / backup).read_text(), (fairway.home / backup).stat().st_mode & 0o777), (removed, 0o600), backup)
+    check("delete the DS record" not in fairway.ctl("--json", "reload"), "the new key is warned of")
+    check(fairway.ask("example.com", 59).answers[0].data != bytes(5), "the CDS record requests the removal")
+    fairway.ctl("reload", "--force")
 
 
 @story("a large zone is signed after the start, and no validator gets an unsigned answer meanwhile")

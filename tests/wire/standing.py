@@ -114,14 +114,15 @@ def _(stage: Stage) -> None:
 
 @story("check-config names the service that a secondary cannot follow, and a SOA expire that outlasts the signatures")
 def _(stage: Stage) -> None:
-    def warnings(text: str) -> str:
+    def warnings(text: str, about: str = "") -> str:
         file = stage.fairway.home / "other.yaml"
         file.write_text(text)
         done = stage.fairway.try_ctl("check-config", "--offline", file)
-        return "\n".join(line for line in (done.stdout + done.stderr).splitlines() if "secondar" in line)
+        return "\n".join(line for line in (done.stdout + done.stderr).splitlines() if "secondar" in line and about in line)
     text = stage.fairway.config.read_text()
     said = warnings(text)
     check("weights of both.example" in said and "shop.example" not in said and "expire" not in said, said)
+    check(warnings(text, "depend on this one name server"), "no warning that the secondary has one primary")
     check("SOA expire" in warnings(text.replace("    dnssec:", "    soa: {expire: 14d}\n    dnssec:")), "no warning of 14 days")
     equal(stage.fairway.ask("example", "SOA").answers[0].data[5], 7 * 86400, "the default expire")
 

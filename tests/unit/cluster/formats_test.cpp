@@ -164,6 +164,10 @@ TEST_CASE("the other node messages have their released bytes") {
     check_bytes(Goodbye{}, "05");
     check_bytes(ServiceAnswers{{{1, 2}}}, "0601010000000000000002000000");
     check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}}, "09010367746d0300000004000000");
+    const policies::ZoneStatus zone{policies::ZoneDigest{5, 6, {7}}, true, false, true, {8, 9}};
+    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{{"gtm", zone}}}},
+                "09010367746d0300000004000000010367746d05000000000000000600000000000000"
+                "01070000000000000005080000000000000009000000");
     check_bytes(OrderEnd{7, {true, "ok", {"a", "b"}}}, "080701026f6b0201610162");
     const auto order = [](decltype(Command::what) what, bool while_frozen = false) {
         return Order{7, {std::move(what), "ana", while_frozen}};

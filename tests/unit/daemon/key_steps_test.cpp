@@ -1,6 +1,7 @@
 // A change of keys: each step waits for every name server, and for what resolvers may still hold.
 #include "config/encoding.hpp"
 #include "daemon/ctl/key_steps.hpp"
+#include "policies/zones/keys.hpp"
 
 #include <doctest/doctest.h>
 
@@ -289,4 +290,38 @@ TEST_CASE("a private key of BIND is converted, and no damage makes a message sho
         if (file.error.empty())
             CHECK(load::parse_key_file(to_text(file, Name())).keys.at(0).record == file.keys[0].record);
     }
+}
+
+TEST_CASE("a rollover reports its beginning and its end, and can be reversed after the new key signs") {
+    World w;
+    const std::string first = w.ds(0);
+    w.roll();
+    CHECK(w.said.starts_with("A new rollover has begun"));
+    w.copy();
+    w.roll();
+    w.around.now += hour;
+    REQUIRE(w.roll() == changed);
+    std::swap(w.file.keys[0].state, w.file.keys[1].state);
+    w.copy();
+    CHECK(w.roll() == waits);
+    w.around.now += day;
+    CHECK(w.roll() == done);
+    CHECK(w.said.find("it would begin another rollover") != std::string::npos);
+    CHECK(w.states() == "active");
+    CHECK(w.ds(0) == first);
+}
+
+TEST_CASE("a key file may be replaced only after the last step of its removal") {
+    World w;
+    const auto complete = [&] { return policies::is_removal_complete(w.file.keys); };
+    CHECK_FALSE(complete());
+    w.remove();
+    w.copy();
+    w.take_over();
+    CHECK(w.remove() == waits);
+    CHECK_FALSE(complete());
+    w.around.now += day;
+    CHECK(w.remove() == done);
+    CHECK(complete());
+    CHECK_FALSE(policies::is_removal_complete({}));
 }

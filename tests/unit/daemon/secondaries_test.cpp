@@ -81,6 +81,7 @@ struct Watched {
         auto reply = notify ? std::vector(query.begin(), query.begin() + size)
                             : dns::ask(*copy, *Name::parse("example"), rrtype::soa, {}, random);
         reply[0] = query[0], reply[1] = query[1], reply[2] |= 0x80;
+        if (notify && refuses) reply[3] |= 5;
         sendto(socket.fd(), reply.data(), reply.size(), 0, from.get(), from.size);
         loop.deliver();
         return true;
@@ -92,6 +93,7 @@ struct Watched {
     Loaded served;
     dns::SnapshotPtr copy;
     int notifies = 0;
+    bool refuses = false;
     CrankedLoop loop;
     Log log;
     Secondaries secondaries{loop, log, [this](const Secondaries::Reported& r) {
@@ -134,6 +136,23 @@ TEST_CASE("a secondary that stays behind or is silent is reported after five min
     w.pass(1min);
     CHECK(w.secondaries.unreachable().empty());
     CHECK(w.secondaries.vitals().at(0).lag == 0s);
+}
+
+TEST_CASE("a secondary that keeps refusing NOTIFY is reported, until it accepts one") {
+    Watched w;
+    w.refuses = true;
+    w.serve(1);
+    w.copy = w.served.names;
+    w.pass(20s);
+    CHECK(w.secondaries.refusing("ns1").empty());
+    w.pass(20s);
+    CHECK(w.secondaries.refusing("ns1").contains(w.address));
+    w.refuses = false;
+    w.pass(35s);
+    CHECK(w.secondaries.refusing("ns1").empty());
+    const int notifies = w.notifies;
+    w.pass(5min);
+    CHECK(w.notifies == notifies);
 }
 
 TEST_CASE("the lag counts from a decision, also while the rate limit holds it back") {
