@@ -124,10 +124,10 @@ class Scenario:
         self.history.start = time.time()
 
     def _verify(self) -> None:
-        self._background(self._watch_stalls)
-        self._background(self.clients.write_by_name)
+        self.background(self._watch_stalls)
+        self.background(self.clients.write_by_name)
         for site in self.layout.sites if self.variant.login else ():
-            self._background(self.clients.write_locally, site)
+            self.background(self.clients.write_locally, site)
         if not self.variant.login:
             self._move(self.serving)  # a name server that starts before the application fails over
         self._expect_served("START")
@@ -140,7 +140,7 @@ class Scenario:
         self.expect("START", "the pages about the start of the machines are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
         self.history.pages.clear()
         self.history.before, self.history.start = self._survey(), time.time()
-        self._background(self._observe)
+        self.background(self._observe)
 
     def _disaster(self, location: str) -> None:
         has_primary = bool(self.layout.databases.get(location))
@@ -249,7 +249,7 @@ class Scenario:
     def _survey(self) -> list[Sample]:
         return [sample for node in self._running() if node.name in self.layout.delegation and (sample := self.clients.sample(node.name))]
 
-    def _background(self, work: Callable[..., object], *arguments: object) -> None:
+    def background(self, work: Callable[..., object], *arguments: object) -> None:
         def guarded() -> None:
             try:
                 work(*arguments)

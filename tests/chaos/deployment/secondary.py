@@ -1,11 +1,16 @@
-"""Checks the secondary name servers of a signed zone, as a validating resolver does."""
+"""Checks the secondary name servers of a signed zone, as a validating resolver does, and that no node with old files reverts their copy."""
 
+import re
+import time
 from typing import TYPE_CHECKING, Any
 
 import dns.dnssec  # type: ignore[import]
 import dns.exception  # type: ignore[import]
 import dns.message  # type: ignore[import]
 import dns.query  # type: ignore[import]
+
+from ..violation import Violation
+from .on_call import CONFIGURATION
 
 if TYPE_CHECKING:
     from .scenario import Scenario
@@ -33,6 +38,51 @@ def expect_signed_answers(scenario: "Scenario", lost: str) -> None:
     for server in settings["transfer"]["secondaries"]:
         scenario.expect("SECONDARY", f"{server} has a validly signed answer with {scenario.serving}{f' while {lost} is lost' if lost else ''}",
                         lambda: validates(server), TRANSFER)
+
+
+def change_zone(scenario: "Scenario", lost: str) -> None:
+    """The operator adds a record while a node is lost, so that node returns with old files. The secondaries must never lose the record."""
+    (zone, settings), = scenario.layout.configuration["zones"].items()
+    label = f"without-{lost}"
+    for node in scenario.nodes.values():
+        if node.machine.init:
+            file = node.machine.path(CONFIGURATION)
+            text = file.read_text()
+            text = text if "    records: [" in text else text.replace("    dnssec:", "    records: []\n    dnssec:")
+            file.write_text(text.replace("    records: [", f'    records: ["{label} A 192.0.2.80", '))
+            scenario.expect("SECONDARY", f"{node.name} accepts a new record", lambda: node.command("reload").status == 0, 0, needed=True)
+    for server in settings["transfer"]["secondaries"]:
+        scenario.expect("SECONDARY", f"{server} has the new record", lambda: _has(server, f"{label}.{zone}"), TRANSFER, needed=True)
+        scenario.background(_watch, scenario, server, f"{label}.{zone}")
+
+
+def update_returned_node(scenario: "Scenario") -> None:
+    """`fairwayctl cluster` shows which node has missed the change, and the operator completes it there."""
+    files = {name: node.machine.path(CONFIGURATION) for name, node in scenario.nodes.items()}
+    newest = max(files, key=lambda name: files[name].stat().st_size)
+    for name, file in files.items():
+        wanted = re.sub(r"(?m)^node: .*$", f"node: {{name: {name}}}", files[newest].read_text())
+        if file.read_text() == wanted:
+            continue
+        scenario.expect("SECONDARY", f"{newest} reports that {name} has other records",
+                        lambda: any(n["name"] == name and n.get("differing_records") for n in scenario.nodes[newest].status().get("cluster", {}).get("nodes", [])), TRANSFER)
+        file.write_text(wanted)
+        scenario.expect("SECONDARY", f"{name} accepts the current file", lambda: scenario.nodes[name].command("reload").status == 0, 0, needed=True)
+
+
+def _watch(scenario: "Scenario", server: str, name: str) -> None:
+    while not scenario.clients.stopped.wait(0.5):
+        if _has(server, name) is False:
+            scenario.violations.append(Violation("SECONDARY", time.time(), f"{server} has gone back to a zone without {name}"))
+            return
+
+
+def _has(server: str, name: str) -> bool | None:
+    """None if the server does not respond."""
+    try:
+        return bool(_query(server, name, "A"))
+    except (OSError, EOFError, dns.exception.DNSException):
+        return None
 
 
 def _query(server: str, name: str, kind: str) -> list[Any]:

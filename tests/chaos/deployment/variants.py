@@ -63,13 +63,21 @@ def secondary_validates(scenario: "Scenario", lost: str) -> None:
     expect_signed_answers(scenario, lost)
 
 
+def secondary_keeps_zone(scenario: "Scenario", lost: str) -> None:
+    from .secondary import change_zone, update_returned_node
+    if lost:
+        change_zone(scenario, lost)
+    else:
+        update_returned_node(scenario)
+
+
 VARIANTS = {
     "web": Variant(),
     "web-apex": Variant(),
     "postgresql": Variant(postgresql),
     "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
     "mariadb": Variant(mariadb, rejoin=restore_if_errant),
-    "three-locations": Variant(postgresql, checks=(cluster_is_complete, secondary_validates)),
+    "three-locations": Variant(postgresql, checks=(secondary_validates, secondary_keeps_zone, cluster_is_complete)),
     "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=10, timeout=10, max_lag=300),
                        files=application_files("volume")),
     "backups": Variant(postgresql_behind_application, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=3600),
