@@ -83,7 +83,8 @@ class World:
         """In its network and its files, as its user."""
         pid = self.fairwayd()
         user = pathlib.Path(f"/proc/{pid}").stat().st_uid
-        return run("nsenter", f"--target={pid}", "--net", f"--root=/proc/{pid}/root", f"--setuid={user}", *command, expect=expect).stdout.strip()
+        return run("nsenter", f"--target={pid}", "--net", f"--root=/proc/{pid}/root", f"--wd=/proc/{pid}/root", f"--setuid={user}", *command,
+                   expect=expect).stdout.strip()
 
     def asks(self, name):
         return run("nsenter", f"--target={self.fairwayd()}", "--net", "dig", "+short", "+time=1", "+tries=1", "@127.0.0.1", name, "A", expect=None).stdout.strip()
