@@ -101,7 +101,7 @@ void databases_are_shared(Binding& b) {
                     const std::string target = p.target_text();
                     const auto [known, fresh] = first.emplace(target, i);
                     const Service& other = b.model.services[known->second];
-                    const bool together = s.group && s.group == other.group;
+                    const bool together = (s.group && s.group == other.group) || s.has_cold_standbys();
                     if (fresh || known->second == i || together || !told.insert({known->second, i}).second) continue;
                     b.problems.warning(b.services[i].name, s.title() + " and " + other.title() +
                                                                " use the same database (" + target +
@@ -411,6 +411,30 @@ void review_secondaries(std::size_t z, Binding& b) {
     }
 }
 
+/// L16a: the switch of any service moves the database, and a restore must not begin without approval.
+void standbys_agree(Binding& b) {
+    if (std::ranges::none_of(b.model.services, &Service::has_cold_standbys)) return;
+    std::map<std::string, std::size_t> first; // by the name of the database, or by what is probed
+    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
+        const Service& s = b.model.services[i];
+        if (!s.stateful || !s.follows_primary()) continue;
+        const Service* other = nullptr;
+        const auto uses = [&](const std::string& key) {
+            const Service& known = b.model.services[first.emplace(key, i).first->second];
+            if (known.standby != s.standby) other = &known;
+        };
+        if (!s.database.empty()) uses(" " + s.database);
+        each_check(*s.stateful, [&](CheckIndex c, bool) {
+            for (const Endpoint& e : s.endpoints)
+                for (const ProbeSpec& p : probe_specs(b.model, s, e, c))
+                    uses(p.target_text() + (p.port == 0 ? " " + p.check->name : ""));
+        });
+        if (other)
+            b.problems.error(b.services[i].name, s.title() + " and " + other->title() +
+                                                     " use the same database, so they need the same `standby`");
+    }
+}
+
 } // namespace
 
 void review_services(Binding& b) {
@@ -444,6 +468,7 @@ void review(Binding& b) {
     all_down_needs_references(b);
     review_answer_limits(b);
     databases_are_shared(b);
+    standbys_agree(b);
     review_sites_files(b);
     ceiling_of_looks(b);
     review_external_dns(b);

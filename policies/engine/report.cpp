@@ -8,6 +8,7 @@
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -233,6 +234,23 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     auto list = candidates(s, c);
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) r.endpoints.push_back(report_of(s, c, e, list[e]));
     return r;
+}
+
+/// A switchover is planned work for every service of its database.
+void note_shared_switches(Report& r, std::span<const ServiceContext> contexts) {
+    const auto begin_of = [](const ServiceReport& s) {
+        return s.running ? s.running->started : s.last_switch ? s.last_switch->started : WallTime{};
+    };
+    for (ServiceIndex i = 0; i < contexts.size(); ++i) {
+        const ServiceReport& s = r.services[i];
+        const bool recent = s.last_switch && s.last_switch->cause >= SwitchCause::requested_failover &&
+                            r.at.wall - s.last_switch->at < time_to_rejoin;
+        if (!s.has_database || !(s.running ? s.running->requested() : recent)) continue;
+        for (const ServiceIndex other : sharing_database(contexts[i].all[i], contexts[i])) {
+            ServiceReport& its = r.services[other];
+            if (begin_of(s) > begin_of(r.services[its.switched_with.value_or(other)])) its.switched_with = i;
+        }
+    }
 }
 
 /// The alarms of one service, derived from its state: raised and cleared with it.
@@ -635,6 +653,7 @@ Report Engine::report(Now now) const {
     }
     st.report_votes(r, now);
     st.report_switches(r, now);
+    note_shared_switches(r, contexts);
     return r;
 }
 

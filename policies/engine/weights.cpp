@@ -154,7 +154,8 @@ std::optional<std::string> invalid_shift(const ServiceContext& c, const std::vec
     const double before = std::accumulate(from.begin(), from.end(), 0.0);
     const double after = std::accumulate(to.begin(), to.end(), 0.0);
     const auto same_part = [&](unsigned a, unsigned b) { return a * after == b * before; };
-    if (std::ranges::equal(from, to, same_part) ||
+    const bool has_backups = std::ranges::any_of(c.service.endpoints, &Endpoint::backup);
+    if ((has_backups ? from == to : std::ranges::equal(from, to, same_part)) ||
         divides_otherwise(c, all_healthy(c, from), all_healthy(c, to)))
         return std::nullopt;
     return "the shift would move no traffic, which stays at " + division_text(c, from) +

@@ -231,7 +231,7 @@ void IncidentTracker::catch_up(Entry& e, const IncidentNews::Open& told, Instant
 
 void IncidentTracker::merge(Entry& into, const Entry& e) {
     into.causes_seen.insert(e.causes_seen.begin(), e.causes_seen.end());
-    if (e.is.announced) into.is.severity = std::max(into.is.severity, e.is.severity);
+    if (e.is.announced && e.confirmed) into.is.severity = std::max(into.is.severity, e.is.severity);
     into.site_down = std::max(into.site_down, e.site_down);
     into.node_lost = std::max(into.node_lost, e.node_lost);
     for (const auto& [node, seen] : e.others) add_sighting(into.others[node], seen);

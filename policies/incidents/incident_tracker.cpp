@@ -178,7 +178,7 @@ void IncidentTracker::absorb(Entry& e, const Incident& cause, Now now) {
     for (const std::string& service : cause.services) {
         if (!e.is.services.insert(service).second) continue;
         e.grown = now.mono;
-        e.spread = e.spread || !same_outage;
+        e.spread = e.spread || !(same_outage || cause.ending);
     }
 }
 

@@ -27,8 +27,6 @@ constexpr auto planned_for = 24h;
 
 /// A switchover may be without a primary for this long, and DNS may answer a datacenter that it is leaving.
 constexpr Duration tolerated_outage = 20s;
-/// After a switchover, the old primary has this long to become a healthy standby.
-constexpr Duration time_to_rejoin = 5min;
 /// How long the configurations of the nodes may differ before that pages.
 constexpr Duration time_for_rollout = 10min;
 
@@ -188,7 +186,8 @@ class Grouping {
     }
 
     /// The datacenter that a requested switch leaves or has just left, if it explains what began at `since`.
-    std::string switchover_from(const ServiceReport& s, Instant since) const {
+    std::string switchover_from(const ServiceReport& service, Instant since) const {
+        const ServiceReport& s = service.switched_with ? r_.services[*service.switched_with] : service;
         const WallTime began = r_.at.wall_at(since);
         if (const auto& w = s.running) return w->requested() && w->started <= began ? w->from : "";
         const auto& w = s.last_switch;

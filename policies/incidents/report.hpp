@@ -117,6 +117,9 @@ struct EndpointReport {
     std::vector<CheckLag> lags{};
 };
 
+/// After a switchover, the old primary has this long to become a healthy standby.
+inline constexpr Duration time_to_rejoin = std::chrono::minutes(5);
+
 struct ServiceReport {
     std::string name, policy;
     ServiceStatus state = ServiceStatus::serving;
@@ -151,6 +154,8 @@ struct ServiceReport {
     std::string incident{};               ///< that of the worst one; empty: it has no alarm
     std::optional<Instant> state_since{}; ///< when its state began; unset: it is well, however long
     std::string state_detail{};           ///< the mode of `on_all_down`, or the step of the switch
+    /// The service, in Report::services, whose requested switch moves the same database, or has moved it last.
+    std::optional<std::size_t> switched_with{};
 
     /// The released words: "serving", "all down: last_good".
     std::string state_text() const {

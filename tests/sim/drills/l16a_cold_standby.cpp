@@ -611,3 +611,25 @@ TEST_CASE("L16a: configurations that a cold standby cannot serve are refused") {
         load_story(with(cold, "groups: {g: {services: [" + shop + ", api.gtm.example.com]}}\n")),
         doctest::Contains("cannot be in a group"));
 }
+
+TEST_CASE("L16a: a switchover is planned work for all services of the database, which have one `standby`") {
+    const auto with_second = [](const std::string& standby) {
+        return with_checks(sites(2,
+                                 {{"shop", service_with(Checks::volume, "standby: cold\n" + all_hooks)},
+                                  {"api", service_with(Checks::volume, "standby: " + standby)}},
+                                 with_references));
+    };
+    CHECK_THROWS_WITH(load_story(with_second("backup")), doctest::Contains("need the same `standby`"));
+    Drill s{with_second("cold")};
+    Deployment d(s);
+    d.starts_within = 3s;
+    s.program(Hook::Step::promote).takes = 6s;
+    s.runs(1min);
+    REQUIRE(s.move("shop", "west").accepted);
+    for (int second = 0; second < 90; ++second) {
+        s.runs(1s);
+        for (const Incident& i : s.report().incidents)
+            CHECK_MESSAGE((i.planned || i.severity == Severity::info), second, " ", i.text);
+    }
+    CHECK(s.answers("api") == "west");
+}
