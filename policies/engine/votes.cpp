@@ -408,6 +408,8 @@ void Engine::State::review_contact(Effects& out, Now now) {
 
 /// Goes on as if it were alone, from what was agreed on: for previews.
 void Engine::State::go_alone() {
+    if (drill)
+        for (auto& [id, truth] : drill->truth) truth.shared.reset();
     for (MemberState& m : members)
         if (const auto agreed_on = std::exchange(m.health.shared, std::nullopt)) {
             m.health.works.verdict = agreed_on->works;

@@ -226,7 +226,8 @@ void borrow_ipv4_verdict(const Turn& t, EndpointIndex e, Assessment& own) {
     if (t.c.service.family != Family::v6 || own.application != Readiness::undecided || !t.c.binding) return;
     const Service& other = t.c.model.services[t.s.index - 1];
     const bool blind = t.c.any_member(e, [](const MemberState& m) { return m.health.unknown_since.has_value(); });
-    if (blind && other.endpoints[e].checked() > 0)
+    // When the route returns, the checks have their first verdicts one after the other.
+    if ((blind || t.s.endpoints[e].fit) && other.endpoints[e].checked() > 0)
         own.application =
             assess(other, other.endpoints[e], t.c.binding->services[t.s.index - 1][e], t.c.members, Measure::verdict)
                 .application;

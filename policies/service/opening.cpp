@@ -262,7 +262,7 @@ AnswerPlan followers_plan(const Turn& t) {
 std::optional<Candidate> seat_in_group(const Turn& t) {
     if (!t.led || !t.s.active || t.s.endpoints[*t.s.active].excluded) return std::nullopt;
     Candidate seat = candidates(t.s, t.c)[*t.s.active];
-    return seat.answers() ? std::optional(std::move(seat)) : std::nullopt;
+    return seat.answers() || t.s.keeps_plan ? std::optional(std::move(seat)) : std::nullopt;
 }
 
 // ---- what people are told

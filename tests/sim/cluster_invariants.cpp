@@ -128,9 +128,13 @@ void ClusterInvariants::check_journal(const NodeView& node, Past& past) {
         if (t.change == Change::cut_off) past.cut_off = entry.at;
         if (t.change == Change::cut_off_over || t.change == Change::node_heard) past.cut_off.reset();
         const bool by_silence = t.change == Change::member_down && t.reason.find("timeout") != t.reason.npos;
-        if (past.cut_off && by_silence && !acts && !t.datacenter.empty())
-            broken(2, node.name + " is cut off and takes down " + t.subject);
+        if (past.cut_off && by_silence && !acts && !t.datacenter.empty() && past.taken_down.empty())
+            past.taken_down = t.subject;
+        if (t.change == Change::cut_off_over) past.taken_down.clear();
     }
+    // The end of an isolation is reported up to a second after the response that ends it.
+    if (!past.taken_down.empty())
+        must_end(2, 2s, node.name + " is cut off and takes down " + past.taken_down);
 }
 
 void ClusterInvariants::check_terms(const NodeView& node, Past& past) {

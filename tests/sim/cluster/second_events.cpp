@@ -1,4 +1,5 @@
 // A second event meets the first in a cluster: nodes that return, drills, freezes and lost disks.
+#include "policies/preview/what_if.hpp"
 #include "tests/sim/cluster.hpp"
 
 using namespace fairway;
@@ -197,4 +198,13 @@ TEST_CASE("L27: a node that starts under a freeze serves the operator's weights 
     s.runs(20s);
     const auto share = [&](const char* node) { return s.report(node).services.at(0).endpoints.at(1).share; };
     CHECK(share("ns3") == doctest::Approx(share("ns1")));
+}
+
+TEST_CASE("what-if: the loss of the datacenter of a drill moves the service in a cluster too") {
+    ClusterStory s{sites(3, {{"www", weighted}}, with_references), outside, ""};
+    s.runs(1min);
+    REQUIRE(s.lose("ns1", "east").accepted);
+    s.runs(1min);
+    const auto answer = policies::what_if(s.controller("ns2")->engine(), {.lose = {"east"}}, s.clock("ns2"));
+    CHECK(answer.services.at(0).after.size() == 2);
 }

@@ -284,3 +284,17 @@ TEST_CASE("incidents: a lagging standby has failed since it began to lag") {
     const policies::Report report = s.report();
     CHECK(report.at.mono - report.incidents.at(0).since <= 1min);
 }
+
+TEST_CASE("G6: a service is not ready if another one would move its database to a site that fails for it") {
+    std::string yaml = sites(3, {{"shop", automatic}, {"api", automatic}}, with_references);
+    yaml.replace(yaml.rfind("application: web"), 16, "application: api");
+    Drill s{with_check(yaml, "api: {type: tcp, port: 8443}")};
+    s.runs(1min);
+    CHECK(s.report("api").automatic_off == "");
+    s.target("10.2.0.1:8443", saying::refused());
+    s.runs(1min);
+    CHECK(s.report("api").automatic_off == "");
+    s.target("10.3.0.1:8080", saying::refused());
+    s.runs(1min);
+    CHECK(s.report("api").automatic_off.find("would move the database to west") != std::string::npos);
+}

@@ -52,7 +52,10 @@ void AnswerJudge::before_stop(Server& server) {
     if (std::ranges::any_of(report.overrides, ends_soon)) return;
     for (const Subject& s : subjects_of(stage_, server)) {
         const policies::ServiceReport& r = report_of(report, s.title());
-        const auto timed = [](const policies::EndpointReport& e) { return e.braked || e.suppressed; };
+        const Duration ramp = static_cast<int>(s.service.ramp.steps.size()) * s.service.ramp.hold;
+        const auto timed = [&](const policies::EndpointReport& e) {
+            return e.braked || e.suppressed || (e.fit && report.at.mono - e.since <= ramp);
+        };
         const bool returns = r.active != r.preferred && !r.preferred.empty() && !s.drawn.follows &&
                              s.service.failback != Service::Failback::manual;
         if (r.running || returns || std::ranges::any_of(r.endpoints, timed) ||
@@ -174,7 +177,9 @@ void AnswerJudge::judge_group(const Subject& s) {
     if (!lasts(s.server.name + " group", 2s)) return;
     const policies::Report report = stage_.report(s.server);
     for (const std::string& title : {s.title(), leader.title()})
-        if (report_of(report, title).state == policies::ServiceStatus::all_down) return;
+        if (const auto state = report_of(report, title).state;
+            state == policies::ServiceStatus::all_down || state == policies::ServiceStatus::not_judged)
+            return;
     stage_.violated("group", s.answers() + ", and " + led->second.text + " for its group");
 }
 

@@ -136,6 +136,10 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
     const Duration settles = stage_.setup.detection() + outage_slack;
     if (report.doubt || stage_.doubts.within(now, settles)) return stage_.excused(self_doubt);
     if (s.drawn.database && stage_.probe_errors.within(now, settles)) return stage_.excused(probe_error);
+    if (report.cluster &&
+        std::ranges::any_of(report.cluster->nodes, &policies::ClusterReport::Node::stopped) &&
+        now - stage_.disturbed < 1min + settles)
+        return stage_.excused(last_votes);
     if (r.running) return stage_.excused(r.running->waits() ? approval : hooks_run);
     if (has_alarm(report, "checks_never_passed", s.title())) return stage_.excused(never_passed);
     const auto lacks_address = [](const Endpoint& e) { return e.addresses.empty() && !e.cname; };

@@ -200,6 +200,7 @@ void Stage::refresh(const DrawnService& s, std::size_t site) {
     const bool needs_primary = s.follows || s.needs_primary;
     const bool no_database = s.database && all(p.servers, [&](const Target& t) { return !runs(t); });
     Truth& t = truths_[s.label][site];
+    if (application && !t.application.holds) t.dead.set(false, now()); // Another cause takes its own time.
     t.application.set(application, now());
     t.primary.set(primary != nullptr, now());
     t.witnessed.set(primary && std::ranges::any_of(primary->cluster().servers(), receives), now());
