@@ -1,6 +1,9 @@
 #include "daemon/alerts/alertmanager.hpp"
 
 #include "daemon/base/clock.hpp"
+#include "daemon/json/value.hpp"
+
+#include <algorithm>
 
 namespace fairway::daemon {
 
@@ -18,6 +21,8 @@ constexpr Duration first_alarms = 15s;
 constexpr client::Backoff alertmanager_backoff{1s, 10s};
 /// When a network returns, the nodes of a cluster have exchanged their incidents after this time.
 constexpr Duration steady_after = 10s;
+/// Alertmanager usually needs 10 s, and notifies nobody meanwhile.
+constexpr Duration longest_settling = 20s;
 /// `Date` has whole seconds, and a response may take as long as the timeout of its request.
 constexpr auto clock_tolerance = 10s;
 
@@ -44,7 +49,7 @@ Task<void> AlertmanagerSender::run() {
         const Instant begun = loop.now().mono;
         Task<bool> sending = send_alarms();
         const bool sent = co_await sending;
-        if (!sent) steady_from_ = Instant::max();
+        if (!sent) steady_from_ = Instant::max(), settled_ = false;
         else if (steady_from_ == Instant::max()) steady_from_ = loop.now().mono + steady_after;
         if (sent) co_await news_.until(next_repetition(begun) - gather_news);
         const Duration pause = sent ? gather_news : alertmanager_backoff.after(failures_);
@@ -62,9 +67,33 @@ bool AlertmanagerSender::follow_clock(const client::Response& response) {
     return true;
 }
 
+/// A member of an Alertmanager cluster that has just started keeps a copy of its alerts until its gossip has
+/// settled (notify.GossipSettleStage). It then sends a page that the others may have resolved meanwhile.
+/// Returns false if it does not respond.
+Task<bool> AlertmanagerSender::await_settling() {
+    for (const Instant until = context_.loop.now().mono + longest_settling;
+         context_.loop.now().mono < until;) {
+        client::Request request = post("/api/v2/status", "");
+        request.body.reset();
+        Task<client::Response> asking = session_.perform(std::move(request));
+        const client::Response response = co_await asking;
+        if (response.status == 0) co_return record(response) != Result::failed;
+        const JsonValue status = JsonValue::parse(response.body).value_or(JsonValue());
+        if (status.at("cluster").text("status") != "settling") break;
+        co_await sleep(context_.loop, 1s);
+    }
+    co_return true;
+}
+
 Task<bool> AlertmanagerSender::send_alarms() {
     co_await update_report();
     if (!report_) co_return true;
+    if (!settled_ && std::ranges::any_of(report_->pages, &policies::IncidentPage::shared)) {
+        Task<bool> settling = await_settling();
+        settled_ = co_await settling;
+        if (!settled_) co_return false;
+        co_await update_report();
+    }
     if (adopts_ && context_.loop.now().mono >= *adopts_ && !report_->redetecting) {
         adopts_.reset();
         co_await adopt_inherited();

@@ -17,6 +17,7 @@ class AlertmanagerSender : Sender {
 
   private:
     Task<void> run();
+    Task<bool> await_settling();
     Task<bool> send_alarms();
     Task<void> adopt_inherited();
     Instant next_repetition(Instant now) const;
@@ -26,6 +27,7 @@ class AlertmanagerSender : Sender {
     /// The previous process may have left alerts that have ended since, even if the state has no incident.
     std::optional<Instant> adopts_;
     Instant steady_from_{}; ///< when the connection will have worked for long enough after its last failure
+    bool settled_ = false;  ///< it has been asked since the start, and since its last failure
     WallTime::duration ahead_{}; ///< how far Alertmanager's clock is ahead of ours
     const Duration repeat_;
     fairway::Alarm news_{context_.loop};
