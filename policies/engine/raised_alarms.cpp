@@ -1,0 +1,389 @@
+// The alarms that the state of the services, the targets and the cluster raises.
+#include "config/sentence.hpp"
+#include "policies/choose/all_down.hpp"
+#include "policies/engine/report_parts.hpp"
+#include "policies/engine/state.hpp"
+#include "policies/incidents/alarms.hpp"
+#include "policies/service/cold.hpp"
+#include "policies/service/overrides.hpp"
+#include "policies/service/roles.hpp"
+#include "policies/service/rules.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/troubles.hpp"
+#include "policies/service/unreadable.hpp"
+#include "policies/service/weak_targets.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// The rejoin hook stops an old primary that has started with its machine within this time.
+constexpr Duration rejoin_stops_old_primary = std::chrono::seconds(20);
+/// A check without a result pages this long after its next probe. One refused login needs no operator.
+constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
+
+/// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
+std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
+    if (!s.served || s.plan.undecided || s.all_down || s.all_excluded) return {};
+    if (s.plan.kind == AnswerPlan::Kind::servfail) return "The frozen answer is an error (SERVFAIL).";
+    if (!s.followed || !s.claimed || c.drill || !claims_of(s, c)[s.followed->endpoint].ended()) return {};
+    return "The primary has left " + c.datacenter(s.followed->endpoint) + ", and traffic does not follow it.";
+}
+
+/// The alarms of one service, derived from its state: raised and cleared with it.
+class Alarms {
+  public:
+    Alarms(std::vector<Alarm>& out, const ServiceState& s, const ServiceContext& c)
+        : out_(out), s_(s), c_(c) {}
+
+    void collect() {
+        const Override* f = freezing_override(c_);
+        if (s_.frozen && f) {
+            const std::string outage = frozen_outage(s_, c_);
+            std::string text = deed(*f, "it", c_.now.wall);
+            if (!outage.empty()) text = as_sentence(text) + " " + outage;
+            Alarm& a = add(AlarmId::frozen, text, c_.now.at(f->since));
+            if (!outage.empty()) a.severity = Severity::critical;
+        }
+        if (!s_.fault_of_ours.empty())
+            add(AlarmId::internal_fault, internal_fault_text(s_), s_.fault_of_ours_since);
+        if (s_.all_down) {
+            Alarm& a = add(AlarmId::all_down, outage_text(s_, c_), s_.all_down_since);
+            if (!a.offers.empty()) a.next = a.offers.front().command;
+        } else if (!s_.all_excluded && s_.served) strict_branches();
+        if (s_.opening.never_passed)
+            add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *s_.opening.never_passed);
+        if (s_.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), s_.excluded_since);
+        if (s_.no_primary || s_.no_primary_critical) {
+            Alarm& a =
+                add(AlarmId::no_primary, reason_text(s_, c_), s_.unclaimed_since.value_or(s_.plan_since));
+            if (s_.no_primary_critical) a.severity = Severity::critical;
+        }
+        if (!s_.primaries.empty())
+            add(AlarmId::two_primaries, two_primaries_text(s_, c_, s_.primaries), s_.primaries_since);
+        if (!s_.refused_claims.empty())
+            add(AlarmId::stale_claim, stale_claim_text(s_, c_, s_.refused_claims.front()), s_.refused_since,
+                dc(s_.refused_claims.front()))
+                .quiet = c_.model.cluster.nodes.size() > 1 && c_.service.hooks.contains(Hook::Step::rejoin) &&
+                         c_.now.mono - s_.refused_since < rejoin_stops_old_primary;
+        if (s_.another_history) {
+            const SiteClaim site = claims_of(s_, c_)[s_.followed->endpoint];
+            add(AlarmId::another_history, another_history_text(s_, c_, site), s_.history_since,
+                dc(site.endpoint));
+        }
+        if (s_.unreadable)
+            add(AlarmId::database_unreadable, unreadable_text(s_, c_, s_.followed->endpoint),
+                unreadable_since(c_, s_.followed->endpoint).value_or(c_.now.mono), dc(s_.followed->endpoint));
+        if (s_.partial_failure)
+            add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
+                s_.partial_since, dc(s_.followed->endpoint));
+        if (has_not_started(s_)) {
+            const EndpointIndex e = s_.followed->endpoint;
+            Alarm& a = add(AlarmId::not_started, start_text(s_, c_), *s_.endpoints[e].starting_since, dc(e));
+            if (!is_starting(s_, c_)) a.severity = Severity::critical;
+        }
+        if (s_.running && s_.running->step == SwitchStep::awaiting_approval)
+            add(AlarmId::approval,
+                waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
+                c_.now.at(s_.running->step_since), s_.running->to);
+        if (const auto rejoin = stalled_rejoin(s_, c_))
+            add(AlarmId::rejoin,
+                "the old primary in " + rejoin->datacenter + " is not a standby yet, because " +
+                    (rejoin->failure.empty() ? "no name server is going to run its rejoin hook"
+                                             : "the rejoin hook failed: " + rejoin->failure),
+                c_.now.at(rejoin->since), rejoin->datacenter)
+                .next = "fairwayctl rejoin " + c_.service.title();
+        if (const auto fault = missing_primary(s_, c_))
+            add(AlarmId::missing_primary, fault->text, fault->since, dc(fault->endpoint));
+        if (const auto fault = serves_standby(s_, c_)) {
+            Alarm& a = add(AlarmId::only_standbys, fault->text, fault->since, dc(fault->endpoint));
+            if (a.severity != Severity::info) a.severity = fault->severity;
+        }
+        if (const auto place = seat(s_, c_); place && !s_.cannot_commit.empty())
+            add(AlarmId::cannot_commit,
+                s_.cannot_commit +
+                    ". No failover starts for this, because the standby often has the same problem",
+                s_.cannot_commit_since, dc(*place));
+        if (!s_.relaxed.empty()) add(AlarmId::replication_relaxed, relaxed_text(s_), s_.relaxed_since);
+        if (s_.diverging_since)
+            add(AlarmId::diverging,
+                "both datacenters accept writes while replication between them is down, so their data "
+                "diverge",
+                c_.now.at(*s_.diverging_since));
+        if (s_.awaiting_failback) add(AlarmId::awaiting_failback, return_text(s_, c_), s_.active_since);
+        if (s_.awaiting_failback && c_.service.failback == Service::Failback::manual)
+            out_.back().next = "fairwayctl failback " + c_.service.title();
+        if (const Redundancy r = s_.redundancy.value_or(Redundancy{}); r.lost())
+            add(AlarmId::redundancy_lost, redundancy_text(r, s_, c_), s_.redundancy_since);
+        const auto sites = c_.service.load ? loaded_sites(s_, c_) : std::vector<LoadedSite>();
+        if (c_.service.load) overload(sites);
+        if (!s_.group_held.empty()) add(AlarmId::group_held, s_.group_held, s_.group_held_since);
+        if (!s_.missed.empty()) add(AlarmId::objectives, s_.missed, s_.missed_since);
+        for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) endpoint(e);
+    }
+
+  private:
+    void overload(const std::vector<LoadedSite>& sites) {
+        std::string text =
+            nowhere_to_go(sites, *c_.service.load) ? "Every datacenter is overloaded. " + uses(sites) : "";
+        each_strict_branch(c_.service.policy, [&](const Branch& branch) {
+            std::vector<LoadedSite> own = sites;
+            for (EndpointIndex e = 0; e < own.size(); ++e) own[e].fit &= includes(branch.policy, e);
+            if (text.empty() && nowhere_to_go(own, *c_.service.load))
+                text = "Every datacenter of a strict branch is overloaded. " + uses(own);
+        });
+        if (!text.empty()) add(AlarmId::overloaded, text, s_.plan_since);
+    }
+    void strict_branches() {
+        const auto stranded = stranded_branch(s_, c_);
+        if (!stranded) return;
+        std::vector<std::string> sites;
+        Instant since = s_.born;
+        for (const EndpointIndex e : *stranded) {
+            sites.push_back(dc(e));
+            since = std::max(since, s_.endpoints[e].since);
+        }
+        add(AlarmId::strict_branch_down,
+            "the clients of a strict branch have no healthy site. They may only be sent to " + listed(sites),
+            since);
+    }
+    void endpoint(EndpointIndex e) {
+        const EndpointState& state = s_.endpoints[e];
+        if (const std::string failure = preflight_text(s_, c_, e); !failure.empty()) {
+            add(AlarmId::preflight, failure, *state.preflight_ended, dc(e));
+            out_.back().next = "fairwayctl preflight " + c_.service.title();
+        }
+        if (const std::string why =
+                seat(s_, c_) == e || state.superseded ? "" : cannot_be_promoted(s_, c_, e);
+            !why.empty())
+            add(AlarmId::not_promotable, why, std::max(state.since, s_.born), dc(e));
+        if ((state.unfenced || left_unfenced(s_, dc(e))) && is_replaced(s_, c_, e))
+            add(AlarmId::unfenced,
+                "the old primary " + database_address(c_, e) +
+                    " was not fenced, and may accept writes. Keep it stopped until it has rejoined",
+                *state.superseded, dc(e));
+        lag_of_optional_checks(e);
+        if (state.assessment.lost_v6 && !state.cold)
+            add(AlarmId::lost_ipv6,
+                "too few IPv6 addresses in " + dc(e) + " are healthy, so DNS answers none of them",
+                application_lost_since(e), dc(e));
+        if (auto alarm = dead_address_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
+        if (state.braked)
+            add(AlarmId::braked,
+                dc(e) + " is unhealthy, but stays in rotation, because too many datacenters would be out",
+                state.out_since.value_or(state.since), dc(e));
+        if (state.damping.suppressed && state.readiness == Readiness::ready)
+            add(AlarmId::suppressed, dc(e) + " stays out of rotation: " + unfit_reason(s_, c_, e),
+                state.out_since.value_or(state.since), dc(e));
+        if (e < s_.shedding.limits.size() && s_.shedding.limits[e] < 1)
+            add(AlarmId::shedding, load_text(s_, c_, e), s_.shedding.acted.value_or(s_.plan_since), dc(e));
+        if (auto since = load_unknown_since(s_, c_, e))
+            add(AlarmId::load_unknown, dc(e) + " reports no load. Traffic is not rebalanced until it does",
+                *since, dc(e));
+        if (state.readiness == Readiness::unready && !state.excluded && !state.starting_since)
+            name_freeze(add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e)), e);
+    }
+    /// A required check makes its endpoint unhealthy instead.
+    void lag_of_optional_checks(EndpointIndex e) {
+        for (const BoundCheck& b : c_.bound[e].stateful)
+            for (const MemberSlot slot : b.members) {
+                const MemberState& m = c_.members[slot];
+                const auto& limit = m.spec.check->requirements.max_lag;
+                if (b.should_pass || !limit || m.health.kept_up() != Readiness::unready) continue;
+                const auto lag =
+                    std::max(m.health.last.facts.lag, m.lag ? std::optional(m.lag->time) : std::nullopt);
+                if (lag && lag <= limit) continue; // It only waits out its hold-down.
+                add(AlarmId::lag_exceeded,
+                    "the check " + m.spec.check->name + " reports that the data in " + dc(e) + " are " +
+                        (lag ? brief(*lag) : "too") + " old (max_lag is " + brief(*limit) + ")",
+                    std::max(m.health.keeps_up.since, s_.born), dc(e));
+                return;
+            }
+    }
+    /// Where only a freeze keeps clients at an unhealthy site, its end is the next step.
+    void name_freeze(Alarm& a, EndpointIndex e) const {
+        const Override* freeze = s_.frozen ? freezing_override(c_) : nullptr;
+        const auto is_well = [](const EndpointState& other) {
+            return other.readiness == Readiness::ready && !other.excluded;
+        };
+        if (!freeze || share_of(s_.plan, e) == 0 || std::ranges::none_of(s_.endpoints, is_well)) return;
+        add_sentence(a.text, "a freeze keeps the traffic there");
+        a.next = end_command(*freeze);
+    }
+    Instant application_lost_since(EndpointIndex e) const {
+        const MemberState* m = culprit(c_.bound[e].application, c_.members);
+        return m && m->health.since() != Instant{} ? m->health.since() : s_.endpoints[e].since;
+    }
+    std::string uses(std::span<const LoadedSite> sites) const {
+        std::string text;
+        for (EndpointIndex e = 0; e < sites.size(); ++e)
+            if (sites[e].fit && sites[e].use) add_sentence(text, load_text(s_, c_, e));
+        return text;
+    }
+    bool under_maintenance(const std::string& datacenter) const {
+        const std::string name = c_.service.title();
+        return maintained(c_.overrides, place_of(c_.model, c_.service, name, datacenter), c_.now.wall);
+    }
+    /// Whoever is out is being worked on.
+    bool only_maintenance_took() const {
+        bool took = false;
+        for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) {
+            if (!named(c_.service, e, s_.endpoints[e].weight) || usable_here(s_.endpoints[e])) continue;
+            if (!under_maintenance(dc(e))) return false;
+            took = true;
+        }
+        return took;
+    }
+    std::string dc(EndpointIndex e) const { return c_.model.datacenter_of(c_.service, e).name; }
+    Alarm& add(AlarmId id, const OperatorMessage& text, Instant since, const std::string& datacenter = {}) {
+        Alarm& a = out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
+        const bool needs_operator = id == AlarmId::partial_failure || id == AlarmId::cannot_commit ||
+                                    id == AlarmId::approval || id == AlarmId::stale_claim ||
+                                    id == AlarmId::another_history || id == AlarmId::missing_primary ||
+                                    id == AlarmId::not_started;
+        const bool about = !needs_operator && !datacenter.empty() && under_maintenance(datacenter);
+        if (about || (id == AlarmId::redundancy_lost && only_maintenance_took())) {
+            a.severity = Severity::info;
+            a.text = "Under maintenance: " + a.text;
+        }
+        return a;
+    }
+    std::vector<Alarm>& out_;
+    const ServiceState& s_;
+    const ServiceContext& c_;
+};
+
+/// The members for which a condition holds: the one that has had it longest, and how many others.
+struct Affected {
+    const MemberState* first = nullptr;
+    Instant since{};
+    std::size_t count = 0;
+
+    template<class Counts>
+    Affected(std::span<const MemberState> members, std::optional<Instant> MemberHealth::*condition,
+             Counts counts) {
+        for (const MemberState& m : members) {
+            if (!(m.health.*condition) || !counts(m)) continue;
+            const std::optional<Instant>& its = m.health.*condition;
+            ++count;
+            if (!first || *its < since) first = &m, since = *its;
+        }
+    }
+    std::string others() const {
+        return count > 1 ? " The same holds for " + std::to_string(count - 1) + " more." : "";
+    }
+};
+
+bool lacks_ipv6_route(const MemberState& m) {
+    const auto* address = std::get_if<IpAddress>(&m.spec.target);
+    return m.health.unknown_since && m.health.last.reason == Reason::no_route && address &&
+           address->family == Family::v6;
+}
+
+template<class ContextOf>
+void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Now now,
+                    ContextOf context_of) {
+    for (const MemberState& m : members) {
+        const auto& since = m.health.claim.unreadable;
+        const Observation& last = m.health.last;
+        if (!since || now.mono - *since < unreadable_patience || last.begun == Instant{}) continue;
+        if (last.about_us() && !rests(m, context_of))
+            alarms.push_back(make_alarm(AlarmId::unreadable,
+                                        m.spec.target_text() + " responds, but " + refusal_text(m), *since,
+                                        "", m.spec.datacenter));
+    }
+    const auto awake = [&](const MemberState& m) { return !rests(m, context_of); };
+    const auto add_own_fault = [&](const std::string& text, const Affected& affected) {
+        const CheckTiming& timing = affected.first->spec.check->timing;
+        alarms.emplace_back(make_alarm(AlarmId::own_fault, text, affected.since)).quiet =
+            now.mono - affected.since < timing.interval + timing.timeout + own_fault_may_pass;
+    };
+    const auto local = [&](const MemberState& m) {
+        return m.health.last.reason != Reason::no_data && awake(m);
+    };
+    if (const Affected blind(members, &MemberHealth::unknown_since, local); blind.first) {
+        std::string text =
+            "Fairway cannot check " + blind.first->spec.target_text() + ", by a fault of this machine: " +
+            std::string(fairway::to_string(blind.first->health.last.reason)) + "." + blind.others();
+        if (std::ranges::any_of(members, lacks_ipv6_route))
+            text +=
+                " IPv6 addresses without a route are not checked. They are answered while their datacenter "
+                "serves.";
+        add_own_fault(text, blind);
+    } else if (const Affected empty(members, &MemberHealth::unknown_since, awake); empty.first) {
+        const MemberState& m = *empty.first;
+        const std::string& detail = m.health.last.detail;
+        std::string text = as_sentence("the check " + m.spec.check->name + " of " + m.spec.target_text() +
+                                       " has no result: no_data" + (detail.empty() ? "" : ", " + detail));
+        add_own_fault(text + empty.others(), empty);
+    }
+    if (const Affected late(members, &MemberHealth::delayed_since, [](auto&) { return true; }); late.first)
+        alarms.push_back(make_alarm(
+            AlarmId::probes_delayed,
+            "The check " + late.first->spec.check->name + " of " + late.first->spec.target_text() +
+                " waits for other probes and cannot keep its interval, so failures are detected later." +
+                late.others() + " Raise `interval`, or lower the `timeout` of programs that hang.",
+            late.since));
+}
+
+} // namespace
+
+std::vector<Alarm> Engine::alarms(Now now) const {
+    const State& st = *state_;
+    Report r;
+    if (st.interrupted) r.alarms.push_back(*st.interrupted);
+    if (st.doubt.active)
+        r.alarms.push_back(
+            make_alarm(AlarmId::self_doubt,
+                       "Nearly all probes time out, so this name server may be isolated. Timeouts cause no "
+                       "failover.",
+                       st.doubt.since));
+    if (st.doubt.references_silent)
+        r.alarms.push_back(make_alarm(AlarmId::references_silent,
+                                      "None of the references responds (self_doubt.references).",
+                                      st.doubt.references_since));
+    if (const auto window = hold_window(st.model->rules, now.wall))
+        r.alarms.push_back(make_alarm(AlarmId::hold_window, window->text(), now.at(window->since)));
+    for (const ServiceState& s : st.services) Alarms(r.alarms, s, st.context(s.index, now)).collect();
+    st.report_aliases(r);
+    st.report_weights(r, now);
+    report_members(st.members, r.alarms, now, [&](ServiceIndex s) { return st.context(s, now); });
+    std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, now.mono),
+                      std::back_inserter(r.alarms));
+    if (st.votes) {
+        st.report_nodes(r, now);
+        st.report_runbook(r);
+        st.report_splits(r, now);
+    }
+    for (const auto& [service, elsewhere] : st.votes.switches) {
+        const Switch& w = elsewhere.is;
+        const auto index = st.model->find_titled(service);
+        if (!index || w.step != SwitchStep::awaiting_approval) continue;
+        const ServiceState& s = st.services[*index];
+        const ServiceContext c = st.context(*index, now);
+        if (!s.running && void_reason(w, s, c).empty())
+            r.alarms.push_back(make_alarm(AlarmId::approval,
+                                          waiting_text(w, danger_of(s, c, w, claims_of(s, c))),
+                                          now.at(w.step_since), service, w.to));
+    }
+    if (!st.drill || !st.drill->report.running) return std::move(r.alarms);
+    const DrillReport& drill = st.drill->report;
+    for (Alarm& a : r.alarms) {
+        const auto s = a.datacenter.empty() ? st.model->find_titled(a.service) : std::nullopt;
+        const bool of_service = s && st.model->endpoint_in(st.model->services[*s], drill.datacenter);
+        a.drill = a.since >= drill.begun && (a.datacenter == drill.datacenter || of_service);
+        if (a.drill) a.text = "Drill: " + a.text;
+    }
+    const auto ordered = std::ranges::find(st.overrides, Override::Kind::drill, &Override::kind);
+    r.alarms.push_back(make_alarm(AlarmId::drill, "", drill.begun, "", drill.datacenter));
+    if (ordered != st.overrides.end()) r.alarms.back().text = deed(*ordered, drill.datacenter, now.wall);
+    r.alarms.back().drill = true;
+    return std::move(r.alarms);
+}
+
+} // namespace fairway::policies
