@@ -192,7 +192,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     return r;
 }
 
-/// A switchover is planned work for every service of its database.
+/// A switchover is planned work for every service of its database, and a cold standby starts for all.
 void note_shared_switches(Report& r, std::span<const ServiceContext> contexts) {
     const auto begin_of = [](const ServiceReport& s) {
         return s.running ? s.running->started : s.last_switch ? s.last_switch->started : WallTime{};
@@ -201,7 +201,8 @@ void note_shared_switches(Report& r, std::span<const ServiceContext> contexts) {
         const ServiceReport& s = r.services[i];
         const bool recent = s.last_switch && s.last_switch->cause >= SwitchCause::requested_failover &&
                             r.at.wall - s.last_switch->at < time_to_rejoin;
-        if (!s.has_database || !(s.running ? s.running->requested() : recent)) continue;
+        const bool cold = contexts[i].service.has_cold_standbys();
+        if (!s.has_database || !(s.running ? s.running->requested() || cold : recent)) continue;
         for (const ServiceIndex other : sharing_database(contexts[i].all[i], contexts[i])) {
             ServiceReport& its = r.services[other];
             if (begin_of(s) > begin_of(r.services[its.switched_with.value_or(other)])) its.switched_with = i;

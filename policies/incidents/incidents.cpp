@@ -185,9 +185,13 @@ class Grouping {
                switchover_from(s, a.since).empty();
     }
 
+    const ServiceReport& switching(const ServiceReport& s) const {
+        return s.switched_with ? r_.services[*s.switched_with] : s;
+    }
+
     /// The datacenter that a requested switch leaves or has just left, if it explains what began at `since`.
     std::string switchover_from(const ServiceReport& service, Instant since) const {
-        const ServiceReport& s = service.switched_with ? r_.services[*service.switched_with] : service;
+        const ServiceReport& s = switching(service);
         const WallTime began = r_.at.wall_at(since);
         if (const auto& w = s.running) return w->requested() && w->started <= began ? w->from : "";
         const auto& w = s.last_switch;
@@ -211,7 +215,8 @@ class Grouping {
     bool is_being_started(const MemberReport& m) {
         return std::ranges::any_of(m.services, [&](const std::string& name) {
             const Standing* s = standing(name);
-            const auto* w = s && s->report->running ? &*s->report->running : nullptr;
+            const ServiceReport* moved = s ? &switching(*s->report) : nullptr;
+            const auto* w = moved && moved->running ? &*moved->running : nullptr;
             return w && !w->waits() && w->promotion_begun && w->to == m.datacenter;
         });
     }
