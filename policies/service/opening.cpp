@@ -190,6 +190,11 @@ std::optional<Chosen> beside_database(const Turn& t) {
         return may_write(e) && t.s.endpoints[e].assessment.stateful == Readiness::ready;
     };
     if (Chosen in = those(t, has_passed); !in.empty()) return in;
+    // The primary may be where no object has joined, and its first probe may not have ended yet.
+    for (EndpointIndex e = 0; e < t.s.endpoints.size() && t.c.now.mono - t.s.born < long_opening; ++e)
+        if (t.c.service.endpoints[e].vacant && !t.s.endpoints[e].excluded &&
+            t.s.endpoints[e].assessment.stateful == Readiness::undecided)
+            return Chosen{};
     if (const auto primary = primary_site(t.c); primary && !t.s.endpoints[*primary].excluded)
         if (Chosen in = those(t, may_write); in.empty())
             return those(t, [&](EndpointIndex e) { return e == primary; });

@@ -9,7 +9,7 @@ import time
 from world import HEAD, SHOP, Fairwayd, Silence, check, story, tell, wait_until
 from lab import Lab
 from lab.kubernetes_mock import Faulty
-from lab.web import WebServer
+from lab.web import Request, WebServer
 
 CONFIG = HEAD + """
 kubernetes:
@@ -21,7 +21,7 @@ templates:
     policy: {type: active_passive, order: [east, west]}
     failover: approval
     application: {type: http, port: $port}
-    stateful: {type: http, port: $port, max_lag: 10s, facts: {role: {at: /role}, lag: {at: /lag}}}
+    stateful: {type: http, port: $port, interval: 5s, timeout: 4s, max_lag: 10s, facts: {role: {at: /role}, lag: {at: /lag}}}
     endpoints: {east: {stateful: [$primary]}, west: {stateful: [$standby]}}
 """
 
@@ -34,9 +34,14 @@ class World:
                                 for n, name in enumerate(("east", "west")))
         self.primary, self.standby = lab.address(1), lab.address(2)
         port = lab.free_port(self.primary, self.standby)
-        self.servers = [WebServer(self.primary, port, lambda request: request.reply(200, {"role": "primary", "lag": 0})),
+        self.primary_delay = 0.0
+        self.servers = [WebServer(self.primary, port, self.respond_as_primary),
                         WebServer(self.standby, port, lambda request: request.reply(200, {"role": "standby", "lag": 0}))]
         self.fairway = Fairwayd(lab, CONFIG, east=self.east.yaml, west=self.west.yaml, port=port, primary=self.primary, standby=self.standby).start()
+
+    def respond_as_primary(self, request: Request) -> None:
+        time.sleep(self.primary_delay)
+        request.reply(200, {"role": "primary", "lag": 0})
 
     def answer(self) -> list[str]:
         try:
@@ -69,6 +74,7 @@ def _(world: World) -> None:
     world.fairway.stop()
     shutil.rmtree(world.fairway.state)
     world.east.fail("500")
+    world.primary_delay = 2.5  # longer than queries are held
     world.fairway.start(wait=False)
     world.refuses_for(35)  # the cluster is awaited for 30 s
 
