@@ -32,6 +32,20 @@ bool can_take_writes(const ServiceState& s, const ServiceContext& c, EndpointInd
     return usable_here(s.endpoints[e]) && !has_only_standbys(c, e);
 }
 
+/// The votes of other nodes have let its database pass, and say nothing of the role, on which the first place
+/// depends.
+bool awaits_role(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (!c.votes || s.active || c.service.follows_primary() || c.now.mono - s.born >= long_opening ||
+        !std::holds_alternative<ActivePassive>(c.service.policy))
+        return false;
+    bool awaits = false;
+    c.each_stateful(e, [&](const MemberState& m) {
+        awaits |= m.health.verdict() == Readiness::ready && m.health.last.begun == Instant{} &&
+                  !m.health.claim.known && reports_of(m.spec.check->kind).role;
+    });
+    return awaits;
+}
+
 /// Its database cannot be read, it has no place to keep, and another endpoint can serve. `unknown` only holds
 /// something that exists.
 bool is_outranked(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -51,6 +65,7 @@ bool is_outranked(const ServiceState& s, const ServiceContext& c, EndpointIndex 
 /// waited for only so long. The process before a short restart has done that waiting.
 bool is_judged(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const EndpointState& state = s.endpoints[e];
+    if (!state.excluded && awaits_role(s, c, e)) return false;
     if (state.excluded || (state.readiness != Readiness::undecided && !state.presumed)) return true;
     const bool late = c.now.mono - s.born >= long_opening;
     if (has_answer(c.service.endpoints[e])) return late && is_outranked(s, c, e);
@@ -187,13 +202,14 @@ std::optional<Chosen> beside_database(const Turn& t) {
         return !hopeful.empty() && hopeful[e] && !has_only_standbys(t.c, e);
     };
     const auto has_passed = [&](EndpointIndex e) {
-        return may_write(e) && t.s.endpoints[e].assessment.stateful == Readiness::ready;
+        return may_write(e) && t.s.endpoints[e].assessment.stateful == Readiness::ready &&
+               !awaits_role(t.s, t.c, e);
     };
     if (Chosen in = those(t, has_passed); !in.empty()) return in;
     // The primary may be where no object has joined, and its first probe may not have ended yet.
     for (EndpointIndex e = 0; e < t.s.endpoints.size() && t.c.now.mono - t.s.born < long_opening; ++e)
         if (t.c.service.endpoints[e].vacant && !t.s.endpoints[e].excluded &&
-            t.s.endpoints[e].assessment.stateful == Readiness::undecided)
+            (t.s.endpoints[e].assessment.stateful == Readiness::undecided || awaits_role(t.s, t.c, e)))
             return Chosen{};
     if (const auto primary = primary_site(t.c); primary && !t.s.endpoints[*primary].excluded)
         if (Chosen in = those(t, may_write); in.empty())
