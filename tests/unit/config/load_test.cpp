@@ -494,7 +494,7 @@ TEST_CASE("check-config warns of what will hurt later") {
         {service("    policy: {type: geo, branches: [{policy: {type: active_passive, order: [east]}}]}\n" +
                  web),
          "No branch names the endpoint in `west`, so it is never answered"},
-        {service("    policy: sticky\n    application: web\n    endpoints: {east: {addresses: [192.0.2.1]}, "
+        {service("    policy: latency\n    application: web\n    endpoints: {east: {addresses: [192.0.2.1]}, "
                  "west: {addresses: [198.51.100.1, \"2001:db8::1\"]}}\n"),
          "east has no IPv6 address, but others have one. So its clients get IPv6 from the next datacenter in "
          "their "

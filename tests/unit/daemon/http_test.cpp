@@ -414,7 +414,9 @@ TEST_CASE("not ready while a service is undecided") {
 
 TEST_CASE("/healthz fails while the control thread is stuck") {
     Api api;
-    const auto status = [&] { return api.routes.answer({.method = "GET", .path = "/healthz"}, "").status; };
+    const auto status = [&] {
+        return api.routes.answer({.method = "GET", .path = "/healthz", .anybody = true}, "").status;
+    };
     api.liveness.beat(now().mono - Liveness::stuck_after / 2);
     CHECK(status() == 200);
     api.liveness.beat(now().mono - Liveness::stuck_after);
