@@ -22,6 +22,9 @@ route:
       group_by: [page, incident, revision]    # a new revision needs a new dedup_key, or PagerDuty notifies nobody
       group_wait: 5s
       group_interval: 10s
+      routes:
+        - matchers: ['job!=""']
+          group_by: [page, incident_uid, incident, revision]
 receivers:
   - name: nobody
   - name: on_call

@@ -119,7 +119,8 @@ def _(world: World) -> None:
     for vendor in READERS:
         check(re.search(r"Needs Alertmanager 0\.\d+(\.\d+)? or later", (SHIPPED / f"alertmanager-{vendor}.yml").read_text()), f"{vendor} names no version")
         own, common = shipped(f"alertmanager-{vendor}"), shipped("alertmanager")
-        for route in (common["route"], *common["route"]["routes"]) if vendor == "pagerduty" else ():
+        routes = common["route"]["routes"]
+        for route in (common["route"], *routes, *(child for parent in routes for child in parent.get("routes", ()))) if vendor == "pagerduty" else ():
             if "group_by" in route:
                 route["group_by"] += ["incident", "revision"] if "page" in route["group_by"] else ["alertname", "severity"]
         equal((own["route"], own["inhibit_rules"]), (common["route"], common["inhibit_rules"]), f"the routes of {vendor}")
