@@ -180,6 +180,40 @@ def _(world: World) -> None:
     equal(world.state("east"), ("pass", "standby", False), "the old primary")
 
 
+@story("an old primary that has booted before promote is fenced again, and loses no write", stop=True)
+def _(world: World) -> None:
+    world.hooks.ssh_fails("west", TIMEOUT)
+    world.hooks.run("fence", "west", "east")
+    world.hooks.ssh_fails("west", None)
+    world.write("west", b"f")
+    world.hooks.run("promote", "west", "east", 1, "may accept writes", more="stop_application[west]=false")
+    equal(world.state("east"), ("pass", "standby", False), "the target while the old primary cannot be stopped")
+    world.hooks.run("promote", "west", "east", says="has the final snapshot")
+    equal((world.read("east"), world.state("east"), world.state("west")[2]), (b"f", ("pass", "primary", True), False), "after the promotion")
+    world.hooks.run("rejoin", "west", "east", says="replays the new primary")
+
+
+@story("an old primary that boots during a forced promotion is fenced before the application starts", stop=True)
+def _(world: World) -> None:
+    world.hooks.ssh_fails("east", TIMEOUT)
+    world.hooks.run("fence", "east", "west")
+    boots = f'boot() {{ [[ $1 == east ]] || rm -f {world.hooks.home}/error-east; {world.hooks.home}/ssh "$@"; }}; remote=(boot)\n'
+    world.hooks.run("promote", "east", "west", 1, "may accept writes", more=boots + "stop_application[east]=false")
+    equal(world.state("west"), ("pass", "primary", False), "the target while the old primary cannot be stopped")
+    world.hooks.ssh_fails("east", TIMEOUT)
+    world.hooks.run("promote", "east", "west", more=boots + f"start_application[west]='test ! -e {world.home}/runs-east && touch {world.home}/runs-west'")
+    equal((world.state("east"), world.state("west")), (("fail", None, False), ("pass", "primary", True)), "after the promotion")
+
+
+@story("promote stops an old primary that has booted before its Ceph cluster")
+def _(world: World) -> None:
+    (world.home / "runs-east").touch()
+    world.east.freeze()
+    world.hooks.run("promote", "east", "west")
+    world.east.thaw()
+    check(not (world.home / "runs-east").exists(), "the application runs")
+
+
 @story("a fence stops the application although its Ceph cluster hangs")
 def _(world: World) -> None:
     world.west.freeze()

@@ -7,11 +7,11 @@
 #   inspect ROLE                    verifies what the other functions need, for preflight
 #   fence NO_LOSS, unfence
 #   final_state                     reports @final: what the standby must have in order to lose no write of this fenced primary
-#   promote NO_LOSS FINAL OBSTACLE  OBSTACLE is the reason why FINAL is empty
-# If its common.sh sets $restores, also these, which precede `promote`:
-#   restore_newest                  has the same arguments, leaves a standby, and reports @restored unless the site is primary already
-#   confirm_fence                   refuses if the old primary runs again
-#   stop_database
+#   prepare_copy NO_LOSS FINAL OBSTACLE
+#                                   the slow part of a promotion, after which no client writes yet. OBSTACLE is the reason why FINAL is
+#                                   empty. Reports @restored if the site is still a standby, which `stop_database` then makes cold again.
+#   confirm_fence                   fences an old primary that has booted, or refuses. Reports @writable if it accepts writes.
+#   start_site                      completes the promotion, and starts the application
 set -euo pipefail
 export LC_ALL=C TZ=UTC
 

@@ -8,9 +8,10 @@ set -euo pipefail
 
 final='' obstacle="No old primary is named."
 if [[ $no_loss ]]; then patience=20; else patience=$final_state_in_failover; fi
-if [[ $from ]] && ((patience)); then
+
+read_final_state() {
     if limit=$patience at "$from" final_state; then final=${fact[final]}; else obstacle=$problem; fi
-fi
+}
 
 in_target() { # FUNCTION
     at "$to" "$1" "$no_loss" "$final" "$obstacle" && return
@@ -18,23 +19,39 @@ in_target() { # FUNCTION
     fail "$problem"
 }
 
-# A machine that was cut off may boot during a restore. It then has newer data than the backup, and its clients have never left.
-refuse_if_returned() {
-    local end=$((SECONDS + 30)) reason
-    until limit=20 at "$from" confirm_fence; do
-        if [[ $outcome == refused || ($outcome == failed && ${fact[reached]:-}) ]]; then
-            reason=$problem
-            at "$to" stop_database || true
-            refuse "$reason"
-        fi
+# A machine that was cut off has no stored fence, and its clients have never left. One that is booting gets 30 s to accept the login.
+fence_holds() {
+    local end=$((SECONDS + 30))
+    [[ $from && ! $no_loss ]] || return 0
+    until limit=40 at "$from" confirm_fence; do
+        [[ ! ${fact[writable]:-} && ($outcome != failed || ! ${fact[reached]:-}) ]] || return 1
         [[ $outcome == closed ]] && ((SECONDS < end)) || return 0
         sleep 2
     done
 }
 
-# Even without the final state the target is queried: an earlier run may have promoted it.
-if [[ ${restores:-} ]]; then
-    in_target restore_newest
-    if [[ $from && ! $no_loss && ${fact[restored]:-} ]]; then refuse_if_returned; fi
+require_fence() {
+    fence_holds || fail "The old primary may accept writes: ${problem%.}. Fence it or switch it off, and run promote again."
+}
+
+if [[ $from ]] && ((patience)); then
+    read_final_state
+    # An old primary that is back already can still pass its writes on.
+    if [[ ! $final && ! $no_loss && ($outcome == failed || $outcome == closed) ]]; then
+        require_fence
+        read_final_state
+    fi
 fi
-in_target promote
+
+# Even without the final state the target is queried: an earlier run may have promoted it.
+in_target prepare_copy
+if [[ ${fact[restored]:-} ]]; then
+    if ! fence_holds; then
+        reason=$problem
+        at "$to" stop_database || true
+        refuse "$reason"
+    fi
+elif [[ ! $final ]]; then
+    require_fence
+fi
+in_target start_site

@@ -186,7 +186,7 @@ restore() { # BACKUP
     set_state cold
 }
 
-restore_newest() { # NO_LOSS FINAL OBSTACLE
+prepare_copy() { # NO_LOSS FINAL OBSTACLE
     local backup said
     lock
     # The data of a site that is primary already are newer than its backups.
@@ -211,11 +211,14 @@ restore_newest() { # NO_LOSS FINAL OBSTACLE
 confirm_fence() {
     lock
     [[ $(state) == primary ]] || return 0
-    ! is_running || refuse "The old primary runs again, and has newer data than the backup, so nothing was promoted."
+    if is_running; then
+        echo "@writable 1"
+        refuse "The old primary runs again, and has newer data than the backup."
+    fi
     shut_down fenced
 }
 
-promote() {
+start_site() {
     lock
     open_for_writes
 }

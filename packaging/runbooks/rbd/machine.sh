@@ -133,7 +133,7 @@ force_promotion() {
     wait "$promotion"
 }
 
-promote() { # NO_LOSS FINAL OBSTACLE
+prepare_copy() { # NO_LOSS FINAL OBSTACLE
     lock
     read_image
     if [[ $primary != true ]]; then
@@ -148,6 +148,19 @@ promote() { # NO_LOSS FINAL OBSTACLE
             echo "$site: $image is promoted by force"
         fi
     fi
+}
+
+# A forced promotion can be undone only by deleting the copy, so the old primary yields. `rejoin` saves its writes.
+confirm_fence() {
+    case $(patience=4 read_image && echo "$primary") in
+    false | missing) ;;
+    true) echo "@writable 1"; fence '' ;;
+    *) lock; run_setting stop_application ;; # its Ceph cluster may still be starting
+    esac
+}
+
+start_site() {
+    lock
     progress "starting the application"
     run_setting start_application
 }
