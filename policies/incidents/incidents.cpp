@@ -27,6 +27,8 @@ constexpr auto planned_for = 24h;
 
 /// A switchover may be without a primary for this long, and DNS may answer a datacenter that it is leaving.
 constexpr Duration tolerated_outage = 20s;
+/// A cold standby also has to start. Of the 60 s of G7, the tracker and Alertmanager may each need 10.
+constexpr Duration tolerated_cold_switchover = 35s;
 /// How long the configurations of the nodes may differ before that pages.
 constexpr Duration time_for_rollout = 10min;
 
@@ -168,6 +170,18 @@ class Grouping {
 
     // ---- the effect on clients
 
+    /// A cold switchover raises several alarms in turn, so its time runs from the first failed check.
+    bool lasts_too_long(const Alarm& a, const ServiceReport& s) const {
+        if (std::ranges::none_of(s.endpoints, &EndpointReport::cold) || switchover_from(s, a.since).empty())
+            return r_.at.mono - a.since >= tolerated_outage;
+        Instant began = a.since;
+        for (const MemberReport& m : r_.members)
+            if (m.verdict == Readiness::unready && std::ranges::count(m.services, s.name) > 0 &&
+                !m.datacenter.empty() && switchover_from(s, m.since) == m.datacenter)
+                began = std::min(began, m.since);
+        return r_.at.mono - began >= tolerated_cold_switchover;
+    }
+
     /// Whether DNS still sends clients to the unhealthy endpoint of this alarm.
     bool serves_unhealthy(const Alarm& a, const ServiceReport& s) const {
         const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
@@ -175,13 +189,13 @@ class Grouping {
         if (e->application != Readiness::unready && (e->stateful != Readiness::unready || e->fit))
             return false;
         const bool held = s.state == ServiceStatus::frozen || e->braked || !e->ordered.empty();
-        return held || r_.at.mono - a.since >= tolerated_outage;
+        return held || lasts_too_long(a, s);
     }
 
     bool clients_fail(const Alarm& a, const ServiceReport& s) const {
         if (a.id == AlarmId::endpoint_unfit || a.id == AlarmId::braked) return serves_unhealthy(a, s);
         if (!is_one_of(a, of_outage)) return false;
-        return a.severity == Severity::critical || r_.at.mono - a.since >= tolerated_outage ||
+        return a.severity == Severity::critical || lasts_too_long(a, s) ||
                switchover_from(s, a.since).empty();
     }
 

@@ -5,14 +5,12 @@ import itertools
 from collections.abc import Iterator
 
 from ..answer_rules import not_sent_back
-from ..history import CLIENT, CLIENT_TIMEOUT, Command, Fault, History
+from ..history import CLIENT, CLIENT_TIMEOUT, Fault, History
 from ..judge import Verdict, allowed_outage, judge
 from ..page_rules import pages_are_few, pages_are_resolved
 from ..promotions import Promotion, asks_for_switch, is_rightful
 from ..violation import SLACK, Violation
 from .layout import Layout
-
-TOLERATED_OUTAGE = 20.0  # seconds of a switchover that page nobody
 
 
 def _gaps_are_short(history: History) -> Iterator[Violation]:
@@ -26,16 +24,10 @@ def _gaps_are_short(history: History) -> Iterator[Violation]:
             yield Violation("G6", start, f"no request succeeded for {end - start:.1f} s; the limit is {limit:.1f} s")
 
 
-def _is_long(history: History, switchover: Command) -> bool:
-    """From its fence to its move. A cold standby may need that long, and docs/incidents.md then requires a page."""
-    return any(h.step == "fence" and switchover.start < h.start < switchover.end - TOLERATED_OUTAGE for h in history.hooks)
-
-
-def _pages_of_each_node(history: History, cold: bool) -> Iterator[Violation]:
+def _pages_of_each_node(history: History) -> Iterator[Violation]:
     """Name servers outside a cluster page independently, and to one of them another's switchover is a fault of the database."""
     for node in sorted({page.group.partition(" ")[0] for page in history.pages}):
-        switchovers = [Fault("switchover", "", c.start, c.end) for c in history.commands
-                       if asks_for_switch(c) and (c.node != node or cold and _is_long(history, c))]
+        switchovers = [Fault("switchover", "", c.start, c.end) for c in history.commands if asks_for_switch(c) and c.node != node]
         own = dataclasses.replace(history, pages=[page for page in history.pages if page.group.startswith(f"{node} ")], faults=[*history.faults, *switchovers])
         yield from (dataclasses.replace(v, text=f"{node}: {v.text}") for v in (*pages_are_few(own), *pages_are_resolved(own)))
 
@@ -67,6 +59,6 @@ def judge_deployment(layout: Layout, history: History, unmet: list[Violation]) -
         violations = [*verdict.violations, *_client_writes_to_primary(history, verdict.promotions)]
     else:
         locations = {name: layout.hosts[name].location for name in layout.nodes}
-        violations = [*(v for v in verdict.violations if v.guarantee not in ("G4", "PAGES")), *_pages_of_each_node(history, layout.standby != "warm"),
+        violations = [*(v for v in verdict.violations if v.guarantee not in ("G4", "PAGES")), *_pages_of_each_node(history),
                       *_answers_of_each_node(history, verdict.promotions, locations), *_client_writes_to_primary(history, verdict.promotions)]
     return dataclasses.replace(verdict, violations=sorted([*violations, *unmet], key=lambda v: v.at))

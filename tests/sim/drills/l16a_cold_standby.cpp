@@ -247,12 +247,12 @@ TEST_CASE("G7: an application that does not start pages, and the service does no
         s.runs(1min);
         REQUIRE(s.move("shop", "west").accepted);
         REQUIRE(promoted(s, d, "west"));
-        s.runs(30s);
+        s.runs(38s);
         CHECK(s.report("shop").failing);
         CHECK(severity_of(s, "not_started") == Severity::warning);
         CHECK(s.answers("shop") == "east");
         s.restart();
-        s.runs(80s);
+        s.runs(72s);
         CHECK(s.answers("shop") == "east");
         s.runs(15s);
         CHECK(severity_of(s, "not_started") == Severity::critical);
@@ -632,4 +632,31 @@ TEST_CASE("L16a: a switchover is planned work for all services of the database, 
             CHECK_MESSAGE((i.planned || i.severity == Severity::info), second, " ", i.text);
     }
     CHECK(s.answers("api") == "west");
+}
+
+TEST_CASE("G7: a cold switchover pages by the length of its whole outage, whichever step is slow") {
+    struct Row {
+        Duration fence, promote, start;
+        bool pages;
+    };
+    for (const Checks checks : both_kinds)
+        for (const Row& row : {Row{1s, 29s, 1s, false}, Row{1s, 1s, 29s, false}, Row{29s, 1s, 1s, false},
+                               Row{1s, 2min, 1s, true}, Row{1s, 1s, 2min, true}, Row{55s, 1s, 1s, true},
+                               Row{18s, 18s, 18s, true}}) {
+            INFO(brief(row.fence), " ", brief(row.promote), " ", brief(row.start));
+            Drill s{configured(checks)};
+            Deployment d(s);
+            s.program(Hook::Step::fence).takes = row.fence;
+            s.program(Hook::Step::promote).takes = row.promote;
+            d.starts_within = row.start;
+            s.runs(1min);
+            Pages pages(s);
+            REQUIRE(s.move("shop", "west").accepted);
+            REQUIRE(s.runs_until([&] { return s.report("shop").running->fence_begun; }, 5min));
+            d.at["east"].serves_from = s.now() + 1h; // The fence stops the application first.
+            CHECK(pages.after(45s).empty() != row.pages);
+            CHECK(s.report("shop").failing == row.pages);
+            CHECK(pages.after(3min).empty() != row.pages);
+            CHECK(s.answers("shop") == "west");
+        }
 }
