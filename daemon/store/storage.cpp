@@ -272,7 +272,12 @@ void Storage::journal_all(const std::vector<JournalEntry>& entries, const std::v
         opened_.journal->append(entries, answers, clock_proved ? std::optional(clock_()) : std::nullopt);
         if (entries.empty()) return; // moments of answers to lost lines write nothing, and prove nothing
         tell_journal(lost ? counted(lost, "line") + " lost: the queue had no room" : "");
-    } catch (const std::exception& e) { tell_journal(e.what()); }
+    } catch (const std::exception& e) {
+        tell_journal(e.what());
+        // The newest entry is retried with the next heartbeat, so that a quiet server notices the recovery.
+        const std::lock_guard hold(mutex_);
+        if (entries_.empty() && !entries.empty()) entries_.push_back(entries.back());
+    }
 }
 
 void Storage::tell_journal(const std::string& error) {

@@ -296,6 +296,18 @@ TEST_CASE("a journal that cannot be written says so once, and once more when it 
     CHECK(said(d.journal_well) == "");
 }
 
+TEST_CASE("the recovery of the journal is noticed without a new entry") {
+    Disk d;
+    auto storage = d.open();
+    Database other(d.directory() / "journal.db", "NORMAL");
+    other.run("ALTER TABLE entries RENAME TO gone");
+    storage->append({.transition = 1, .at = today, .what = "served", .record = "{}"});
+    REQUIRE(d.journal_failed.get_future().wait_for(10s) == std::future_status::ready);
+    other.run("ALTER TABLE gone RENAME TO entries");
+    CHECK(Disk::write(*storage, a_write()) == "");
+    CHECK(d.journal_well.get_future().wait_for(10s) == std::future_status::ready);
+}
+
 TEST_CASE("a journal that had nothing to write is not said to write again") {
     Disk d;
     auto storage = d.open();
