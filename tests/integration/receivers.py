@@ -147,6 +147,15 @@ def _(world: World) -> None:
     wait_until("the warning is resolved", lambda: [m for m in world.pagers["pagerduty"].messages if (m["event_action"], m["dedup_key"]) == ("resolve", events[0]["dedup_key"])], 20)
 
 
+@story("a resolution from Prometheus says that it is over")
+def _(world: World) -> None:
+    for ended in (False, True):
+        alert = page("scraped", ended=ended)
+        alert["labels"]["job"] = "fairway"
+        sent = world.send("scraped", alert)
+        equal(["This is over." in sent[vendor][1] for vendor in ("slack", "teams")], [ended, ended], "the titles")
+
+
 @story("the newest revision is shown, although another name server still has an older one")
 def _(world: World) -> None:
     for vendor, (_, _, text) in world.send("nodes, revision 10", page("nodes", 9, command="fairwayctl status"), page("nodes", 10, node="ns2")).items():
