@@ -1,4 +1,5 @@
 // Large answers are written one at a time, once for all who wait for the same.
+#include "config/message.hpp"
 #include "daemon/ctl/client.hpp"
 #include "daemon/http/listeners.hpp"
 #include "daemon/http/response_queue.hpp"
@@ -127,4 +128,13 @@ TEST_CASE("configurations are compared one after the other, which holds up nothi
     go_on.set_value();
     for (auto& a : all) CHECK(a.get().status == 200);
     CHECK(most == 1);
+}
+
+TEST_CASE("a queued response has no marks of foreign text") {
+    ResponseQueue queue;
+    const HttpResponse r = queue.answer("history", [] {
+        return HttpResponse{200, fairway::foreign_text("no route")};
+    });
+    REQUIRE(r.shared);
+    CHECK(*r.shared == "no route");
 }
