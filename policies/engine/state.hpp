@@ -17,6 +17,9 @@
 
 namespace fairway::policies {
 
+/// How long the nodes may disagree about a target without an alarm: they do not probe at the same moment.
+inline constexpr Duration split_patience = 10s;
+
 /// Self-doubt under way. The witnesses are fixed while it lasts (L4).
 struct Doubt {
     bool active = false;

@@ -22,8 +22,9 @@ void RecordSync::share_ends(ServiceState& s) {
 SharedDocument RecordSync::ends_document(const ServiceState& s, const Model& model) {
     TextHash which;
     for (const SwitchEnd& end : s.ends) which.add(end.serial).add(end.node);
-    return {
-        .key = "ends/" + model.services[s.index].title(), .tag = which.hex(), .body = stored_ends(s.ends)};
+    Stored body = stored_ends(s.ends);
+    if (!s.relaxed.empty()) std::get<Stored::Fields>(body.value).push_back({"relaxed", {s.relaxed}});
+    return {.key = "ends/" + model.services[s.index].title(), .tag = which.hex(), .body = std::move(body)};
 }
 
 void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
@@ -42,6 +43,10 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
         t.to = t.datacenter = end.to;
     }
     if (out_.transitions.size() == told) return;
+    // The warning of the promote hook comes with the latest end. Each node then finds out when it is over.
+    if (const std::string relaxed = document.body.text("relaxed");
+        !relaxed.empty() && s.relaxed.empty() && s.ends.back().serial > latest && !s.ends.back().of_rejoin)
+        note_relaxed(s, context(index), relaxed, out_);
     const auto elsewhere = votes_.switches.find(title);
     if (elsewhere != votes_.switches.end() && ended_by(elsewhere->second.is, s))
         votes_.switches.erase(elsewhere);

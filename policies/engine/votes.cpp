@@ -42,6 +42,12 @@ Readiness agreed(std::span<const Cast> casts, NodeSet passing, bool Cast::*lacks
     return lacking > having ? Readiness::unready : Readiness::ready;
 }
 
+bool any_probe_fails(std::span<const Cast> casts, NodeSet nodes) {
+    for (NodeIndex n = 0; n < casts.size(); ++n)
+        if ((nodes & only(n)) && casts[n].failing) return true;
+    return false;
+}
+
 Shared as_seen(const MemberHealth& h) {
     return {h.works.verdict, h.meets.verdict, h.keeps_up.verdict,
             h.whole.verdict, h.works.since,   h.works.verdict == Readiness::unready && h.passed()};
@@ -259,7 +265,11 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     const bool seen_otherwise = next.works == Readiness::ready
                                     ? (t.refused | t.silent) != 0
                                     : next.works == Readiness::unready && t.pass != 0;
-    if (!seen_otherwise) poll.split.reset();
+    // A node that only waits for its hold-down reaches the target. That may prolong an alarm, but begins
+    // none.
+    const bool alarmed = poll.split && now.mono - *poll.split >= split_patience;
+    if (!seen_otherwise || !(alarmed || any_probe_fails(poll.casts, t.refused | t.silent)))
+        poll.split.reset();
     else if (!poll.split) poll.split = now.mono;
     if (next == before) return;
     if (next.works != before.works) next.since = now.mono;

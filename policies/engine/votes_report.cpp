@@ -16,9 +16,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// How long a member may be seen in two ways before somebody is told: nodes do not look at the same moment.
-constexpr Duration split_patience = 10s;
-
 /// Targets of one datacenter that the same name servers do not reach, while others do.
 struct Split {
     std::size_t targets = 0;

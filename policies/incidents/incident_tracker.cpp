@@ -127,13 +127,16 @@ void IncidentTracker::remember(Entry& e, const Sighting& seen, Instant now) {
 /// The incident that a cause continues or joins, or null.
 IncidentTracker::Entry* IncidentTracker::entry_of(const Incident& cause, Instant now) {
     const bool shared = membership_.nodes > 1 && !cause.own;
-    Entry* const loss = cause.follows == Incident::Follows::loss ? entry_of_loss(now) : nullptr;
+    // A node that is cut off warns of what it no longer sees, such as the standby of a database.
+    const bool unseen = shared && is_apart() && !cause.planned && !cause.in_site && !cause.node_lost &&
+                        cause.severity < Severity::critical;
+    Entry* const loss = cause.follows == Incident::Follows::loss || unseen ? entry_of_loss(now) : nullptr;
     Entry *related = nullptr, *of_service = nullptr;
     for (auto& [uid, e] : open_) {
         if (e.causes_seen.contains(cause.id)) return loss && !e.is.announced ? loss : &e;
         if (related || e.is.planned != cause.planned || e.is.shared != shared) continue;
         const bool together = !e.is.announced && !e.site_down && !is_whole_site(cause);
-        const bool consequence = cause.follows == Incident::Follows::service && e.is.page;
+        const bool consequence = cause.follows == Incident::Follows::service && (e.is.page || e.site_down);
         const auto affects = [&is = e.is](const std::string& service) {
             return is.services.contains(service);
         };

@@ -219,3 +219,49 @@ TEST_CASE("pages: a site that is damped after its second failure does not page a
         CHECK(c.pages() == "page site-west, resolved site-west");
     }
 }
+
+TEST_CASE("pages: the hold-down after a short failure that one node has seen pages nobody") {
+    OnCallCluster c(only_www());
+    c.story.target_for("ns3", "10.2.0.1:8080", saying::refused());
+    c.pager.runs(7s);
+    c.story.target_works("10.2.0.1:8080");
+    c.pager.runs(90s);
+    CHECK_MESSAGE(c.pages() == "", c.pager.log());
+}
+
+TEST_CASE("pages: all nodes show the warning of the promote hook until the old primary has rejoined") {
+    OnCallCluster c(shop_and_www());
+    c.story.runbook().programs[fairway::Hook::Step::promote].warning = "Synchronous replication is off.";
+    c.story.kill("east");
+    c.pager.runs(80s);
+    for (const char* node : {"ns2", "ns3"})
+        CHECK(c.story.alarm(node, "replication_relaxed").ends_with("Synchronous replication is off."));
+    c.story.revive("east");
+    c.pager.runs(150s);
+    for (const Stands& each : paging_nodes) CHECK(c.story.alarm(each.node, "replication_relaxed") == "");
+    CHECK_MESSAGE(c.pages() == "page site-east, resolved site-east", c.pager.log());
+}
+
+TEST_CASE("pages: a wrong clock does not date the page on the other nodes") {
+    OnCallCluster c(only_www());
+    c.story.step_clock("ns1", -4min);
+    c.pager.runs(1min);
+    c.story.target("10.2.0.1:8080", saying::refused());
+    c.pager.runs(40s);
+    for (const Stands& each : paging_nodes) {
+        const auto report = c.story.report(each.node);
+        const auto page =
+            std::ranges::find(report.pages, "site-west", &fairway::policies::IncidentPage::group);
+        REQUIRE(page != report.pages.end());
+        CHECK((page->since <= report.at.wall && page->since > report.at.wall - 40s));
+    }
+}
+
+TEST_CASE("pages: a node that is cut off has one page of its own") {
+    for (const Stands& each : paging_nodes) {
+        OnCallCluster c(shop_and_www());
+        c.isolate(each.datacenter, each.node);
+        c.pager.runs(3min);
+        CHECK_MESSAGE(c.story.report(each.node).pages.size() == 1, c.pager.log());
+    }
+}
