@@ -23,22 +23,43 @@ constexpr client::Backoff alertmanager_backoff{1s, 10s};
 constexpr Duration steady_after = 10s;
 /// Alertmanager usually needs 10 s, and notifies nobody meanwhile.
 constexpr Duration longest_settling = 20s;
+/// A skipped page is sent this soon after the Alertmanagers that have it are found to fail.
+constexpr Duration skip_reviewed_after = 5s;
 /// `Date` has whole seconds, and a response may take as long as the timeout of its request.
 constexpr auto clock_tolerance = 10s;
+
+/// Reads a response to GET /api/v2/alerts. Pages from Prometheus, which sets generatorURL, are grouped apart.
+policies::PageHolders::Groups groups_of_pages(std::string_view response) {
+    policies::PageHolders::Groups groups;
+    for (const JsonValue& alert : JsonValue::parse(response).value_or(JsonValue()).items())
+        if (alert.text("generatorURL").empty()) groups.insert(alert.at("labels").text("page"));
+    return groups;
+}
 
 } // namespace
 
 AlertmanagerSender::AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat,
-                                       AlarmLedger::AcceptedPages accepted)
+                                       AlarmLedger::AcceptedPages accepted,
+                                       std::shared_ptr<policies::PageHolders> holders)
     : Sender(context, std::move(setup)),
       ledger_(setup_.node, std::move(accepted)),
+      holders_(std::move(holders)),
       adopts_(context.loop.now().mono + first_alarms),
       repeat_(repeat) {
+    holders_->reset(receiver_.url);
     task_.start();
+}
+
+client::Request AlertmanagerSender::query(const std::string& path) const {
+    client::Request request = post(path, "");
+    request.body.reset();
+    request.size_limit = std::size_t{16} << 20; // some 20,000 alerts
+    return request;
 }
 
 Instant AlertmanagerSender::next_repetition(Instant now) const {
     Instant next = now + repeat_;
+    if (skips_) next = std::min(next, now + skip_reviewed_after);
     if (adopts_) next = std::min(next, std::max(*adopts_, now + until_redetected));
     return steady_from_ > now ? std::min(next, steady_from_) : next;
 }
@@ -49,6 +70,7 @@ Task<void> AlertmanagerSender::run() {
         const Instant begun = loop.now().mono;
         Task<bool> sending = send_alarms();
         const bool sent = co_await sending;
+        if (!sent) holders_->reset(receiver_.url);
         if (!sent) steady_from_ = Instant::max(), settled_ = false;
         else if (steady_from_ == Instant::max()) steady_from_ = loop.now().mono + steady_after;
         if (sent) co_await news_.until(next_repetition(begun) - gather_news);
@@ -73,9 +95,7 @@ bool AlertmanagerSender::follow_clock(const client::Response& response) {
 Task<bool> AlertmanagerSender::await_settling() {
     for (const Instant until = context_.loop.now().mono + longest_settling;
          context_.loop.now().mono < until;) {
-        client::Request request = post("/api/v2/status", "");
-        request.body.reset();
-        Task<client::Response> asking = session_.perform(std::move(request));
+        Task<client::Response> asking = session_.perform(query("/api/v2/status"));
         const client::Response response = co_await asking;
         if (response.status == 0) co_return record(response) != Result::failed;
         const JsonValue status = JsonValue::parse(response.body).value_or(JsonValue());
@@ -85,9 +105,42 @@ Task<bool> AlertmanagerSender::await_settling() {
     co_return true;
 }
 
+/// Returns false if Alertmanager does not respond. One that does not list its alerts is sent every page.
+Task<bool> AlertmanagerSender::find_held_pages() {
+    policies::PageHolders::Groups held = holders_->missed(receiver_.url);
+    if (held.empty()) co_return true;
+    Task<client::Response> asking = session_.perform(query("/api/v2/alerts?filter=page%3D~%22.%2B%22"));
+    const client::Response response = co_await asking;
+    if (response.status == 0) co_return record(response) != Result::failed;
+    if (response.failure().empty()) held = groups_of_pages(response.body);
+    holders_->holds(receiver_.url, held, clock_now().mono);
+    co_await update_report();
+    co_return true;
+}
+
+/// Returns the groups of the pages that are certain to be sent.
+policies::PageHolders::Groups AlertmanagerSender::update_ledger() {
+    using enum policies::IncidentPage::Delivery;
+    const Instant now = context_.loop.now().mono;
+    holders_->update(report_->pages, report_->at);
+    const policies::PageHolders::Groups skipped = holders_->skipped(receiver_.url, now);
+    skips_ = !skipped.empty();
+    policies::PageHolders::Groups sent;
+    std::vector<Alert> alerts = incident_alerts(*report_);
+    for (Alert& alert : alerts) {
+        const auto group = alert.labels.find("page");
+        if (group == alert.labels.end()) continue;
+        if (skipped.contains(group->second)) alert.delivery = withheld;
+        else if (alert.delivery == always) sent.insert(group->second);
+    }
+    ledger_.update(report_->alarms, report_->at, std::move(alerts), now >= steady_from_);
+    return sent;
+}
+
 Task<bool> AlertmanagerSender::send_alarms() {
     co_await update_report();
     if (!report_) co_return true;
+    holders_->update(report_->pages, report_->at);
     if (!settled_ && std::ranges::any_of(report_->pages, &policies::IncidentPage::shared)) {
         Task<bool> settling = await_settling();
         settled_ = co_await settling;
@@ -98,8 +151,10 @@ Task<bool> AlertmanagerSender::send_alarms() {
         adopts_.reset();
         co_await adopt_inherited();
     }
-    ledger_.update(report_->alarms, report_->at, incident_alerts(*report_),
-                   context_.loop.now().mono >= steady_from_);
+    Task<bool> finding = find_held_pages();
+    const bool responds = co_await finding;
+    if (!responds) co_return false;
+    policies::PageHolders::Groups accepted = update_ledger();
     bool again = true;
     for (int round = 0; again && round < 2; ++round) {
         again = false;
@@ -110,20 +165,21 @@ Task<bool> AlertmanagerSender::send_alarms() {
         for (std::string& body : ledger_.messages(there, intervals_until_over * repeat_)) {
             Task<client::Response> sending = session_.perform(post("/api/v2/alerts", std::move(body)));
             const client::Response response = co_await sending;
-            if (record(response) == Result::failed) co_return false;
+            const Result result = record(response);
+            if (result == Result::failed) co_return false;
+            if (result == Result::rejected) accepted.clear();
             again = follow_clock(response) || again;
         }
     }
     ledger_.heard();
+    if (!accepted.empty()) holders_->holds(receiver_.url, accepted, clock_now().mono);
     co_return true;
 }
 
 /// Finds the alerts of the previous process. If this fails, they expire in Alertmanager.
 Task<void> AlertmanagerSender::adopt_inherited() {
-    client::Request request = post("/api/v2/alerts?filter=alertname%3D~%22Fairway.%2B%22", "");
-    request.body.reset();
-    request.size_limit = std::size_t{16} << 20; // some 20,000 alerts
-    Task<client::Response> asking = session_.perform(std::move(request));
+    Task<client::Response> asking =
+        session_.perform(query("/api/v2/alerts?filter=alertname%3D~%22Fairway.%2B%22"));
     const client::Response response = co_await asking;
     if (response.failure().empty()) ledger_.adopt(response.body, report_->at);
 }

@@ -4,6 +4,7 @@
 
 #include "daemon/alerts/alarm_ledger.hpp"
 #include "daemon/alerts/sender.hpp"
+#include "policies/incidents/page_holders.hpp"
 #include "probes/async/wait.hpp"
 
 namespace fairway::daemon {
@@ -11,19 +12,27 @@ namespace fairway::daemon {
 class AlertmanagerSender : Sender {
   public:
     AlertmanagerSender(const client::Context& context, Sender::Setup setup, Duration repeat,
-                       AlarmLedger::AcceptedPages accepted);
+                       AlarmLedger::AcceptedPages accepted, std::shared_ptr<policies::PageHolders> holders);
+    ~AlertmanagerSender() { holders_->remove(receiver_.url); }
+    AlertmanagerSender(const AlertmanagerSender&) = delete;
+    AlertmanagerSender& operator=(const AlertmanagerSender&) = delete;
 
     void happened() { news_.ring(); }
 
   private:
     Task<void> run();
     Task<bool> await_settling();
+    Task<bool> find_held_pages();
+    policies::PageHolders::Groups update_ledger();
     Task<bool> send_alarms();
     Task<void> adopt_inherited();
+    client::Request query(const std::string& path) const;
     Instant next_repetition(Instant now) const;
     bool follow_clock(const client::Response& response);
 
     AlarmLedger ledger_;
+    const std::shared_ptr<policies::PageHolders> holders_;
+    bool skips_ = false; ///< an open page is left to the other Alertmanagers
     /// The previous process may have left alerts that have ended since, even if the state has no incident.
     std::optional<Instant> adopts_;
     Instant steady_from_{}; ///< when the connection will have worked for long enough after its last failure

@@ -67,7 +67,7 @@ void Alerts::configure(const AlertSettings& settings, const std::string& node) {
         route.target = *target;
         route.receiver = setup.receiver;
         if (route.receiver->via == via_webhook) route.webhook.emplace(client_, setup);
-        else route.alertmanager.emplace(client_, setup, repeat_, accepted_pages_);
+        else route.alertmanager.emplace(client_, setup, repeat_, accepted_pages_, page_holders_);
     }
     const std::lock_guard hold(mutex_);
     std::erase_if(receivers_, [&](const auto& known) {

@@ -11,6 +11,7 @@
 #include "daemon/log/log.hpp"
 #include "daemon/report/newest_report.hpp"
 #include "policies/incidents/incident_tracker.hpp"
+#include "policies/incidents/page_holders.hpp"
 
 #include <memory>
 #include <mutex>
@@ -59,8 +60,9 @@ class Alerts {
     NewestReport& reports_;
     const Log& log_;
     Duration repeat_{};
-    /// Used in the client's thread only.
+    /// These two are used in the client's thread only.
     AlarmLedger::AcceptedPages accepted_pages_ = std::make_shared<AlarmLedger::AcceptedPages::element_type>();
+    std::shared_ptr<policies::PageHolders> page_holders_ = std::make_shared<policies::PageHolders>();
     std::vector<std::unique_ptr<Route>> routes_;
     std::vector<policies::IncidentPage::Delivery> deliveries_; ///< of the pages in the last step
     mutable std::mutex mutex_;                                 ///< guards receivers_

@@ -33,6 +33,7 @@ struct Listener {
     std::condition_variable heard;
     std::vector<HttpRequest> requests, taken;
     int status = 200;
+    std::string body = "{}";
     bool endless = false; ///< its answers
     Descriptor listening = listen_tcp(SocketAddress::parse("127.0.0.1:0").value());
     std::string host = bound_address(listening).to_string();
@@ -41,7 +42,7 @@ struct Listener {
                           requests.push_back(r);
                           if (status < 300) taken.push_back(r);
                           heard.notify_all();
-                          HttpResponse answer{status, "{}"};
+                          HttpResponse answer{status, body};
                           if (endless) answer.more = [] { return std::string(4096, 'x'); };
                           return answer;
                       }};
@@ -49,6 +50,17 @@ struct Listener {
     void say(int s) {
         const std::lock_guard hold(mutex);
         status = s;
+    }
+    void respond(std::string text) {
+        const std::lock_guard hold(mutex);
+        body = std::move(text);
+    }
+    /// Waits until it has accepted a message that contains `text`.
+    bool gets(const std::string& text, Duration within = 20s) {
+        std::unique_lock hold(mutex);
+        return heard.wait_for(hold, within, [&] {
+            return std::ranges::any_of(taken, [&](const HttpRequest& r) { return r.body.find(text) != r.body.npos; });
+        });
     }
     /// Waits until transition `id` was taken.
     std::vector<HttpRequest> until_taken(const std::string& id) {
@@ -71,11 +83,13 @@ struct World {
     probes::UvLoop loop;
     ControlThread control_thread{loop};
     std::vector<policies::Alarm> alarms; // the control thread's
+    std::vector<IncidentPage> pages;     // likewise
     NewestReport reports{control_thread,
                          [this] {
                              Report r;
                              r.at = clock_now();
                              r.alarms = alarms;
+                             r.pages = pages;
                              return r;
                          },
                          clock_now};
@@ -92,6 +106,10 @@ struct World {
     void raise(std::vector<policies::Alarm> now) {
         for (policies::Alarm& a : now) a.since = clock_now().mono; // which may be less than the hour of an_alarm()
         control_thread.ask([&] { return alarms = std::move(now), reports.changed(), true; }, 5s);
+    }
+    void page(std::chrono::seconds age) {
+        const IncidentPage p{.uid = "1", .group = "site-east", .since = clock_now().wall - age, .instance = "prod", .shared = true};
+        control_thread.ask([&] { return pages = {p}, reports.changed(), true; }, 5s);
     }
     void happen(std::uint64_t id) {
         alerts.happened(id, std::make_shared<const std::string>("{\"id\":" + std::to_string(id) + "}"));
@@ -328,4 +346,34 @@ TEST_CASE("alerts: a replaced page that one Alertmanager has is given to the oth
     far.update({}, noon);
     CHECK(far.messages(noon, 4min).at(0).find("This is over. The page was: north is down.") != std::string::npos);
     CHECK(accepted->empty());
+}
+
+TEST_CASE("alerts: the page of a cluster waits until Alertmanager's gossip has settled") {
+    Listener am;
+    am.respond(R"({"cluster": {"status": "settling"}})");
+    World w;
+    w.page(0s);
+    w.alerts.configure({.alertmanagers = {{"http://" + am.host, "", ""}}}, "ns1");
+    for (const HttpRequest& r : am.after(2)) CHECK(r.path == "/api/v2/status");
+    am.respond(R"({"cluster": {"status": "ready"}})");
+    CHECK(am.gets("site-east"));
+}
+
+TEST_CASE("alerts: an Alertmanager that has missed a page gets it when the one that has it fails") {
+    Listener holder, returned;
+    holder.respond(R"([{"labels": {"page": "site-east"}}])");
+    returned.respond("[]");
+    World w;
+    w.raise({an_alarm("all_down")});
+    w.alerts.configure({.alertmanagers = {{"http://" + holder.host, "", ""}, {"http://" + returned.host, "", ""}}}, "ns1");
+    REQUIRE(returned.gets("FairwayAllDown"));
+    w.page(1min);
+    w.raise({an_alarm("no_primary")});
+    w.happen(1);
+    CHECK(holder.gets("site-east"));
+    CHECK(returned.gets("FairwayNoPrimary"));
+    CHECK_FALSE(returned.gets("site-east", 0s));
+    holder.say(503);
+    w.happen(2);
+    CHECK(returned.gets("site-east", 60s));
 }
