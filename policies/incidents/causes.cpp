@@ -1,0 +1,238 @@
+// Finds the cause of an alarm of a service: an override, a dead site, a target or its database.
+#include "config/sentence.hpp"
+#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/client_impact.hpp"
+#include "policies/incidents/grouping.hpp"
+#include "policies/service/overrides.hpp"
+#include "policies/service/when.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+using namespace std::literals;
+
+/// Work that lasts longer is no longer planned: a forgotten freeze is how a failover does not happen.
+constexpr auto planned_for = 24h;
+
+} // namespace
+
+/// Whether what a target has shown from `since` is due to a switchover that has fenced its primary.
+bool Grouping::is_fenced_by_switchover(const MemberReport& m, Instant since) {
+    bool explained = false;
+    for (const std::string& name : m.services) {
+        const Standing* s = standing(name);
+        if (!s || !s->report->has_database) return false;
+        explained = explained || switchover_from(r_, *s->report, since) == m.datacenter;
+    }
+    return explained && !m.datacenter.empty();
+}
+
+/// The checks of a cold standby may fail while it is promoted, and until its application has started.
+bool Grouping::is_being_started(const MemberReport& m) {
+    return std::ranges::any_of(m.services, [&](const std::string& name) {
+        const Standing* s = standing(name);
+        const ServiceReport* moved = s ? &switching(r_, *s->report) : nullptr;
+        const auto* w = moved && moved->running ? &*moved->running : nullptr;
+        return w && !w->waits() && w->promotion_begun && w->to == m.datacenter;
+    });
+}
+
+Incident& Grouping::open(IncidentKind kind, const std::string& name, const std::string& text, Instant since,
+                         const std::string& datacenter) {
+    const std::string id = incident_id(kind, name);
+    auto [at, fresh] = found_.try_emplace(id);
+    if (fresh)
+        at->second = {.id = id,
+                      .text = text,
+                      .since = since,
+                      .datacenter = datacenter,
+                      .group = id,
+                      .kind = kind,
+                      .quiet = kind == IncidentKind::check}; // until one of its alarms is not
+    return at->second;
+}
+
+Incident& Grouping::in_site(Incident& i, const std::string& datacenter, bool unreachable) {
+    i.in_site = !datacenter.empty();
+    if (i.in_site) i.group = "site-" + datacenter;
+    i.unreachable = unreachable;
+    return i;
+}
+
+Incident& Grouping::of_kind(Incident& i, const Alarm& a) {
+    i.group = "alarm-" + a.id;
+    if (is_one_of(a, of_any_fault)) i.follows = Incident::Follows::service;
+    return i;
+}
+
+/// What an override is about, if the configuration has lost it.
+std::string Grouping::not_configured(const Scope& scope) const {
+    const auto is_meant = [&](const ServiceReport& s) { return means(scope.service, s.name); };
+    if (!scope.datacenter.empty() &&
+        std::ranges::count(r_.datacenters, scope.datacenter, &DatacenterReport::name) == 0)
+        return "datacenter " + scope.datacenter;
+    return scope.service.empty() || std::ranges::any_of(r_.services, is_meant) ? "" : scope.service;
+}
+
+/// An operator's word: planned work, for a day.
+Incident& Grouping::act(std::size_t index) {
+    if (acts_[index]) return *acts_[index];
+    const Override& o = r_.overrides[index];
+    const bool drill = o.kind == Override::Kind::drill;
+    Incident& i =
+        open(drill ? IncidentKind::drill : IncidentKind::override_set, drill ? o.scope.datacenter : o.id,
+             deed(o, o.scope.to_string(), r_.at.wall), r_.at.at(o.since), o.scope.datacenter);
+    const bool forced = o.kind == Override::Kind::force_up || o.kind == Override::Kind::force_down;
+    i.planned = !forced && (o.kind == Override::Kind::weight || r_.at.wall - o.since < planned_for);
+    if (!o.paused.empty()) add_sentence(i.text, "the shift is paused, because " + o.paused);
+    if (const std::string lost = not_configured(o.scope); !lost.empty())
+        i.text += " The configuration does not have " + lost + ", so the override has no effect.";
+    if (!i.planned) i.severity = Severity::warning;
+    acts_[index] = &i;
+    return i;
+}
+
+/// The act that took an endpoint out.
+Incident* Grouping::act_on(const EndpointReport& e) {
+    const auto o = std::ranges::find(r_.overrides, e.ordered, &Override::id);
+    return e.ordered.empty() || o == r_.overrides.end()
+               ? nullptr
+               : &act(static_cast<std::size_t>(o - r_.overrides.begin()));
+}
+
+/// Whether the whole datacenter had been drained or put under maintenance when it went down.
+bool Grouping::taken_out_before(const std::string& datacenter, Instant down) const {
+    return std::ranges::any_of(r_.overrides, [&](const Override& o) {
+        return (o.kind == Override::Kind::drain || o.kind == Override::Kind::maintenance) && !o.rests &&
+               o.scope.datacenter == datacenter && o.scope.service.empty() && o.scope.tag.empty() &&
+               r_.at.at(o.since) <= down && r_.at.wall - o.since < planned_for;
+    });
+}
+
+Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
+    Incident*& known = sites_[&dead];
+    if (known) return *known;
+    const std::string begun = when(r_.at.wall_at(dead.since), r_.at.wall);
+    known = &open(IncidentKind::datacenter, datacenter,
+                  datacenter + (dead.returns ? " is recovering from its failure at " + begun +
+                                                   ". Its services return when its checks have passed for "
+                                                   "long enough."
+                                             : " has been down since " + begun + "."),
+                  dead.since, datacenter);
+    known->ending = dead.returns;
+    known->planned = taken_out_before(datacenter, dead.since) ||
+                     std::ranges::all_of(r_.members, [&](const MemberReport& m) {
+                         return m.datacenter != datacenter || m.verdict != Readiness::unready ||
+                                is_fenced_by_switchover(m, m.since);
+                     });
+    return in_site(*known, datacenter, true);
+}
+
+std::string Grouping::state_of(const MemberReport& m, const std::string& since) {
+    if (m.verdict != Readiness::unready)
+        return " has not met its requirements since " + since +
+               (m.last ? ": " + m.last->facts.to_string() : "") + ".";
+    if (!m.last || m.last->outcome != Outcome::fail)
+        return " has been unhealthy since " + since + ", and is recovering.";
+    return " has been failing since " + since + ": " + std::string(to_string(m.last->reason)) +
+           (m.last->detail.empty() ? "" : ", " + m.last->detail) + ".";
+}
+
+Incident& Grouping::target(const MemberReport& m) {
+    Incident*& known = targets_[&m];
+    if (known) return *known;
+    const Instant since = std::max(m.since, m.failing_since);
+    known = &open(IncidentKind::check, m.check + "-" + m.target,
+                  "The check " + m.check + " of " + m.target +
+                      (m.datacenter.empty() ? "" : " in " + m.datacenter) +
+                      state_of(m, when(r_.at.wall_at(since), r_.at.wall)),
+                  since, m.datacenter);
+    known->planned = is_fenced_by_switchover(m, since);
+    known->ending = m.recovers;
+    return in_site(*known, m.datacenter, is_gone(m));
+}
+
+/// Its checks pass, and it is kept out because they have failed too often.
+Incident& Grouping::unsteady(const EndpointReport& e) {
+    return in_site(open(IncidentKind::unsteady, e.datacenter,
+                        "Checks in " + e.datacenter + " have been flapping since " +
+                            when(r_.at.wall_at(e.since), r_.at.wall) +
+                            ". It returns to rotation after 10 minutes without a failure.",
+                        e.since, e.datacenter),
+                   e.datacenter, false);
+}
+
+/// Why this endpoint is not well, if something is known to be the cause.
+Incident* Grouping::cause_at(const Standing& s, const EndpointReport& e) {
+    if (const auto dead = dead_.find(e.datacenter); dead != dead_.end())
+        return &site(e.datacenter, dead->second);
+    if (e.excluded)
+        if (Incident* by = act_on(e)) return by;
+    if (e.suppressed) return &unsteady(e);
+    const auto m = std::ranges::find(s.failing, e.datacenter, &MemberReport::datacenter);
+    return m == s.failing.end() || (e.cold && is_being_started(**m)) ? nullptr : &target(**m);
+}
+
+/// Planned work is never the cause of what is `urgent`. That is due to the failure that came last.
+Incident* Grouping::cause_in(const Standing& s, const std::string& datacenter, bool urgent) {
+    for (const EndpointReport& e : s.report->endpoints)
+        if (e.datacenter == datacenter)
+            if (Incident* cause = cause_at(s, e); cause && !(urgent && cause->planned)) return cause;
+    Incident* found = nullptr;
+    for (const EndpointReport& e : s.report->endpoints) {
+        Incident* cause = e.fit ? nullptr : cause_at(s, e);
+        if (!cause || (urgent && cause->planned)) continue;
+        if (!urgent || !datacenter.empty() || s.report->followed) return cause;
+        if (!found || cause->since > found->since + probe_round) found = cause;
+    }
+    return found;
+}
+
+Incident& Grouping::cause_of(const Alarm& a) {
+    Standing* s = standing(a.service);
+    if (a.drill && !(s && is_real_in_drill(r_, a, *s->report))) {
+        Incident& i = open(IncidentKind::drill, r_.drill ? r_.drill->datacenter : a.datacenter,
+                           as_sentence(a.text), a.since, a.datacenter);
+        i.planned = true;
+        return i;
+    }
+    return s ? cause_of(a, *s) : cause_beside_services(a);
+}
+
+Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
+    const ServiceReport& r = *s.report;
+    if (a.id == AlarmId::frozen)
+        for (std::size_t o = 0; o < r_.overrides.size(); ++o)
+            if (r_.overrides[o].kind == Override::Kind::freeze && r_.at.at(r_.overrides[o].since) == a.since)
+                return act(o);
+    if (a.id == AlarmId::awaiting_failback)
+        return open(IncidentKind::failback, r.preferred, r.preferred + " can serve again.", a.since,
+                    r.preferred);
+    if (is_one_of(a, of_database)) {
+        const std::string known = r.followed ? r.followed->system : "";
+        std::string text = as_sentence(a.prose());
+        constexpr std::string_view split_brain = "Split brain:";
+        if (text.starts_with(split_brain)) text.insert(split_brain.size() - 1, " in " + r.name);
+        s.database = &open(IncidentKind::database, (known.empty() ? r.name : known) + "-" + a.id, text,
+                           a.since, a.datacenter);
+        if (a.id == AlarmId::database_unreadable) unreadable_.try_emplace(a.datacenter, s.database);
+        // The page for the loss of its site is still open.
+        if (a.id == AlarmId::stale_claim) s.database->quiet = dead_.contains(a.datacenter);
+        return of_kind(*s.database, a);
+    }
+    if (!is_one_of(a, of_runbook)) {
+        const std::string& where = a.id == AlarmId::approval && r.running ? r.running->from : a.datacenter;
+        if (Incident* cause = cause_in(s, where, is_urgent(r_, a, r))) return *cause;
+        if (s.database) return *s.database;
+    }
+    Incident& i = open(IncidentKind::service, r.name + "-" + a.id, as_sentence(r.name + ": " + a.prose()),
+                       a.since, a.datacenter);
+    i.planned =
+        is_one_of(a, of_switchover) && !is_urgent(r_, a, r) && !switchover_from(r_, r, a.since).empty();
+    return of_kind(i, a);
+}
+
+} // namespace fairway::policies

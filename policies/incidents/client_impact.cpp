@@ -1,0 +1,75 @@
+#include "policies/incidents/client_impact.hpp"
+
+#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/incidents.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+using namespace std::literals;
+
+/// A switchover may be without a primary for this long, and DNS may answer a datacenter that it is leaving.
+constexpr Duration tolerated_outage = 20s;
+/// A cold standby also has to start. Of the 60 s of G7, the tracker and Alertmanager may each need 10.
+constexpr Duration tolerated_cold_switchover = 35s;
+
+/// A cold switchover raises several alarms in turn, so its time runs from the first failed check.
+bool lasts_too_long(const Report& r, const Alarm& a, const ServiceReport& s) {
+    if (std::ranges::none_of(s.endpoints, &EndpointReport::cold) || switchover_from(r, s, a.since).empty())
+        return r.at.mono - a.since >= tolerated_outage;
+    Instant began = a.since;
+    for (const MemberReport& m : r.members)
+        if (m.verdict == Readiness::unready && std::ranges::count(m.services, s.name) > 0 &&
+            !m.datacenter.empty() && switchover_from(r, s, m.since) == m.datacenter)
+            began = std::min(began, m.since);
+    return r.at.mono - began >= tolerated_cold_switchover;
+}
+
+/// Whether DNS still sends clients to the unhealthy endpoint of this alarm.
+bool serves_unhealthy(const Report& r, const Alarm& a, const ServiceReport& s) {
+    const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
+    if (e == s.endpoints.end() || !e->in_plan || e->share <= 0 || is_down(s)) return false;
+    if (e->application != Readiness::unready && (e->stateful != Readiness::unready || e->fit)) return false;
+    const bool held = s.state == ServiceStatus::frozen || e->braked || !e->ordered.empty();
+    return held || lasts_too_long(r, a, s);
+}
+
+} // namespace
+
+bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {
+    if (a.id == AlarmId::endpoint_unfit || a.id == AlarmId::braked) return serves_unhealthy(r, a, s);
+    if (!is_one_of(a, of_outage)) return false;
+    return a.severity == Severity::critical || lasts_too_long(r, a, s) ||
+           switchover_from(r, s, a.since).empty();
+}
+
+const ServiceReport& switching(const Report& r, const ServiceReport& s) {
+    return s.switched_with ? r.services[*s.switched_with] : s;
+}
+
+std::string switchover_from(const Report& r, const ServiceReport& service, Instant since) {
+    const ServiceReport& s = switching(r, service);
+    const WallTime began = r.at.wall_at(since);
+    if (const auto& w = s.running) return w->requested() && w->started <= began ? w->from : "";
+    const auto& w = s.last_switch;
+    const bool recent = w && w->done && w->cause >= SwitchCause::requested_failover && w->started <= began &&
+                        r.at.wall - w->at < time_to_rejoin;
+    return recent && s.has_database ? w->from : "";
+}
+
+bool is_urgent(const Report& r, const Alarm& a, const ServiceReport& s) {
+    return a.severity == Severity::critical || clients_fail(r, a, s);
+}
+
+bool is_real_in_drill(const Report& r, const Alarm& a, const ServiceReport& s) {
+    if (is_one_of(a, of_database)) return a.id != AlarmId::diverging;
+    if (!is_urgent(r, a, s)) return false;
+    if (s.running && s.running->waits() && (s.running->fence_begun || !s.running->failure.empty()))
+        return true;
+    return is_one_of(a, of_outage) && std::ranges::none_of(s.endpoints, &EndpointReport::in_plan);
+}
+
+} // namespace fairway::policies

@@ -1,0 +1,109 @@
+// Finds the cause of an alarm that names no service. Most are about this name server or its cluster.
+#include "config/sentence.hpp"
+#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/grouping.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+using namespace std::literals;
+
+/// How long the configurations of the nodes may differ before that pages.
+constexpr Duration time_for_rollout = 10min;
+
+} // namespace
+
+/// A pooler in front of a fenced primary still responds, and only rejects the login.
+bool Grouping::is_pooler_of_fenced(const Alarm& a) {
+    return a.id == AlarmId::unreadable && std::ranges::all_of(r_.members, [&](const MemberReport& m) {
+               return m.datacenter != a.datacenter || !m.last || !m.last->about_us() ||
+                      is_fenced_by_switchover(m, a.since);
+           });
+}
+
+Incident& Grouping::cause_beside_services(const Alarm& a) {
+    if (const auto dead = dead_.find(a.datacenter); dead != dead_.end())
+        return site(a.datacenter, dead->second);
+    // An etcd member that is lost with the machine of a name server is a part of that incident.
+    const bool with_node = a.id == AlarmId::node_lost || (a.id == AlarmId::etcd_member && is_lost(a.subject));
+    const std::string home = with_node ? datacenter_of_node(a.subject) : "";
+    if (const auto dead = dead_.find(home); dead != dead_.end() && taken_out_before(home, dead->second.since))
+        return site(home, dead->second);
+    if (const auto primary = unreadable_.find(a.datacenter);
+        a.id == AlarmId::unreadable && primary != unreadable_.end())
+        return *primary->second;
+    Incident& i = open_beside_services(a, with_node);
+    if (i.text.find(as_sentence(a.prose())) == i.text.npos &&
+        (!a.subject.empty() || is_one_of(a, of_cluster)))
+        add_sentence(i.text, a.prose());
+    for (const Offer& offer : a.offers) {
+        if (std::ranges::count(i.offers, offer.command, &Offer::command) > 0) continue;
+        i.offers.push_back(offer);
+        if (!offer.accepts_risk) i.next.push_back(offer.command);
+    }
+    i.node_lost = with_node;
+    i.of_delivery = a.id == AlarmId::notifications;
+    if (a.id == AlarmId::own_fault) i.quiet = a.quiet;
+    if (!with_node && is_one_of(a, of_lost_node)) i.follows = Incident::Follows::loss;
+    // A name server that is lost with its datacenter is a part of that outage, also in its own view.
+    if (is_one_of(a, of_isolation) && is_alone()) in_site(i, datacenter_of_node(r_.cluster->self), true);
+    else if (!home.empty() && !i.unreachable) in_site(i, home, true);
+    else if (i.group != "site-" + home) i.group = i.id, i.in_site = false;
+    i.own = i.kind == IncidentKind::node && !i.in_site && !is_one_of(a, of_cluster);
+    return i;
+}
+
+Incident& Grouping::open_beside_services(const Alarm& a, bool with_node) {
+    using enum IncidentKind;
+    const auto open_as = [&](IncidentKind kind, const std::string& name, bool planned = false) -> Incident& {
+        Incident& i = open(kind, name, as_sentence(a.prose()), a.since, a.datacenter);
+        i.planned = planned;
+        return i;
+    };
+    if (with_node) return open_as(node, alarm_name(AlarmId::node_lost));
+    if (is_of_rollout(a)) {
+        Incident& i = open_as(node, "checks_differ");
+        i.since = std::min(i.since, a.since);
+        i.planned = r_.at.mono - i.since < time_for_rollout;
+        if (!i.planned) i.severity = Severity::warning;
+        return i;
+    }
+    if (is_one_of(a, std::array{AlarmId::answers_differ})) return open_as(node, "answers_differ");
+    if (a.datacenter.empty() || a.id == AlarmId::etcd_member)
+        return open_as(node, a.id, a.id == AlarmId::hold_window);
+    if (a.id == AlarmId::flaky_target) return open_as(check, a.id + "-" + a.datacenter);
+    if (a.id == AlarmId::kubernetes) return open_as(kubernetes, a.datacenter);
+    if (is_pooler_of_fenced(a)) return open_as(database, a.datacenter + "-fenced", true);
+    return open_as(database, a.datacenter + "-" + a.id);
+}
+
+/// The alarm is about a node whose configuration differs from that of this one.
+bool Grouping::is_of_rollout(const Alarm& a) const {
+    const auto explains = [&](const ClusterReport::Node& n) {
+        return a.id == alarm_name(AlarmId::answers_differ, n.name) && n.differs && !n.differs->empty();
+    };
+    return is_one_of(a, std::array{AlarmId::checks_differ}) ||
+           (r_.cluster && std::ranges::any_of(r_.cluster->nodes, explains));
+}
+
+/// Whether this node reaches none of several others, so that the fault is probably its own.
+bool Grouping::is_alone() const {
+    return r_.cluster && r_.cluster->nodes.size() > 2 &&
+           std::ranges::count(r_.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
+}
+
+bool Grouping::is_lost(const std::string& node) const {
+    return std::ranges::any_of(
+        r_.alarms, [&](const Alarm& a) { return a.id == AlarmId::node_lost && a.subject == node; });
+}
+
+std::string Grouping::datacenter_of_node(const std::string& name) const {
+    if (!r_.cluster) return {};
+    const auto node = std::ranges::find(r_.cluster->nodes, name, &ClusterReport::Node::name);
+    return node == r_.cluster->nodes.end() ? "" : node->datacenter;
+}
+
+} // namespace fairway::policies
