@@ -17,6 +17,13 @@ using namespace std::literals;
 /// Work that lasts longer is no longer planned: a forgotten freeze is how a failover does not happen.
 constexpr auto planned_for = 24h;
 
+/// Whether a name server of the datacenter became unreachable at about this time, which no fence explains.
+bool lost_name_server(const Report& r, const std::string& datacenter, Instant at) {
+    return r.cluster && std::ranges::any_of(r.cluster->nodes, [&](const ClusterReport::Node& n) {
+               return n.datacenter == datacenter && !n.heard && std::chrono::abs(n.since - at) < 1min;
+           });
+}
+
 } // namespace
 
 /// Whether what a target has shown from `since` is due to a switchover that has fenced its primary.
@@ -27,7 +34,7 @@ bool Grouping::is_fenced_by_switchover(const MemberReport& m, Instant since) {
         if (!s || !s->report->has_database) return false;
         explained = explained || switchover_from(r_, *s->report, since) == m.datacenter;
     }
-    return explained && !m.datacenter.empty();
+    return explained && !m.datacenter.empty() && !lost_name_server(r_, m.datacenter, since);
 }
 
 /// The checks of a cold standby may fail while it is promoted, and until its application has started.

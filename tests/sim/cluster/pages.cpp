@@ -44,6 +44,7 @@ struct OnCallCluster {
 
 std::string shop_and_www() { return sites(2, {{"shop", with_rejoin}, {"www", weighted}}, with_references); }
 std::string only_www() { return sites(2, {{"www", weighted}}, with_references); }
+std::string shop_alone() { return sites(2, {{"shop", with_rejoin}}, with_references); }
 std::uint64_t paging_seeds() { return std::getenv("FAIRWAY_LONG") ? 20 : 2; }
 
 } // namespace
@@ -263,5 +264,23 @@ TEST_CASE("pages: a node that is cut off has one page of its own") {
         c.isolate(each.datacenter, each.node);
         c.pager.runs(3min);
         CHECK_MESSAGE(c.story.report(each.node).pages.size() == 1, c.pager.log());
+    }
+}
+
+TEST_CASE("pages: the loss of a site that a switchover has just left is not planned, and pages once") {
+    for (std::uint64_t seed = 1; seed <= paging_seeds(); ++seed) {
+        OnCallCluster c(shop_alone(), seed);
+        REQUIRE(c.story.command("ns2", fairway::policies::Move{"shop.gtm.example.com", "west"}).accepted);
+        c.pager.runs(90s);
+        c.isolate("east", "ns1");
+        c.pager.runs(90s);
+        for (const char* node : {"ns2", "ns3"}) {
+            const auto report = c.story.report(node);
+            CHECK(report.pages.size() == 1);
+            CHECK(std::ranges::none_of(report.incidents, &fairway::policies::Incident::planned));
+        }
+        c.isolate("east", "ns1", false);
+        c.pager.runs(150s);
+        CHECK_MESSAGE(c.pages() == "page site-east, resolved site-east", c.pager.log());
     }
 }
