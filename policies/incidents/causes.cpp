@@ -17,11 +17,19 @@ using namespace std::literals;
 /// Work that lasts longer is no longer planned: a forgotten freeze is how a failover does not happen.
 constexpr auto planned_for = 24h;
 
-/// Whether a name server of the datacenter became unreachable at about this time, which no fence explains.
+/// Whether a name server of the datacenter was lost with a target that failed `at`. No fence explains that.
 bool lost_name_server(const Report& r, const std::string& datacenter, Instant at) {
-    return r.cluster && std::ranges::any_of(r.cluster->nodes, [&](const ClusterReport::Node& n) {
-               return n.datacenter == datacenter && !n.heard && std::chrono::abs(n.since - at) < 1min;
-           });
+    if (!r.cluster) return false;
+    bool returned = false, steady = false;
+    for (const ClusterReport::Node& n : r.cluster->nodes) {
+        if (n.name == r.cluster->self) continue;
+        const bool there = n.datacenter == datacenter;
+        if (there && !n.heard && std::chrono::abs(n.since - at) < 1min) return true;
+        returned = returned || (there && n.heard && n.since > at);
+        steady = steady || (n.heard && n.since <= at);
+    }
+    // If all connections are new, it is this node that was away.
+    return returned && steady;
 }
 
 } // namespace

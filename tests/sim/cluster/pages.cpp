@@ -280,6 +280,8 @@ TEST_CASE("pages: the loss of a site that a switchover has just left is not plan
             CHECK(std::ranges::none_of(report.incidents, &fairway::policies::Incident::planned));
         }
         c.isolate("east", "ns1", false);
+        c.pager.runs(20s);
+        CHECK(c.story.report("ns2").pages.size() == 1);
         c.pager.runs(150s);
         CHECK_MESSAGE(c.pages() == "page site-east, resolved site-east", c.pager.log());
     }
