@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <charconv>
 
 namespace fairway {
 namespace {
@@ -42,7 +43,14 @@ bool IpAddress::unspecified() const {
 
 std::string IpAddress::to_string() const {
     char out[INET6_ADDRSTRLEN];
-    return inet_ntop(family == Family::v4 ? AF_INET : AF_INET6, bytes.data(), out, sizeof out);
+    if (family != Family::v4) return inet_ntop(AF_INET6, bytes.data(), out, sizeof out);
+    // inet_ntop() would call sprintf(), which takes ten times as long.
+    char* end = out;
+    for (std::size_t i = 0; i < 4; ++i) {
+        if (i > 0) *end++ = '.';
+        end = std::to_chars(end, end + 3, bytes[i]).ptr;
+    }
+    return {out, end};
 }
 
 std::optional<SocketAddress> SocketAddress::parse(std::string_view text) {

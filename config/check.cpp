@@ -18,25 +18,38 @@ concept OneOf = (std::is_same_v<T, Kinds> || ...);
 class KeyText {
   public:
     void add(std::string_view field, std::string_view value) {
-        std::string quoted = "\"";
+        add_part(field, "\"");
         for (char c : value) {
-            if (c == '"' || c == '\\') quoted += '\\';
-            quoted += c;
+            if (c == '"' || c == '\\') text_ += '\\';
+            text_ += c;
         }
-        add_part(field, quoted + '"');
+        text_ += '"';
     }
     void add(std::string_view field, std::uint64_t value) { add_part(field, std::to_string(value)); }
     void add(std::string_view field, Duration value) { add_part(field, to_string(value)); }
 
-    /// " field=value", each by itself.
-    const std::vector<std::string>& parts() const { return parts_; }
+    const std::string& text() const { return text_; }
 
-  private:
-    void add_part(std::string_view field, const std::string& value) {
-        parts_.emplace_back(" ").append(field).append("=").append(value);
+    /// " field=value", each by itself.
+    std::vector<std::string> parts() const {
+        std::vector<std::string> all;
+        for (std::size_t i = 0; i < starts_.size(); ++i)
+            all.emplace_back(text_, starts_[i],
+                             (i + 1 < starts_.size() ? starts_[i + 1] : text_.size()) - starts_[i]);
+        return all;
     }
 
-    std::vector<std::string> parts_;
+  private:
+    void add_part(std::string_view field, std::string_view value) {
+        starts_.push_back(text_.size());
+        text_ += ' ';
+        text_ += field;
+        text_ += '=';
+        text_ += value;
+    }
+
+    std::string text_;
+    std::vector<std::size_t> starts_; ///< of the parts
 };
 
 /// FNV-1a: a header's value may be a token, so the key carries only its fingerprint.
@@ -343,9 +356,7 @@ std::string key_of(const ProbeSpec& probe) {
     if (const auto* http = std::get_if<HttpCheck>(&kind);
         http && stateful && http->names_status && http->status == HttpCheck().status)
         key.add("status", "named");
-    std::string text(kind_name(kind));
-    for (const std::string& part : key.parts()) text += part;
-    return text;
+    return std::string(kind_name(kind)) + key.text();
 }
 
 /// How this node gets there, and who it is: none of it decides what counts as a pass.

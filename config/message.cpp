@@ -30,7 +30,8 @@ std::string unmarked(std::string text) {
     if (kept == text.npos) return text;
     // The removal of one mark may join the bytes around it to another one.
     for (std::size_t next = kept; next < text.size(); ++next) {
-        text[kept++] = text[next];
+        const char c = text[kept++] = text[next];
+        if (c != opening_mark.back() && c != closing_mark.back()) continue;
         const std::string_view so_far(text.data(), kept);
         if (so_far.ends_with(opening_mark) || so_far.ends_with(closing_mark)) kept -= opening_mark.size();
     }

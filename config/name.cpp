@@ -49,6 +49,8 @@ std::optional<std::string> labels_of(std::string_view text, bool& absolute) {
     return wire;
 }
 
+bool is_host_octet(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; }
+
 void append_octet(std::string& out, char c) {
     const auto u = static_cast<unsigned char>(c);
     if (c == '.' || c == '\\' || c == '"' || c == ';' || c == '(' || c == ')' || c == '@' || c == '$') {
@@ -124,10 +126,14 @@ std::optional<Name> Name::from_wire(std::span<const std::uint8_t> wire) {
 std::string Name::to_string() const {
     if (is_root()) return ".";
     std::string out;
+    out.reserve(wire_.size() - 2);
     for (std::size_t at = 0; wire_[at] != 0;) {
         const std::size_t length = static_cast<unsigned char>(wire_[at]);
         if (at) out += '.';
-        for (std::size_t i = 1; i <= length; ++i) append_octet(out, wire_[at + i]);
+        const std::string_view label(&wire_[at + 1], length);
+        if (std::ranges::all_of(label, is_host_octet)) out += label;
+        else
+            for (const char c : label) append_octet(out, c);
         at += length + 1;
     }
     return out;

@@ -3,7 +3,6 @@
 #include "config/text.hpp"
 
 #include <array>
-#include <cstdio>
 
 namespace fairway {
 namespace {
@@ -96,13 +95,20 @@ std::string to_string(WallTime t) {
     const auto day = floor<days>(t);
     const year_month_day date{day};
     const hh_mm_ss<milliseconds> clock{t - day};
-    char out[40];
-    int n =
-        std::snprintf(out, sizeof out, "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", int{date.year()},
-                      unsigned{date.month()}, unsigned{date.day()}, static_cast<int>(clock.hours().count()),
-                      static_cast<int>(clock.minutes().count()), static_cast<int>(clock.seconds().count()),
-                      static_cast<int>(clock.subseconds().count()));
-    return {out, static_cast<std::size_t>(n)};
+    std::string text = "0000-00-00T00:00:00.000Z";
+    const auto put = [&](std::size_t last, std::int64_t n) {
+        for (; n > 0; n /= 10) text[last--] = static_cast<char>('0' + n % 10);
+    };
+    put(6, unsigned{date.month()});
+    put(9, unsigned{date.day()});
+    put(12, clock.hours().count());
+    put(15, clock.minutes().count());
+    put(18, clock.seconds().count());
+    put(22, clock.subseconds().count());
+    const int years{date.year()};
+    if (years < 0 || years > 9999) return std::to_string(years) + text.substr(4);
+    put(3, years);
+    return text;
 }
 
 } // namespace fairway
