@@ -96,8 +96,8 @@ int post_command(Context& c, const std::string& path, std::initializer_list<cons
     return show_result(c, c.client.post(path, daemon::json_object(fields)));
 }
 
-int read_report(Context& c, daemon::JsonValue& report) {
-    const Answer answer = c.client.get("/v1/status");
+int read_report(Context& c, daemon::JsonValue& report, bool detailed) {
+    const Answer answer = c.client.status(detailed);
     report = answer.body;
     return answer.ok() ? ok : complain(c, answer);
 }

@@ -305,7 +305,7 @@ void warn_of_single_primary(const Model& model, Diagnostics& problems) {
 /// which secondaries do not accept this one.
 void show_other_nodes(Context& c) {
     using enum policies::AlarmId;
-    const Answer answer = c.client.get("/v1/status");
+    const Answer answer = c.client.status(false);
     if (!answer.ok()) return;
     for (const daemon::JsonValue& alarm : answer.body.at("alarms").items())
         for (const auto id : {checks_differ, zones_differ, keys_differ, secondary_refuses})

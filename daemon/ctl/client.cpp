@@ -1,5 +1,6 @@
 #include "daemon/ctl/client.hpp"
 
+#include "config/json/prune.hpp"
 #include "config/system/text_file.hpp"
 #include "daemon/client/client.hpp"
 
@@ -31,25 +32,35 @@ std::string address_request(const Way& way, const std::string& path, client::Req
     return {};
 }
 
-daemon::JsonValue json_of(const client::Response& response) {
-    return daemon::JsonValue::parse(response.body).value_or(daemon::JsonValue());
+daemon::JsonValue json_of(std::string_view body) {
+    return daemon::JsonValue::parse(body).value_or(daemon::JsonValue());
 }
 
-Answer ask(const Way& way, const std::string& path, client::Request request) {
+Answer ask(const Way& way, const std::string& path, client::Request request, JsonFieldFilter keep = nullptr) {
     if (std::string why = address_request(way, path, request); !why.empty())
         return {.misdirected = true, .text = std::move(why)};
-    const client::Response response = client::fetch(std::move(request));
+    client::Response response = client::fetch(std::move(request));
     if (!response.problem.empty()) return {.text = response.problem};
+    const auto body = keep ? json_of(pruned_json(response.body, keep)) : json_of(response.body);
     return {.reached = true,
             .status = static_cast<int>(response.status),
-            .text = response.body,
-            .body = json_of(response)};
+            .text = std::move(response.body),
+            .body = body};
+}
+
+bool is_in_summary(std::string_view parent, std::string_view name) {
+    if (parent == "endpoints") return name == "datacenter" || name == "in_plan";
+    return !parent.empty() || name != "members";
 }
 
 } // namespace
 
 Answer Client::get(const std::string& path, Patience patience) {
     return ask(way_, path, {.timeout = patience});
+}
+
+Answer Client::status(bool detailed) {
+    return ask(way_, "/v1/status", {.timeout = usual}, detailed ? nullptr : is_in_summary);
 }
 
 Answer Client::post(const std::string& path, const std::string& json, Patience patience) {
@@ -63,7 +74,7 @@ std::string Client::follow(const std::string& path, const std::function<bool(boo
     const client::Response response =
         client::fetch(std::move(request), [&] { return tick(std::exchange(news, false)); });
     if (!response.problem.empty() || response.status == 0 || response.status == 200) return response.problem;
-    const std::string why = json_of(response).text("error");
+    const std::string why = json_of(response.body).text("error");
     return why.empty() ? "unexpected response, HTTP " + std::to_string(response.status) : why;
 }
 

@@ -59,7 +59,8 @@ int post_command(Context& c, const std::string& path, std::initializer_list<cons
                  std::initializer_list<const char*> flags = {});
 
 /// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.
-int read_report(Context& c, daemon::JsonValue& report);
+/// `detailed` is as in Client::status().
+int read_report(Context& c, daemon::JsonValue& report, bool detailed = true);
 
 /// The items of a JSON list, with a separator between them.
 inline std::string items_of(const daemon::JsonValue& list, const char* separator) {

@@ -161,7 +161,7 @@ void document(const Context& c, const Found& found) {
 /// One that the configuration no longer has may well be in the journal: no more than a hint.
 std::string unknown_service(Context& c) {
     const auto title = Title::parse(c.text("service"));
-    const Answer answer = c.client.get("/v1/status");
+    const Answer answer = c.client.status(false);
     if (c.text("service").empty() || !title || !answer.ok()) return {};
     std::vector<std::string> known;
     for (const auto& s : answer.body.at("services").items()) known.push_back(s.text("name"));

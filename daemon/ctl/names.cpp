@@ -93,7 +93,7 @@ int complete_service(Context& c, const std::string& key) {
     const std::string word = c.text(key);
     if (word.empty() || word.find('.') != word.npos) return ok; // the daemon knows whole names
     daemon::JsonValue report;
-    if (const int failed = read_report(c, report)) return failed;
+    if (const int failed = read_report(c, report, false)) return failed;
     const auto service = service_meant(c, word, Names(report));
     if (!service) return bad_input;
     c.said[key] = *service;
@@ -104,7 +104,7 @@ int complete_scope(Context& c) {
     const std::string what = c.text("what"), where = c.text("where");
     if (what.empty()) return complete_service(c, "service");
     daemon::JsonValue report;
-    if (const int failed = read_report(c, report)) return failed;
+    if (const int failed = read_report(c, report, false)) return failed;
     const Names names(report);
     std::optional<Meant> one;
     if (where.empty()) one = meant(c, what, names);

@@ -13,12 +13,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
+bool asks_for_details(const Context& c) {
+    return c.json || c.flag("votes") || c.flag("wide") || c.flag("members") || !c.text("name").empty();
+}
+
 void print(Context& c, const JsonValue& report, const std::string& text) {
     if (!c.json) {
         const bool old = report.text("headline").empty(); // a daemon that knows no incidents
-        const bool all = old || c.flag("wide") || c.flag("members") || !c.text("name").empty();
         if (c.flag("votes")) return show_cluster(c, report);
-        return all ? show_wide(c, report) : show_brief(c, report);
+        if (asks_for_details(c)) return show_wide(c, report);
+        return old ? show_wide(c, JsonValue::parse(text).value_or(report)) : show_brief(c, report);
     }
     c.terminal.document(c.flag("watch") ? text : report.pretty()); // watched, a line each
 }
@@ -78,7 +82,7 @@ class Watch {
         news_ |= more;
         const auto now = Clock::now();
         if (now - looked_ < (news_ ? least : regular)) return true;
-        answer_ = c_.client.get("/v1/status");
+        answer_ = c_.client.status(asks_for_details(c_));
         if (!answer_.ok()) return false;
         if (!settle_name(c_, answer_.body)) {
             wrong_ = true;
@@ -100,11 +104,12 @@ class Watch {
 
 int run_status(Context& c) {
     if (c.flag("watch")) return Watch(c).run();
-    JsonValue report;
-    if (const int failed = read_report(c, report)) return failed;
+    const Answer answer = c.client.status(asks_for_details(c));
+    if (!answer.ok()) return complain(c, answer);
+    const JsonValue& report = answer.body;
     if (!settle_name(c, report)) return bad_input;
     if (c.json && !c.text("name").empty()) return c.terminal.document(part_of(c, report).pretty()), ok;
-    print(c, report, "");
+    print(c, report, answer.text);
     return ok;
 }
 

@@ -2,6 +2,7 @@
 
 #include "config/text.hpp"
 #include "daemon/json/parts.hpp"
+#include "daemon/json/writer.hpp"
 
 #include <algorithm>
 #include <array>
@@ -50,28 +51,31 @@ std::optional<WallTime> stored_time(const std::string& text) {
 }
 
 JournalEntry outage_entry(const policies::ServiceOutage& o, WallTime now) {
-    using parts::Json;
     const bool open = o.end == policies::ServiceOutage::End::open;
+    JsonWriter record;
+    record.open('{')
+        .field("cause", word(o.cause))
+        .field("began", o.began)
+        .field("ended", open ? std::nullopt : std::optional(o.ended))
+        .field("end", word(o.end))
+        .field("to", o.to)
+        .field("ttl_ms", evidence_ms(o.ttl))
+        .field("rto_ms", evidence_ms(o.objectives.rto))
+        .field("rpo_ms", evidence_ms(o.objectives.rpo))
+        .field("has_database", o.has_database)
+        .field("data_loss_ms", evidence_ms(o.data_loss))
+        .field("partial", o.partial)
+        .field("planned", o.planned)
+        .field("spans_restart", o.spans_restart)
+        .field("drill", o.drill)
+        .field("needs_hooks", o.needs_hooks)
+        .close('}');
     return {.kind = JournalEntry::Kind::evidence,
             .at = now,
             .what = outage_evidence,
             .service = o.service,
             .datacenter = o.datacenter,
-            .record = parts::dump({{"cause", word(o.cause)},
-                                   {"began", to_string(o.began)},
-                                   {"ended", open ? Json(nullptr) : Json(to_string(o.ended))},
-                                   {"end", word(o.end)},
-                                   {"to", o.to},
-                                   {"ttl_ms", evidence_ms(o.ttl)},
-                                   {"rto_ms", evidence_ms(o.objectives.rto)},
-                                   {"rpo_ms", evidence_ms(o.objectives.rpo)},
-                                   {"has_database", o.has_database},
-                                   {"data_loss_ms", evidence_ms(o.data_loss)},
-                                   {"partial", o.partial},
-                                   {"planned", o.planned},
-                                   {"spans_restart", o.spans_restart},
-                                   {"drill", o.drill},
-                                   {"needs_hooks", o.needs_hooks}})};
+            .record = record.take()};
 }
 
 policies::ServiceOutage stored_outage(const JournalEntry& entry) {

@@ -1,5 +1,6 @@
 // Records of the state store: written, and read back exactly as they were.
 #include "daemon/json/parts.hpp"
+#include "daemon/json/writer.hpp"
 
 #include <array>
 
@@ -114,6 +115,22 @@ Json learned(const LearnedRecord& r) {
     return {{"network", r.network.to_string()}, {"sites", sites}};
 }
 
+void write_stored(JsonWriter& out, const Stored& s) {
+    const auto write = [&](const auto& v) {
+        using T = std::decay_t<decltype(v)>;
+        if constexpr (std::is_same_v<T, Stored::List>) {
+            out.open('[');
+            for (const Stored& one : v) write_stored(out, one);
+            out.close(']');
+        } else if constexpr (std::is_same_v<T, Stored::Fields>) {
+            out.open('{');
+            for (const Stored::Field& f : v) write_stored(out.key(f.name), f.value);
+            out.close('}');
+        } else out.value(v);
+    };
+    std::visit(write, s.value);
+}
+
 template<class F> auto read(std::string_view text, F f) -> std::optional<decltype(f(Json()))> {
     const Json j = parse_json(text);
     if (j.is_discarded()) return std::nullopt;
@@ -177,23 +194,31 @@ Json addresses(const std::vector<IpAddress>& all) {
 
 }
 
-std::string to_json(const StoredService& r) { return dump(json(r.fields)); }
+std::string to_json(const StoredService& r) {
+    JsonWriter out(2048);
+    write_stored(out, r.fields);
+    return out.take();
+}
 
 std::string to_json(const MemberRecord& r) {
-    return dump({{"key", r.key},
-                 {"decided", r.decided},
-                 {"up", r.up},
-                 {"since", ms(r.since)},
-                 {"passes", r.passes},
-                 {"fails", r.fails},
-                 {"run_since", ms(r.run_since)},
-                 {"requirements_hold", maybe(r.requirements_hold)},
-                 {"keeps_up", maybe(r.keeps_up)},
-                 {"degraded", r.degraded},
-                 {"weight", maybe(r.weight)},
-                 {"named", named(r.named)},
-                 {"proved", r.proved},
-                 {"excused", r.excused}});
+    return JsonWriter(1024)
+        .open('{')
+        .field("key", r.key)
+        .field("decided", r.decided)
+        .field("up", r.up)
+        .field("since", ms(r.since))
+        .field("passes", r.passes)
+        .field("fails", r.fails)
+        .field("run_since", ms(r.run_since))
+        .field("requirements_hold", r.requirements_hold)
+        .field("keeps_up", r.keeps_up)
+        .field("degraded", r.degraded)
+        .field("weight", r.weight)
+        .field("named", named(r.named))
+        .field("proved", r.proved)
+        .field("excused", r.excused)
+        .close('}')
+        .take();
 }
 
 std::string to_json(const AliasRecord& r) {

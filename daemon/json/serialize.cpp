@@ -3,6 +3,7 @@
 #include "config/sentence.hpp"
 #include "daemon/json/explained.hpp"
 #include "daemon/json/parts.hpp"
+#include "daemon/json/writer.hpp"
 #include "policies/commands.hpp"
 #include "policies/incidents/incidents.hpp"
 #include "policies/service/steering.hpp"
@@ -28,12 +29,19 @@ Json offers_json(const std::vector<Offer>& offers) {
     return list;
 }
 
-Json json(const Alarm& a, Now now) {
-    return {{"id", a.id},           {"severity", to_string(a.severity)},
-            {"service", a.service}, {"datacenter", a.datacenter},
-            {"text", a.text},       {"since", to_string(now.wall_at(a.since))},
-            {"drill", a.drill},     {"incident", a.incident},
-            {"planned", a.planned}, {"offers", offers_json(a.offers)}};
+void write(JsonWriter& out, const Alarm& a, Now now) {
+    out.open('{')
+        .field("id", a.id)
+        .field("severity", to_string(a.severity))
+        .field("service", a.service)
+        .field("datacenter", a.datacenter)
+        .field("text", a.text)
+        .field("since", now.wall_at(a.since))
+        .field("drill", a.drill)
+        .field("incident", a.incident)
+        .field("planned", a.planned)
+        .field("offers", offers_json(a.offers))
+        .close('}');
 }
 
 Json json(const Incident& i, Now now) {
@@ -55,31 +63,33 @@ Json role_word(const std::optional<Role>& role) {
     return *role == Role::primary ? "primary" : "standby";
 }
 
-Json json(const EndpointReport& e, Now now) {
-    return {{"datacenter", e.datacenter},
-            {"application", to_string(e.application)},
-            {"stateful", to_string(e.stateful)},
-            {"fit", e.fit},
-            {"excluded", e.excluded},
-            {"braked", e.braked},
-            {"suppressed", e.suppressed},
-            {"degraded", e.degraded},
-            {"cold", e.cold},
-            {"in_plan", e.in_plan},
-            {"share", e.share},
-            {"observed_share", maybe(e.observed_share)},
-            {"observed_answers", e.answers},
-            {"role", role_word(e.role)},
-            {"epoch", maybe(e.epoch)},
-            {"lag_ms", lag_ms(e.lag)},
-            {"load", maybe(e.load)},
-            {"capacity", maybe(e.capacity)},
-            {"use", maybe(e.use)},
-            {"limit", e.limit},
-            {"addresses", addresses(e.addresses)},
-            {"source", e.source},
-            {"reason", e.reason},
-            {"since", to_string(now.wall_at(e.since))}};
+void write(JsonWriter& out, const EndpointReport& e, Now now) {
+    out.open('{')
+        .field("datacenter", e.datacenter)
+        .field("application", to_string(e.application))
+        .field("stateful", to_string(e.stateful))
+        .field("fit", e.fit)
+        .field("excluded", e.excluded)
+        .field("braked", e.braked)
+        .field("suppressed", e.suppressed)
+        .field("degraded", e.degraded)
+        .field("cold", e.cold)
+        .field("in_plan", e.in_plan)
+        .field("share", e.share)
+        .field("observed_share", e.observed_share)
+        .field("observed_answers", e.answers)
+        .field("role", role_word(e.role))
+        .field("epoch", e.epoch)
+        .field("lag_ms", lag_ms(e.lag))
+        .field("load", e.load)
+        .field("capacity", e.capacity)
+        .field("use", e.use)
+        .field("limit", e.limit)
+        .field("addresses", e.addresses)
+        .field("source", e.source)
+        .field("reason", e.reason)
+        .field("since", now.wall_at(e.since))
+        .close('}');
 }
 
 /// A switch with times for people.
@@ -178,36 +188,38 @@ Json preflights(const std::vector<PreflightReport>& all, Now now) {
     return list;
 }
 
-Json json(const ServiceReport& s, Now now) {
-    Json endpoints = Json::array();
-    for (const auto& e : s.endpoints) endpoints.push_back(json(e, now));
-    return {{"name", s.name},
-            {"policy", s.policy},
-            {"state", s.state_text()},
-            {"active", s.active},
-            {"preferred", s.preferred},
-            {"reason", s.reason},
-            {"since", to_string(now.wall_at(s.since))},
-            {"ttl", s.ttl},
-            {"endpoints", std::move(endpoints)},
-            {"switch", shown(s.running)},
-            {"rejoin_progress", s.rejoin_progress},
-            {"switch_node", s.running_on},
-            {"last_switch", last_switch(s.last_switch)},
-            {"preflights", preflights(s.preflights, now)},
-            {"followed", claim(s.followed)},
-            {"survives", s.survives},
-            {"designed_to_survive", s.designed},
-            {"group", s.group},
-            {"has_database", s.has_database},
-            {"diverging_since", s.diverging_since ? Json(to_string(*s.diverging_since)) : Json(nullptr)},
-            {"last_fault", fault(s.fault)},
-            {"automatic_failover", automatic(s)},
-            {"objectives_missed", s.missed},
-            {"failing", s.failing},
-            {"trouble", to_string(s.trouble)},
-            {"incident", s.incident},
-            {"state_since", s.state_since ? Json(to_string(now.wall_at(*s.state_since))) : Json(nullptr)}};
+void write(JsonWriter& out, const ServiceReport& s, Now now) {
+    out.open('{')
+        .field("name", s.name)
+        .field("policy", s.policy)
+        .field("state", s.state_text())
+        .field("active", s.active)
+        .field("preferred", s.preferred)
+        .field("reason", s.reason)
+        .field("since", now.wall_at(s.since))
+        .field("ttl", s.ttl);
+    out.key("endpoints").open('[');
+    for (const auto& e : s.endpoints) write(out, e, now);
+    out.close(']')
+        .field("switch", shown(s.running))
+        .field("rejoin_progress", s.rejoin_progress)
+        .field("switch_node", s.running_on)
+        .field("last_switch", last_switch(s.last_switch))
+        .field("preflights", preflights(s.preflights, now))
+        .field("followed", claim(s.followed))
+        .field("survives", s.survives)
+        .field("designed_to_survive", s.designed)
+        .field("group", s.group)
+        .field("has_database", s.has_database)
+        .field("diverging_since", s.diverging_since ? Json(to_string(*s.diverging_since)) : Json(nullptr))
+        .field("last_fault", fault(s.fault))
+        .field("automatic_failover", automatic(s))
+        .field("objectives_missed", s.missed)
+        .field("failing", s.failing)
+        .field("trouble", to_string(s.trouble))
+        .field("incident", s.incident)
+        .field("state_since", s.state_since ? Json(to_string(now.wall_at(*s.state_since))) : Json(nullptr))
+        .close('}');
 }
 
 Json json(const DatacenterReport& d) {
@@ -231,36 +243,43 @@ Json json(const std::optional<DrillReport>& d) {
             {"held", d->held}};
 }
 
-Json json(const std::optional<Observation>& o, Now now) {
-    if (!o) return nullptr;
-    return {{"outcome", to_string(o->outcome)},
-            {"reason", to_string(o->reason)},
-            {"detail", o->detail},
-            {"facts", o->facts.to_string()},
-            {"begun", to_string(now.wall_at(o->begun))},
-            {"ended", to_string(now.wall_at(o->ended))}};
+void write(JsonWriter& out, const std::optional<Observation>& o, Now now) {
+    if (!o) return void(out.value(nullptr));
+    out.open('{')
+        .field("outcome", to_string(o->outcome))
+        .field("reason", to_string(o->reason))
+        .field("detail", o->detail)
+        .field("facts", o->facts.to_string())
+        .field("begun", now.wall_at(o->begun))
+        .field("ended", now.wall_at(o->ended))
+        .close('}');
 }
 
-Json json(const MemberReport& m, Now now, const std::optional<ClusterReport>& cluster) {
-    Json j = {{"id", m.id},
-              {"check", m.check},
-              {"kind", m.kind},
-              {"target", m.target},
-              {"datacenter", m.datacenter},
-              {"services", m.services},
-              {"verdict", to_string(m.verdict)},
-              {"requirements", to_string(m.requirements)},
-              {"held", m.held},
-              {"cold", m.cold},
-              {"last", json(m.last, now)},
-              {"lag_ms", lag_ms(m.lag)},
-              {"passes", m.passes},
-              {"fails", m.fails},
-              {"since", to_string(now.wall_at(m.since))}};
+void write(JsonWriter& out, const MemberReport& m, Now now, const std::optional<ClusterReport>& cluster) {
+    out.open('{')
+        .field("id", m.id)
+        .field("check", m.check)
+        .field("kind", m.kind)
+        .field("target", m.target)
+        .field("datacenter", m.datacenter)
+        .field("services", m.services)
+        .field("verdict", to_string(m.verdict))
+        .field("requirements", to_string(m.requirements))
+        .field("held", m.held)
+        .field("cold", m.cold);
+    write(out.key("last"), m.last, now);
+    out.field("lag_ms", lag_ms(m.lag))
+        .field("passes", m.passes)
+        .field("fails", m.fails)
+        .field("since", now.wall_at(m.since));
     // Where all nodes pass it nothing is said: there may be many thousands.
-    for (std::size_t n = 0; cluster && n < m.votes.size(); ++n)
-        j["votes"][cluster->nodes[n].name] = to_string(m.votes[n]);
-    return j;
+    if (cluster && !m.votes.empty()) {
+        out.key("votes").open('{');
+        for (std::size_t n = 0; n < m.votes.size(); ++n)
+            out.field(cluster->nodes[n].name, to_string(m.votes[n]));
+        out.close('}');
+    }
+    out.close('}');
 }
 
 const char* configuration_word(const ClusterReport::Node& n) {
@@ -332,20 +351,22 @@ Json json(const Explanation& e) {
             {"answer", std::move(answer)}};
 }
 
-Json json(const Transition& t, Now now) {
-    Json j = {{"change", to_string(t.change)},
-              {"severity", to_string(t.severity)},
-              {"service", t.service},
-              {"datacenter", t.datacenter},
-              {"subject", t.subject},
-              {"from", t.from},
-              {"to", t.to},
-              {"reason", t.reason},
-              {"evidence", t.evidence}};
-    j["fault"] = t.fault ? Json(to_string(now.wall_at(*t.fault))) : Json(nullptr);
-    j["decided"] = to_string(now.wall_at(t.decided));
-    j["drill"] = t.drill;
-    return j;
+/// Completes an open object with the fields of the transition.
+std::string with_transition(JsonWriter& out, const Transition& t, Now now) {
+    return out.field("change", to_string(t.change))
+        .field("severity", to_string(t.severity))
+        .field("service", t.service)
+        .field("datacenter", t.datacenter)
+        .field("subject", t.subject)
+        .field("from", t.from)
+        .field("to", t.to)
+        .field("reason", t.reason)
+        .field("evidence", t.evidence)
+        .field("fault", t.fault ? std::optional(now.wall_at(*t.fault)) : std::nullopt)
+        .field("decided", now.wall_at(t.decided))
+        .field("drill", t.drill)
+        .close('}')
+        .take();
 }
 
 /// A command as the history has it: every option under its name in a request.
@@ -378,36 +399,37 @@ CommandRecord command_record(const Command& c) {
 
 /// A list is written element by element: of 2,000 services the whole would take ten times its text as Json.
 template<class T, class... More>
-void write_list(std::string& text, std::string_view key, const std::vector<T>& all, const More&... more) {
-    text.append(",\"").append(key).append("\":[");
-    for (std::size_t i = 0; i < all.size(); ++i)
-        text.append(i ? "," : "").append(dump(json(all[i], more...)));
-    text += ']';
+void write_list(JsonWriter& out, std::string_view key, const std::vector<T>& all, const More&... more) {
+    out.key(key).open('[');
+    for (const T& one : all) {
+        if constexpr (requires { write(out, one, more...); }) write(out, one, more...);
+        else out.value(json(one, more...));
+    }
+    out.close(']');
 }
-
 }
 
 std::string to_json(const Report& r) {
-    constexpr std::size_t about = 2048; // octets of a service with its members
-    std::string text = dump({{"at", to_string(r.at.wall)},
-                             {"generation", r.generation},
-                             {"doubt", r.doubt},
-                             {"headline", headline(r)}});
-    text.reserve(text.size() + about * (r.services.size() + 1));
-    text.pop_back(); // its brace
-    write_list(text, "incidents", r.incidents, r.at);
-    write_list(text, "alarms", r.alarms, r.at);
-    write_list(text, "datacenters", r.datacenters);
-    text.append(",\"drill\":").append(dump(json(r.drill)));
-    write_list(text, "services", r.services, r.at);
-    write_list(text, "members", r.members, r.at, r.cluster);
-    if (r.cluster) text.append(",\"cluster\":").append(dump(json(r.cluster, r.at)));
-    text.append(",\"clients\":").append(dump(json(r.clients, r.at)));
-    write_list(text, "overrides", r.overrides);
+    constexpr std::size_t of_service = 2048, of_member = 1024; // octets, rounded up
+    JsonWriter out(of_service * (r.services.size() + 1) + of_member * r.members.size());
+    out.open('{')
+        .field("at", r.at.wall)
+        .field("generation", r.generation)
+        .field("doubt", r.doubt)
+        .field("headline", headline(r));
+    write_list(out, "incidents", r.incidents, r.at);
+    write_list(out, "alarms", r.alarms, r.at);
+    write_list(out, "datacenters", r.datacenters);
+    out.field("drill", json(r.drill));
+    write_list(out, "services", r.services, r.at);
+    write_list(out, "members", r.members, r.at, r.cluster);
+    if (r.cluster) out.field("cluster", json(r.cluster, r.at));
+    out.field("clients", json(r.clients, r.at));
+    write_list(out, "overrides", r.overrides);
     Json ignored = Json::array();
     for (const IgnoredObject& o : r.ignored) ignored.push_back({{"object", o.object}, {"why", o.why}});
-    if (!ignored.empty()) text.append(",\"ignored\":").append(dump(ignored));
-    return text.append("}");
+    if (!ignored.empty()) out.field("ignored", ignored);
+    return out.close('}').take();
 }
 
 std::string to_json(const std::vector<Incident>& incidents, std::size_t most, Now now) {
@@ -435,12 +457,10 @@ std::string to_json(const CommandResult& r, const std::optional<std::string>& no
     return dump(j);
 }
 
-std::string to_json(const Transition& t, Now now) { return dump(json(t, now)); }
+std::string to_json(const Transition& t, Now now) { return with_transition(JsonWriter().open('{'), t, now); }
 
 std::string to_json(const LoggedTransition& h, Now now) {
-    Json j = {{"id", h.id}};
-    j.update(json(h.transition, now));
-    return dump(j);
+    return with_transition(JsonWriter().open('{').field("id", h.id), h.transition, now);
 }
 
 std::string to_json(const Command& c) { return dump(command_record(c).json); }
