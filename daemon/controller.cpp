@@ -11,6 +11,7 @@
 #include <map>
 #include <numeric>
 #include <set>
+#include <unordered_set>
 #include <utility>
 
 namespace fairway::daemon {
@@ -346,17 +347,22 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     void carry_out(Effects e, const StateStore::Done& stored = {}) {
         if (!writes(e) && stored) stored("");
         if (e.empty() && !publisher.has_new_names()) return arm(); // nearly every look
-        std::set<std::string> latched;
+        std::unordered_set<std::string> latched;
         for (ServiceIndex s : e.latched) latched.insert(engine.model().services[s].title());
         const std::set<ServiceIndex> held(e.latched.begin(), e.latched.end());
         std::erase_if(e.plans, [&](ServiceIndex s) { return held.contains(s); });
         const bool published = publisher.publish(std::move(e.plans), e.urgent, engine);
+        const bool holds = !e.latched.empty() || !e.hooks.empty(), is_durable = durable(e);
+        // The disk works while the transitions are reported.
+        if (writes(e)) write(e, holds ? publisher.next_ticket() : 0, stored);
         std::vector<LoggedTransition> now, later;
-        for (auto& t : e.transitions) (latched.contains(t.service) ? later : now).push_back(report(t));
+        for (auto& t : e.transitions) {
+            auto& causes = latched.contains(t.service) ? later : now;
+            causes.push_back(report(std::move(t)));
+        }
         publisher.explain(std::move(now), published);
 
-        if (!e.latched.empty() || !e.hooks.empty()) hold(e, std::move(later), stored);
-        else if (writes(e)) write(e, 0, stored);
+        if (holds) hold(e, std::move(later), is_durable);
         if (e.members_changed) assign();
         if (e.names_changed) prober.resolve(engine.names());
         if (!e.look.empty()) prober.look(e.look);
@@ -365,14 +371,12 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     /// What rests on the records of `e` waits for them, unless the store is known to fail.
-    void hold(Effects& e, std::vector<LoggedTransition> causes, const StateStore::Done& stored) {
+    void hold(Effects& e, std::vector<LoggedTransition> causes, bool is_durable) {
         const Publisher::Ticket ticket = publisher.queue(std::move(e.latched), std::move(causes));
         open_hooks += e.hooks.size();
         hooks_held[ticket] = std::move(e.hooks);
-        const bool wait = durable(e) && !store_fails(state_part);
-        if (wait) unless_answered(ticket, [ticket](State& self) { self.await_store(ticket); });
-        if (writes(e)) write(e, ticket, stored);
-        if (!wait) let_go(ticket);
+        if (!is_durable || store_fails(state_part)) return let_go(ticket);
+        unless_answered(ticket, [ticket](State& self) { self.await_store(ticket); });
     }
 
     void write(Effects& e, Publisher::Ticket ticket, const StateStore::Done& stored) {
@@ -465,6 +469,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         std::ranges::stable_sort(order, {},
                                  [&](std::size_t i) { return ranks[i]; }); // first looks go in this order
         std::vector<probes::Assignment> all;
+        all.reserve(order.size());
         for (const std::size_t i : order)
             all.push_back({known[i].id, known[i].spec, engine.last_addresses(known[i].spec)});
         prober.assign(std::move(all));

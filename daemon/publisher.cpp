@@ -15,14 +15,15 @@ template<class T> void append(std::vector<T>& to, std::vector<T> from) {
 }
 
 Publisher::Ticket Publisher::queue(std::vector<ServiceIndex> plans, std::vector<LoggedTransition> causes) {
+    std::ranges::sort(plans);
     waiting_.push_back({++last_, std::move(plans), std::move(causes)});
     return last_;
 }
 
 void Publisher::renumber(const std::vector<ServiceIndex>& all) {
-    for (auto& w : waiting_) w.plans = all;
     new_names_ = true;
     out_ = {all.begin(), all.end()}; // what was answered is answered on
+    for (auto& w : waiting_) w.plans.assign(out_.begin(), out_.end());
 }
 
 void Publisher::release(Ticket ticket, const policies::Engine& engine) {
@@ -37,8 +38,8 @@ void Publisher::release(Ticket ticket, const policies::Engine& engine) {
 
 bool Publisher::publish(std::vector<ServiceIndex> plans, const std::vector<ServiceIndex>& urgent,
                         const policies::Engine& engine) {
-    std::erase_if(plans,
-                  [&](ServiceIndex s) { return held(s) && std::ranges::find(urgent, s) == urgent.end(); });
+    const std::set<ServiceIndex> at_once(urgent.begin(), urgent.end());
+    std::erase_if(plans, [&](ServiceIndex s) { return held(s) && !at_once.contains(s); });
     return (!plans.empty() || waiting_.empty()) && send({plans.begin(), plans.end()}, engine);
 }
 
@@ -52,8 +53,7 @@ void Publisher::explain(std::vector<LoggedTransition> causes, bool published) {
 }
 
 bool Publisher::held(ServiceIndex s) const {
-    return std::ranges::any_of(waiting_,
-                               [&](auto& w) { return std::ranges::find(w.plans, s) != w.plans.end(); });
+    return std::ranges::any_of(waiting_, [&](auto& w) { return std::ranges::binary_search(w.plans, s); });
 }
 
 bool Publisher::send(const std::set<ServiceIndex>& plans, const policies::Engine& engine) {

@@ -22,6 +22,7 @@ class Publisher {
 
     /// Queues the services' plans, and the transitions that explain them, behind those already waiting.
     Ticket queue(std::vector<ServiceIndex> plans, std::vector<LoggedTransition> causes);
+    Ticket next_ticket() const { return last_ + 1; }
 
     /// Publishes these now, but for services that wait: they go with what they wait for. `urgent` ones go at
     /// once. Returns whether anything was published.
@@ -42,7 +43,7 @@ class Publisher {
     std::uint64_t generation() const { return generation_; }
     bool has_new_names() const { return new_names_; } ///< a reload is not published yet
     /// Its first plan waits here: nothing was published of it yet.
-    bool awaits_first(ServiceIndex s) const { return held(s) && !out_.contains(s); }
+    bool awaits_first(ServiceIndex s) const { return !out_.contains(s) && held(s); }
 
   private:
     bool send(const std::set<ServiceIndex>& plans, const policies::Engine& engine);
@@ -51,7 +52,7 @@ class Publisher {
 
     struct Waiting {
         Ticket ticket;
-        std::vector<ServiceIndex> plans;
+        std::vector<ServiceIndex> plans; ///< sorted
         std::vector<LoggedTransition> causes;
     };
     Loop& loop_;

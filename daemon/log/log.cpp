@@ -160,6 +160,16 @@ struct Log::State {
         return false;
     }
 
+    /// Counts a line, and reports those that were left out before it.
+    bool accepts(Severity severity, std::string_view id) {
+        unsigned left_out = 0;
+        const bool admitted = admit(id, left_out);
+        if (left_out)
+            put(Severity::warning, "messages-left-out",
+                {{"of", std::string(id)}, {"messages", std::to_string(left_out)}});
+        return admitted || severity == Severity::critical;
+    }
+
     void put(Severity severity, std::string_view id, const std::vector<LogField>& fields) const {
         std::string line;
         if (journal) line = std::string(journal_prefix(severity)) + logfmt(id, fields);
@@ -194,28 +204,23 @@ Log::Log(LogSettings::Format format) : state_(std::make_unique<State>()) {
 Log::~Log() = default;
 
 void Log::write(Severity severity, std::string_view id, const std::vector<LogField>& fields) const {
-    unsigned left_out = 0;
-    const bool admitted = state_->admit(id, left_out);
-    if (left_out)
-        state_->put(Severity::warning, "messages-left-out",
-                    {{"of", std::string(id)}, {"messages", std::to_string(left_out)}});
-    if (admitted || severity == Severity::critical) state_->put(severity, id, fields);
+    if (state_->accepts(severity, id)) state_->put(severity, id, fields);
 }
 
 void Log::write(const LoggedTransition& h) const {
     const auto& t = h.transition;
-    if (policies::has_own_message(t)) return;
-    write(t.severity, policies::to_string(t.change),
-          {{"id", std::to_string(h.id)},
-           {"service", t.service},
-           {"datacenter", t.datacenter},
-           {"subject", t.subject},
-           {"from", t.from},
-           {"to", t.to},
-           {"reason", t.reason},
-           {"after", t.fault ? brief(t.decided - *t.fault) : ""},
-           {"evidence", joined(t.evidence)},
-           {"drill", t.drill ? "yes" : ""}});
+    if (policies::has_own_message(t) || !state_->accepts(t.severity, policies::to_string(t.change))) return;
+    state_->put(t.severity, policies::to_string(t.change),
+                {{"id", std::to_string(h.id)},
+                 {"service", t.service},
+                 {"datacenter", t.datacenter},
+                 {"subject", t.subject},
+                 {"from", t.from},
+                 {"to", t.to},
+                 {"reason", t.reason},
+                 {"after", t.fault ? brief(t.decided - *t.fault) : ""},
+                 {"evidence", joined(t.evidence)},
+                 {"drill", t.drill ? "yes" : ""}});
 }
 
 } // namespace fairway::daemon

@@ -308,7 +308,7 @@ def verdicts(lab: Lab, geoip: pathlib.Path | None, services: int, runs: int) -> 
         random.Random(1).shuffle(places)
         geoip = mmdb.write(lab.directory / "city.mmdb", {f"30.{n // 256}.{n % 256}.0/24": place for n, place in enumerate(places)})
     pairs = [[Failover(lab, policy, services, geoip.resolve()).measure() for policy in ("latency", "active_passive")] for _ in range(runs)]
-    met = statistics.median(latency[0] for latency, _ in pairs) < BOUND_MS
+    met = all(statistics.median(figures[0] for figures in column) < BOUND_MS for column in zip(*pairs))
     print(f"| {services:,} services, median and range of {runs} runs | latency | active_passive | required |\n|---|---|---|---|")
     for row, (title, digits) in enumerate(VERDICT_ROWS):
         columns = [[figures[row] for figures in column] for column in zip(*pairs)]
