@@ -1,6 +1,7 @@
 // How an engine comes to be: its members bound to a model, its services, and what the store gave back (L20).
 #include "config/enclosing.hpp"
 #include "policies/engine/state.hpp"
+#include "policies/health/probe_identities.hpp"
 #include "policies/service/answered_before.hpp"
 
 #include <algorithm>
@@ -102,11 +103,15 @@ void Engine::State::bind_members(Now now) {
     std::unordered_map<std::string, MemberState*> known;
     std::unordered_map<std::string, RoleTrack> roles;
     std::set<std::string> proved;
+    ProbeIdentities identities;
+    const auto place = [](const ProbeSpec& spec) {
+        return spec.target_text().append(" ").append(kind_name(spec.check->kind));
+    };
+    known.reserve(old_members.size());
     for (MemberState& m : old_members) {
-        const auto key = m.spec.key();
-        if (m.health.proved || m.health.address_proved) proved.insert(place_in(key));
-        if (m.health.claim.known) roles.emplace(place_in(key), grown_old(m.health.claim));
-        known.emplace(key, &m);
+        if (m.health.proved || m.health.address_proved) proved.insert(place(m.spec));
+        if (m.health.claim.known) roles.emplace(place(m.spec), grown_old(m.health.claim));
+        known.emplace(identities.of(m.spec), &m);
     }
     const auto gone = [&](MemberSlot& slot) { // else it gets its new slot
         const std::int32_t next = slot_of[old_members[slot].id];
@@ -117,29 +122,28 @@ void Engine::State::bind_members(Now now) {
     members.reserve(bound->probes.size());
     tells->reserve(bound->probes.size());
     for (ProbeSpec& spec : bound->probes) {
-        MemberState m;
-        if (auto it = known.find(spec.key()); it != known.end()) {
+        MemberState& m = members.emplace_back();
+        if (auto it = known.find(identities.of(spec)); it != known.end()) {
             m = std::move(*it->second);
             m.services.clear(); // depend() lists them again
         } else {
             m.id = next_id(slot_of);
-            m.health.address_proved = proved.contains(place_in(spec.key()));
-            const auto role = roles.find(place_in(spec.key()));
+            m.health.address_proved = proved.contains(place(spec));
+            const auto role = roles.find(place(spec));
             if (role != roles.end() && reports_of(spec.check->kind).role) m.health.claim = role->second;
         }
         m.spec = spec;
         m.datacenter = model->find_datacenter(spec.datacenter);
-        members.push_back(std::move(m));
-        tells->push_back({members.back().id, std::move(spec)});
+        tells->push_back({m.id, std::move(spec)});
     }
     bound->probes = {}; // each member has its own by now
     binding = std::move(bound);
     told = std::move(tells);
     std::ranges::fill(slot_of, -1);
     for (std::size_t i = 0; i < members.size(); ++i) slot_of[members[i].id] = static_cast<std::int32_t>(i);
-    for (const auto& [key, m] : known) {
+    for (const auto& [identity, m] : known) {
         if (slot_of[m->id] >= 0) continue;
-        absent_members.insert(key);
+        absent_members.insert(m->spec.key());
         if (m->health.works.verdict != Readiness::undecided)
             outdated.push_back(without_verdict(record_of(*m, now)));
     }

@@ -76,6 +76,7 @@ void Engine::State::forget_removed(Effects& out, Now now) {
         return true;
     });
 
+    if (absent_members.empty()) return;
     if (!absent.empty() || std::ranges::any_of(model->services, misses_an_object)) return;
     std::set<std::string> places;
     for (const MemberState& m : members) places.insert(place_in(m.spec.key()));

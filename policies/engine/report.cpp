@@ -15,6 +15,7 @@
 #include "policies/service/troubles.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
 namespace fairway::policies {
 
@@ -188,6 +189,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.tags = c.service.tags;
     if (c.service.group) r.group = c.model.groups[*c.service.group].name;
     auto list = candidates(s, c);
+    r.endpoints.reserve(s.endpoints.size());
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) r.endpoints.push_back(report_of(s, c, e, list[e]));
     return r;
 }
@@ -209,6 +211,28 @@ void note_shared_switches(Report& r, std::span<const ServiceContext> contexts) {
         }
     }
 }
+
+/// Spares the endpoints of a service the search through the overrides of all other services.
+class RelevantOverrides {
+  public:
+    explicit RelevantOverrides(std::span<const Override> all) {
+        for (const Override& o : all) {
+            if (o.scope.service.empty()) general_.push_back(o);
+            else named_.insert(o.scope.service);
+        }
+    }
+
+    /// A group, a database or the other address family may tie a service to the overrides of another.
+    ServiceContext narrowed(ServiceContext c) const {
+        const Service& s = c.service;
+        if (!s.group && !s.stateful && !s.family && !named_.contains(s.title())) c.overrides = general_;
+        return c;
+    }
+
+  private:
+    std::vector<Override> general_;
+    std::unordered_set<std::string_view> named_;
+};
 
 } // namespace
 
@@ -265,16 +289,20 @@ Report Engine::report(Now now) const {
     if (st.drill) r.drill = st.drill->report;
     r.clients.files = st.model->clients->files;
     std::vector<ServiceContext> contexts;
+    const RelevantOverrides relevant(st.overrides);
+    contexts.reserve(st.services.size());
+    r.services.reserve(st.services.size());
+    r.members.reserve(st.members.size());
     for (ServiceIndex s = 0; s < st.services.size(); ++s) {
         contexts.push_back(st.context(s, now));
-        r.services.push_back(report_of(st.services[s], contexts.back()));
+        r.services.push_back(report_of(st.services[s], relevant.narrowed(contexts.back())));
     }
     r.datacenters = datacenter_loads(*st.model, contexts, r.services);
     r.loads = load_reports(*st.model, contexts);
     for (const MemberState& m : st.members) {
         r.members.push_back(report_of(m, st.started));
         r.members.back().cold = rests(m, [&](ServiceIndex s) { return contexts[s]; });
-        for (ServiceIndex s : m.services) r.members.back().services.push_back(st.model->services[s].title());
+        for (ServiceIndex s : m.services) r.members.back().services.push_back(r.services[s].name);
     }
     st.report_votes(r, now);
     st.report_switches(r, now);

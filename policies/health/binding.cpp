@@ -1,6 +1,7 @@
 #include "policies/health/binding.hpp"
 
 #include "config/probe_spec.hpp"
+#include "policies/health/probe_identities.hpp"
 
 #include <algorithm>
 #include <set>
@@ -99,13 +100,15 @@ class Binder {
     }
 
     MemberSlot slot(ProbeSpec spec) {
-        auto [it, fresh] = slots_.try_emplace(spec.key(), static_cast<MemberSlot>(result_.probes.size()));
+        auto [it, fresh] =
+            slots_.try_emplace(identities_.of(spec), static_cast<MemberSlot>(result_.probes.size()));
         if (fresh) result_.probes.push_back(std::move(spec));
         return it->second;
     }
 
     const Model& model_;
     Binding result_;
+    ProbeIdentities identities_;
     std::unordered_map<std::string, MemberSlot> slots_;
 };
 

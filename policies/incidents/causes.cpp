@@ -89,7 +89,8 @@ std::string Grouping::not_configured(const Scope& scope) const {
     if (!scope.datacenter.empty() &&
         std::ranges::count(r_.datacenters, scope.datacenter, &DatacenterReport::name) == 0)
         return "datacenter " + scope.datacenter;
-    return scope.service.empty() || std::ranges::any_of(r_.services, is_meant) ? "" : scope.service;
+    if (scope.service.empty() || services_.contains(scope.service)) return {};
+    return std::ranges::any_of(r_.services, is_meant) ? "" : scope.service;
 }
 
 /// An operator's word: planned work, for a day.

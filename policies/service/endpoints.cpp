@@ -426,11 +426,13 @@ void use_last_resorts(Turn& t, bool needed) {
 }
 
 const Override* ruling_override(const ServiceContext& c, EndpointIndex e) {
+    if (c.overrides.empty()) return nullptr;
     const std::string name = c.service.title();
     return ruling(c.overrides, place_of(c.model, c.service, name, c.datacenter(e)), c.now.wall);
 }
 
 const Override* freezing_override(const ServiceContext& c) {
+    if (c.overrides.empty()) return nullptr;
     return freezing(c.overrides, place_of(c.model, c.service, c.service.title()), c.now.wall);
 }
 

@@ -259,8 +259,10 @@ Effects end_turn(Turn& t) {
     watch_divergence(t);
     bool opened = !t.was_served && t.s.served;
     if (opened && freezing_override(t.c)) t.s.frozen = t.s.plan, t.s.frozen_order = 0;
-    if (t.latched || t.noted || opened || !t.out.services.empty() || told(t.out))
-        t.out.services = {stored(t.s, t.c.model, t.c.now)};
+    if (t.latched || t.noted || opened || !t.out.services.empty() || told(t.out)) {
+        t.out.services.clear();
+        t.out.services.push_back(stored(t.s, t.c.model, t.c.now));
+    }
     return std::move(t.out);
 }
 

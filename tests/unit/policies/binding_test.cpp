@@ -1,5 +1,6 @@
 // L6: what a service's checks come down to.
 #include "policies/health/binding.hpp"
+#include "policies/health/probe_identities.hpp"
 #include "tests/unit/policies/builders.hpp"
 
 using namespace fairway;
@@ -143,4 +144,19 @@ TEST_CASE("an expression names each check once, in order") {
     using Op = Expression::Op;
     CHECK(checks_of(combine(Op::all, {on(1), combine(Op::any, {on(0), on(1), on(2)}), on(0)})) ==
           std::vector<CheckIndex>{1, 0, 2});
+}
+
+TEST_CASE("probes have the same identity if and only if they have the same key") {
+    std::vector<std::pair<std::string, std::string>> all;
+    ProbeIdentities identities;
+    for (const CheckKind& kind : std::vector<CheckKind>{HttpCheck{}, TcpCheck{}, ExecCheck{}, PushCheck{}})
+        for (unsigned bits = 0; bits < 64; ++bits) {
+            const auto word = [&](unsigned bit) { return bits >> bit & 1 ? "a" : "aa"; };
+            const auto check = std::make_shared<const Check>(Check{.name = word(0), .kind = kind});
+            const ProbeSpec spec{check, std::string(word(1)), 0, word(2), word(3), word(4), bits >= 32};
+            all.emplace_back(spec.key(), identities.of(spec));
+        }
+    for (const auto& a : all)
+        CHECK(std::ranges::all_of(all,
+                                  [&](auto& b) { return (a.first == b.first) == (a.second == b.second); }));
 }
