@@ -5,7 +5,9 @@
 #include "config/time.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -49,6 +51,43 @@ struct ClientClass {
 inline constexpr std::size_t most_client_classes = std::size_t{1}
                                                    << 24; ///< the DNS tables have 24 bits for it
 
+/// The round trips of a latency map. A row has a cell for each datacenter, and row 0 has no measurement.
+struct LatencyRows {
+    std::size_t width = 0;
+    std::vector<std::uint32_t> cells{};                      ///< indices into `values`
+    std::vector<std::optional<double>> values{std::nullopt}; ///< milliseconds
+
+    std::span<const std::uint32_t> row(std::size_t n) const { return {&cells[n * width], width}; }
+};
+
+/// A list of classes. A latency map may make millions that differ only in `rtt_ms`, so a class is stored as
+/// the numbers of a place and of a row.
+class ClientClasses {
+  public:
+    struct Parts {
+        std::uint32_t place = 0, row = 0;
+    };
+
+    ClientClasses(std::initializer_list<ClientClass> classes);
+    ClientClasses(std::vector<Parts> parts, std::vector<ClientClass> places, LatencyRows rows);
+
+    std::size_t size() const noexcept { return parts_.size(); }
+    ClientClass operator[](std::size_t k) const;
+    /// The class without the cost of a copy, for readers that do not need its `rtt_ms`.
+    const ClientClass& place(std::size_t k) const noexcept { return places_[parts_[k].place]; }
+
+    /// A class that is edited or added shares no memory with the others.
+    ClientClass& edit(std::size_t k);
+    void push_back(ClientClass c);
+    void resize(std::size_t count);
+
+  private:
+    std::vector<Parts> parts_;
+    std::vector<ClientClass> places_;
+    std::size_t shared_places_ = 0; ///< each later place is one whole class
+    std::shared_ptr<const LatencyRows> rows_;
+};
+
 /// A latency map or a GeoIP database.
 struct DataFile {
     std::string path;
@@ -73,7 +112,7 @@ struct Clients {
         bool operator==(const Network&) const = default;
     };
     std::vector<Network> networks; ///< sorted by prefix; the longest match wins
-    std::vector<ClientClass> classes{ClientClass{}};
+    ClientClasses classes{ClientClass{}};
     std::vector<std::vector<Prefix>> lists; ///< networks that branches of policies name
     /// By class, a hash of its addresses. The sum for some classes depends only on the addresses that they
     /// have together, and not on how these are divided (config/enclosing.hpp).

@@ -22,7 +22,7 @@ class ClientTable {
     RoundTrips round_trips() const noexcept { return round_trips_; }
     /// Whether clients of this class count as their resolver.
     bool is_unlocated(ClientClassIndex k, const Clients& clients) const noexcept {
-        return k == 0 || (round_trips_ != RoundTrips::decide && !clients.classes[k].has_place());
+        return k == 0 || (round_trips_ != RoundTrips::decide && !clients.classes.place(k).has_place());
     }
 
     std::size_t of_class(ClientClassIndex k) const noexcept { return numbers_[k]; }

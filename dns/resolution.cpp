@@ -15,7 +15,7 @@ Choosing choose_unlocated(const ClientTable& table, const Whereabouts& at, const
                           unsigned scope) noexcept {
     const ClientPart& known = *snapshot.clients;
     ClientClassIndex resolver = at.told ? known.networks.find(at.resolver).client_class : 0;
-    const ClientClass& its = known.clients->classes[resolver];
+    const ClientClass& its = known.clients->classes.place(resolver);
     if (table.round_trips() == RoundTrips::yield && !its.is_named()) {
         const auto own = known.networks.find(at.address);
         if (at.told) scope = std::max<unsigned>(scope, own.scope);

@@ -27,9 +27,6 @@ void inherit_location(ClientClass& c, const ClientClass& from) {
 
 /// What a network does not say itself it has from the one around it, or from a database.
 void inherit_class(ClientClass& c, const ClientClass& from) {
-    if (c.rtt_ms.empty()) c.rtt_ms = from.rtt_ms;
-    for (std::size_t i = 0; i < from.rtt_ms.size(); ++i)
-        if (!c.rtt_ms[i]) c.rtt_ms[i] = from.rtt_ms[i];
     inherit_location(c, from);
     if (!c.asn) c.asn = from.asn;
     std::vector<std::uint16_t> lists;
@@ -79,7 +76,7 @@ class Combinations {
     std::map<const GeoMap*, std::unordered_map<std::uint64_t, std::uint32_t>> by_place_;
 };
 
-/// One source, visited in the order of its networks. Each has a number: of a combination, or of a place.
+/// One source, visited in the order of its networks. Each has a number: of a combination, a row or a place.
 struct NetworkSource {
     using Entry = std::pair<Prefix, std::uint32_t>;
     std::span<const Entry> left;
@@ -131,10 +128,6 @@ std::string class_key(const ClientClass& c) {
         put(c.coordinates->latitude);
         put(c.coordinates->longitude);
     }
-    for (const auto& ms : c.rtt_ms) {
-        out += ms ? 'm' : '-';
-        if (ms) put(*ms);
-    }
     return out;
 }
 
@@ -145,33 +138,44 @@ void complete_location(ClientClass& c, std::string_view country, const Asked& as
     c.country_center = c.coordinates.has_value();
 }
 
-bool merge_classes(std::map<Prefix, ClientClass> configured, std::span<const GeoMapPtr> databases,
-                   const Asked& asked, Clients& out) {
+bool merge_classes(std::map<Prefix, ClientClass> configured, MeasuredNetworks measured,
+                   std::span<const GeoMapPtr> databases, const Asked& asked, Clients& out) {
     Combinations known;
     const auto own = numbered_networks(std::move(configured), asked, known);
-    std::vector<NetworkSource> sources{{own}};
+    std::vector<NetworkSource> sources{{own}, {measured.networks}};
     for (const GeoMapPtr& database : databases) sources.push_back({database->networks});
+    std::vector<ClientClass> places(1);
+    std::vector<ClientClasses::Parts> parts;
+    Numbering classes;
+    const auto class_of = [&](std::uint32_t number, std::uint32_t row) {
+        return classes.of(ClientClasses::Parts{known.index_in(places, number), row}, parts);
+    };
+    class_of(0, 0);
+    out.networks.reserve(own.size() + measured.networks.size());
     std::vector<Clients::Network> around; // those made that hold the present one
     while (const auto prefix = next_prefix(sources)) {
         const NetworkSource::Entry* const said = sources[0].step(*prefix);
+        const NetworkSource::Entry* const row = sources[1].step(*prefix);
         std::uint32_t number = said ? said->second : 0;
         for (std::size_t i = 0; i < databases.size(); ++i)
-            if (const auto* found = sources[i + 1].step(*prefix))
+            if (const auto* found = sources[i + 2].step(*prefix))
                 number = known.with_place(number, *databases[i], found->second);
-        const ClientClassIndex index = known.index_in(out.classes, number);
+        const ClientClassIndex index = class_of(number, row ? row->second : 0);
         while (!around.empty() && !around.back().prefix.encloses(*prefix)) around.pop_back();
         const bool nothing_new = index == (around.empty() ? 0 : around.back().client_class);
-        if (nothing_new && !(said && said->first == *prefix)) continue;
+        if (nothing_new && !(said && said->first == *prefix) && !(row && row->first == *prefix)) continue;
         around.push_back({*prefix, index});
         out.networks.push_back(around.back());
     }
-    for (std::size_t k = 0; k < out.classes.size(); ++k) {
-        if (out.classes[k].lists.empty()) continue;
-        ClientClass outside = out.classes[k];
+    std::vector<std::pair<std::size_t, ClientClassIndex>> unlisted;
+    for (std::size_t k = 0; k < parts.size(); ++k) {
+        if (places[parts[k].place].lists.empty()) continue;
+        ClientClass outside = places[parts[k].place];
         outside.lists.clear();
-        const ClientClassIndex index = known.index_in(out.classes, known.number_of(std::move(outside)));
-        out.classes[k].unlisted = index;
+        unlisted.emplace_back(k, class_of(known.number_of(std::move(outside)), parts[k].row));
     }
+    out.classes = ClientClasses(std::move(parts), std::move(places), std::move(measured.rows));
+    for (const auto& [k, index] : unlisted) out.classes.edit(k).unlisted = index;
     out.networks.shrink_to_fit();
     out.extents = extents_of(out);
     return out.classes.size() <= most_client_classes;

@@ -1,13 +1,14 @@
-// Merges the configured networks and the GeoIP databases into networks that share classes.
+// Merges the configured networks, the latency map and the GeoIP databases into networks that share classes.
 #pragma once
 
 #include "config/load/geoip.hpp"
+#include "config/load/measured_networks.hpp"
 
 #include <span>
 
 namespace fairway::load {
 
-/// Two classes are equal if their keys are.
+/// Two classes without round trips are equal if their keys are.
 std::string class_key(const ClientClass& c);
 
 /// Derives from the country what policies ask about and the class lacks: the continent, and the coordinates.
@@ -15,7 +16,7 @@ void complete_location(ClientClass& c, std::string_view country, const Asked& as
 
 /// Fills the networks and classes of `out`. Configured networks come first, then the first database that
 /// knows. Returns false if there are more than most_client_classes.
-bool merge_classes(std::map<Prefix, ClientClass> configured, std::span<const GeoMapPtr> databases,
-                   const Asked& asked, Clients& out);
+bool merge_classes(std::map<Prefix, ClientClass> configured, MeasuredNetworks measured,
+                   std::span<const GeoMapPtr> databases, const Asked& asked, Clients& out);
 
 } // namespace fairway::load

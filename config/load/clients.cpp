@@ -45,12 +45,12 @@ class ClientMap {
     void latency(const Node& n) {
         const std::string file = n.path().string();
         read_data_file(file, false, [&](const std::string& path, Diagnostics& problems) {
-            std::map<Prefix, std::vector<std::optional<double>>> rows;
+            MeasuredNetworksBuilder rows(b_.model.datacenters.size());
             read_rows(path, n.place(), rows, problems);
             if (!problems.ok()) return;
-            if (rows.empty() && !problems.all().empty()) // it is the map of other datacenters
+            measured_ = std::move(rows).build();
+            if (measured_.networks.empty() && !problems.all().empty()) // it is the map of other datacenters
                 b_.geoip_gaps.insert("`" + file + "` has no usable row. " + problems.all().front().message);
-            for (auto& [prefix, row] : rows) classes_[prefix].rtt_ms = std::move(row);
             files_.push_back({load::absolute(file), false, FileStamp::of(path).modified()});
         });
     }
@@ -91,7 +91,7 @@ class ClientMap {
 
     void compile() {
         Clients& out = b_.model.clients.edit();
-        if (!merge_classes(std::move(classes_), databases_, asked_, out))
+        if (!merge_classes(std::move(classes_), std::move(measured_), databases_, asked_, out))
             b_.problems.error({}, "`clients` has more than " + std::to_string(most_client_classes) +
                                       " different kinds of network");
         out.files = std::move(files_);
@@ -131,8 +131,8 @@ class ClientMap {
         faults_.push_back({load::absolute(file), cause.place.to_string() + ": " + text, geoip, has_copy});
     }
 
-    void read_rows(const std::string& path, const Place& named_by,
-                   std::map<Prefix, std::vector<std::optional<double>>>& rows, Diagnostics& problems) const {
+    void read_rows(const std::string& path, const Place& named_by, MeasuredNetworksBuilder& rows,
+                   Diagnostics& problems) const {
         const auto text = text_at(path, named_by, problems);
         if (!text) return;
         std::set<std::string> unknown;
@@ -145,11 +145,8 @@ class ClientMap {
                     problems.warning({path, line}, no_datacenter(m.datacenter) + ". Its rows are ignored");
                 return {};
             }
-            auto& row = rows[*prefix];
-            row.resize(b_.model.datacenters.size());
-            if (row[*datacenter]) return m.prefix + " to " + m.datacenter + " is given twice";
-            row[*datacenter] = m.milliseconds;
-            return {};
+            if (rows.add(*prefix, *datacenter, m.milliseconds)) return {};
+            return m.prefix + " to " + m.datacenter + " is given twice";
         };
         read_latency_map(*text, take, [&](int line, const std::string& why) {
             problems.error({path, line}, why);
@@ -249,6 +246,7 @@ class ClientMap {
     std::map<Prefix, Place> networks_;      // those of `clients.networks`
     std::map<Prefix, ClientClass> classes_; // an enclosing network comes before those in it
     std::vector<GeoMapPtr> databases_;      // in the order of the configuration
+    MeasuredNetworks measured_;
     GeoipCache read_;
     std::vector<DataFile> files_;
     std::vector<DataFault> faults_;
@@ -305,10 +303,12 @@ void read_clients(const Mapping& file, Binding& b) {
 }
 
 void review_locations(Binding& b) {
-    const Clients& clients = *b.model.clients;
-    const bool located =
-        std::ranges::any_of(clients.classes, [](auto& c) { return c.coordinates.has_value(); });
-    const bool mapped = std::ranges::any_of(clients.classes, [](auto& c) { return !c.rtt_ms.empty(); });
+    const ClientClasses& classes = b.model.clients->classes;
+    bool located = false, mapped = false;
+    for (std::size_t k = 0; k < classes.size(); ++k) {
+        located = located || classes.place(k).coordinates;
+        mapped = mapped || !classes[k].rtt_ms.empty();
+    }
     std::set<DatacenterIndex> reported;
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
         const Service& service = b.model.services[i];

@@ -37,7 +37,7 @@ std::string too_large() { return "it is larger than " + std::to_string(largest_f
 /// To its end: files of /proc say that they are empty, and a pipe says nothing.
 std::string take(int fd, std::size_t expected, std::string& text) {
     constexpr std::size_t piece = 64 * 1024;
-    text.reserve(expected + 1);
+    text.reserve(expected + piece); // the read that finds the end must not copy the text
     for (;;) {
         const std::size_t had = text.size();
         text.resize(std::max(had + piece, std::min(text.capacity(), expected + 1)));

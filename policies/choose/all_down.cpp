@@ -57,7 +57,7 @@ AnswerPlan except_confined(AnswerPlan common, const Selecting& g) {
     if (!plan.pools.empty()) plan.pools.push_back({.members = {{choice}}});
     ClassTable::Values table = plan.by_client.values();
     for (std::size_t k = 0; k < table.size(); ++k)
-        if (!is_confined(g.service.policy, g.model.clients->classes[k])) table[k] = number;
+        if (!is_confined(g.service.policy, g.model.clients->classes.place(k))) table[k] = number;
     plan.by_client = std::move(table);
     return plan;
 }

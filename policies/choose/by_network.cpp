@@ -122,7 +122,7 @@ AnswerPlan by_network(const AnswerPlan& plan, const Service& service, const Clie
     std::vector<std::optional<std::uint16_t>> unlisted(pools.size()); // nearly all classes are in no list
     for (std::size_t k = 0; k < table.size(); ++k) {
         const std::uint16_t number = k < numbers.size() ? numbers[k] : std::uint16_t{0};
-        const Lists& lists = clients.classes[k].lists;
+        const Lists& lists = clients.classes.place(k).lists;
         if (lists.empty() && !unlisted[number]) unlisted[number] = seen.add(number, pools[number], {});
         table[k] = lists.empty() ? *unlisted[number] : seen.add(number, pools[number], both(named, lists));
     }

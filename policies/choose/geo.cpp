@@ -101,7 +101,7 @@ Pool mixed(const Pool& own, double kept, const Pool& others, const Selecting& g)
 Branched follow_branches(std::span<const Branch> branches, const Selecting& g, ClientClassIndex k) {
     for (; !branches.empty(); branches = branches.subspan(1)) {
         const Branch& b = branches.front();
-        if (!matches(b.whom, g.model.clients->classes[k])) continue;
+        if (!matches(b.whom, g.model.clients->classes.place(k))) continue;
         if (b.strict) return {within_strict(b, g, k), true};
         const auto* inner = std::get_if<Geo>(&b.policy);
         Branched got = inner && !inner->branches.empty() ? follow_branches(inner->branches, g, k)

@@ -28,7 +28,8 @@ const PlanCache::Ranking& PlanCache::ranking(const Model& model, const Latency* 
     for (const auto& known : rankings_)
         if (known->margin == made.margin) return *known;
     std::map<Ranks, std::uint32_t> numbers;
-    for (const ClientClass& clients : model.clients->classes) {
+    for (std::size_t k = 0; k < model.clients->classes.size(); ++k) {
+        const ClientClass clients = model.clients->classes[k];
         const auto [at, fresh] = numbers.try_emplace(latency ? ranks_by_latency(model, clients, *latency)
                                                              : ranks_by_map(model, clients),
                                                      static_cast<std::uint32_t>(numbers.size()));
@@ -55,9 +56,9 @@ const PlanCache::Kinds& PlanCache::kinds(const Model& model, const Policy& polic
     auto& known = kinds_[used];
     if (known) return *known;
 
-    const std::vector<ClientClass>& classes = model.clients->classes;
+    const ClientClasses& classes = model.clients->classes;
     const auto conditions = [&](std::size_t k) {
-        const ClientClass& c = classes[k];
+        const ClientClass& c = classes.place(k);
         return std::tie(c.region, c.subregions, c.country, c.continent, c.asn, c.lists);
     };
     Kinds made{.of_class = std::vector<std::uint32_t>(classes.size(), 0)};

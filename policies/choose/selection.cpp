@@ -165,10 +165,10 @@ void set_aside(Candidate& c) {
 }
 
 Pool nearest(const Latency* latency, const Selecting& g, ClientClassIndex k) {
-    const ClientClass& clients = g.model.clients->classes[k];
+    const ClientClasses& classes = g.model.clients->classes;
     Ranks own;
     if (!g.cache)
-        own = latency ? ranks_by_latency(g.model, clients, *latency) : ranks_by_map(g.model, clients);
+        own = latency ? ranks_by_latency(g.model, classes[k], *latency) : ranks_by_map(g.model, classes[k]);
     const Ranks& ranks = g.cache ? g.cache->ranks(g.model, latency, k) : own;
     const auto order = [&](const Candidate& c) {
         return std::pair(c.rank(), ranks[g.service.endpoints[c.endpoint].datacenter]);

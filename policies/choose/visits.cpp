@@ -67,7 +67,8 @@ Visits::Visits(const Model& model, std::size_t capacity)
       places_{unvisited_place(model, {})} {
     std::map<std::tuple<double, double, bool>, std::uint32_t> known;
     std::vector<std::uint32_t> place_of_class;
-    for (const ClientClass& clients : model.clients->classes) {
+    for (std::size_t k = 0; k < model.clients->classes.size(); ++k) {
+        const ClientClass clients = model.clients->classes[k];
         place_of_class.push_back(0);
         if (!clients.coordinates) continue;
         const auto [entry, fresh] = known.try_emplace(

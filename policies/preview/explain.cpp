@@ -92,7 +92,7 @@ class Explainer {
     void client(const std::optional<IpAddress>& address) {
         std::optional<Prefix> by;
         ClientClassIndex k = class_of(*c_.model.clients, address, by);
-        clients_ = &c_.model.clients->classes[k];
+        clients_ = &c_.model.clients->classes.place(k);
         const bool own =
             std::ranges::any_of(c_.service.endpoints, [](const Endpoint& e) { return !e.only_for.empty(); });
         if (!s_.plan.by_client.empty()) place(k, by);
@@ -157,7 +157,7 @@ class Explainer {
     }
 
     void place(ClientClassIndex k, const std::optional<Prefix>& by) {
-        const ClientClass& clients = c_.model.clients->classes[k];
+        const ClientClass clients = c_.model.clients->classes[k];
         line("client", "", "kept",
              by ? "the client is in the network " + by->to_string() + known_of(clients)
                 : "the client is in no known network. As the subnet of a query it counts as its resolver");

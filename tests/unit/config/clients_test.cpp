@@ -13,7 +13,7 @@ namespace {
 const std::string sites =
     "datacenters: {east: {region: us-east, latitude: 40, longitude: -74}, west: {region: us-west}}\n";
 
-const ClientClass& class_of(const Model& m, std::string_view prefix) {
+ClientClass class_of(const Model& m, std::string_view prefix) {
     for (const auto& n : m.clients->networks)
         if (n.prefix == *Prefix::parse(prefix)) return m.clients->classes[n.client_class];
     FAIL("no such network");
@@ -87,4 +87,23 @@ TEST_CASE("a map may have more different networks than 16 bits count") {
     const Loaded loaded(sites + "clients: {latency: l.csv}\n", {{"l.csv", csv}});
     REQUIRE(loaded.model);
     CHECK(loaded.model->clients->networks.back().client_class == 65537);
+}
+
+TEST_CASE("the classes of a latency map share their place, until one is edited") {
+    const Loaded loaded(
+        sites +
+            "clients: {networks: {10.0.0.0/8: {region: us-east}, 10.2.1.0/24: {asn: 7}}, latency: l.csv}\n",
+        {{"l.csv", "10.2.1.0/25,west,4\n10.2.0.0/16,east,2\n10.1.0.0/16,east,1\n10.2.0.0/16,west,3\n"}});
+    REQUIRE(loaded.model);
+    using Times = std::vector<std::optional<double>>;
+    CHECK(class_of(*loaded.model, "10.2.1.0/24").rtt_ms == Times{2, 3});
+    CHECK(class_of(*loaded.model, "10.2.1.0/25").rtt_ms == Times{2, 4});
+    CHECK(class_of(*loaded.model, "10.2.1.0/25").asn == 7);
+
+    ClientClasses classes = loaded.model->clients->classes;
+    CHECK(&classes.place(2) == &classes.place(3));
+    classes.edit(2).region = "other";
+    CHECK(classes[2].region == "other");
+    CHECK(classes[2].rtt_ms == Times{1, std::nullopt});
+    CHECK(classes[3].region == "us-east");
 }

@@ -21,7 +21,7 @@ Model four_sites(Policy policy, std::optional<Service::LostShare> lost) {
     for (const char* name : names) m.datacenters.push_back({.name = name, .region = name});
     m.clients.edit().classes.resize(5);
     for (std::uint16_t k = 1; k <= 4; ++k) {
-        ClientClass& c = m.clients.edit().classes[k];
+        ClientClass& c = m.clients.edit().classes.edit(k);
         c.region = names[k - 1];
         for (std::uint16_t d = 0; d < 4; ++d) // round the ring of sites, 20 ms a step
             c.rtt_ms.push_back(5.0 + 20 * ((d + 4 - (k - 1)) % 4));

@@ -72,8 +72,8 @@ class Draw {
 /// Some sites have an address of their own for the clients of one network, or of two.
 void give_addresses_inside(Model& m, Service& s, Draw& draw) {
     m.clients.edit().lists = {{Prefix::parse("10.1.0.0/16").value()}, {Prefix::parse("10.2.0.0/16").value()}};
-    m.clients.edit().classes[1].lists = {0};
-    m.clients.edit().classes[2].lists = {0, 1};
+    m.clients.edit().classes.edit(1).lists = {0};
+    m.clients.edit().classes.edit(2).lists = {0, 1};
     for (Endpoint& e : s.endpoints) {
         if (draw.one_in(3)) continue;
         IpAddress inside = e.addresses.front();
@@ -87,7 +87,7 @@ Model random_world(Draw& draw) {
     const std::size_t sites = 2 + draw.below(3);
     Model m = world(sites);
     m.zones = {dns::testing::zone_of("test", {"@ 3600 SOA ns1 host 1 3600 600 86400 60", "@ 3600 NS ns1"})};
-    m.clients.edit().classes.assign(1, draw.client_class(sites));
+    m.clients.edit().classes = {draw.client_class(sites)};
     for (ClientClassIndex k = 1; k < 4; ++k) {
         m.clients.edit().classes.push_back(draw.client_class(sites));
         m.clients.edit().networks.push_back(

@@ -101,7 +101,7 @@ TEST_CASE("L8: an endpoint without an address is not answered for") {
 
 TEST_CASE("a latency service answers each client as if all were up") {
     Dark d(Latency{});
-    d.model.clients.edit().classes[0].rtt_ms = {30.0, 10.0, 20.0};
+    d.model.clients.edit().classes.edit(0).rtt_ms = {30.0, 10.0, 20.0};
     CHECK(d.answer(Mode::as_if_all_up) == "10.2.0.1,2001:db8::1*1");
 }
 

@@ -18,7 +18,7 @@ struct Nearest {
         serve(model, "www", policy);
         fit.assign(n, true);
     }
-    ClientClass& clients() { return model.clients.edit().classes[0]; }
+    ClientClass& clients() { return model.clients.edit().classes.edit(0); }
     EndpointIndex answer() {
         const Service& s = model.services[0];
         std::vector<Candidate> list;

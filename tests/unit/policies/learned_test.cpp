@@ -35,7 +35,7 @@ std::optional<unsigned> used(const LatencyBook& book, const std::string& network
     return std::nullopt;
 }
 
-const ClientClass& class_at(const Clients& clients, const std::string& address) {
+ClientClass class_at(const Clients& clients, const std::string& address) {
     const auto* n = closest_network(clients.networks, {IpAddress::parse(address).value(), 32});
     return clients.classes[n ? n->client_class : 0];
 }

@@ -98,7 +98,7 @@ Sites planned(const AnswerPlan& plan, std::size_t k) {
 Model some_world(std::size_t n) {
     Model m = world(n);
     for (std::size_t i = 0; i < n; ++i) m.datacenters[i].region = site_name(i);
-    m.clients.edit().classes.clear();
+    m.clients.edit().classes.resize(0);
     const std::vector<double> rtts{30, 10, 20, 10, 40};
     for (const char* country : {"", "DE", "FR"}) {
         ClientClass k{.region = site_name(m.clients->classes.size()), .country = country};

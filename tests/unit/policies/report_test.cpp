@@ -143,8 +143,8 @@ std::string said(const Desk& d, ServiceIndex s, const char* client, const std::s
 
 TEST_CASE("explain tells how far each site is from the client, and when the margin held it") {
     Model m = everything();
-    m.clients.edit().classes[2].rtt_ms = {10.0, 15.0, 50.0};
-    m.clients.edit().classes[2].reported_ms = {40.0, 35.0};
+    m.clients.edit().classes.edit(2).rtt_ms = {10.0, 15.0, 50.0};
+    m.clients.edit().classes.edit(2).reported_ms = {40.0, 35.0};
     Desk d(std::move(m));
     d.everywhere(Sight::pass);
     d.now_sees("west", "web", Sight::refuse);

@@ -359,7 +359,7 @@ TEST_CASE("L19: the clock of a machine that has just started ends nothing, until
 
 TEST_CASE("L20: a client of a latency service has the same site after an outage and after a restart") {
     Model m = world(2);
-    m.clients.edit().classes[0].rtt_ms = {20.0, 25.0};
+    m.clients.edit().classes.edit(0).rtt_ms = {20.0, 25.0};
     serve(m, "www", Latency{});
     Desk first(m);
     first.everywhere(Sight::pass);
