@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <unordered_set>
 
 namespace fairway {
 
@@ -26,6 +27,18 @@ constexpr std::string_view opening_words =
     " they this timed to too traffic two under unexpected unfence unhealthy unknown unreachable until use"
     " was weight weights will with without writes ";
 
+bool is_opening_word(std::string_view word) {
+    static const auto words = [] {
+        std::unordered_set<std::string_view> all;
+        for (std::size_t at = 1, end = 0; at < opening_words.size(); at = end + 1) {
+            end = opening_words.find(' ', at);
+            all.insert(opening_words.substr(at, end - at));
+        }
+        return all;
+    }();
+    return words.contains(word);
+}
+
 /// Tells the datacenters `a` and `no` from the English words.
 bool follows_a_name(std::string_view rest) {
     constexpr std::string_view words =
@@ -42,8 +55,7 @@ std::string with_capital(std::string text) {
     const std::string_view rest = std::string_view(text).substr(space);
     const bool target = rest.size() > 1 && rest[1] >= '0' && rest[1] <= '9';
     const bool subject = end <= 2 && !text.starts_with("it ") && (end < space || follows_a_name(rest));
-    if (end > 0 && !target && !subject &&
-        opening_words.find(' ' + text.substr(0, end) + ' ') != opening_words.npos)
+    if (end > 0 && !target && !subject && is_opening_word(std::string_view(text).substr(0, end)))
         text.front() = static_cast<char>(text.front() - 'a' + 'A');
     return text;
 }
