@@ -14,8 +14,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4, 5, 6, 7, 8]
+        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]
     uses: ./.github/workflows/run.yml
     with:
-      options: --all --part ${{ matrix.part }}/8
+      options: --all --part ${{ matrix.part }}/10
       minutes: 350
