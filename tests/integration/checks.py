@@ -211,9 +211,10 @@ def _(world):
     waiting, other = set(CHECKS), {}
 
     def all_seen():
+        latest = {m["check"]: m["last"] for m in world.fairway.status()["members"]}
         for name in sorted(waiting):
             _, outcome, reason, detail = CHECKS[name]
-            last = world.seen(name)["last"]
+            last = latest[name]
             if last and (last["outcome"], last["reason"]) == (outcome, reason) and detail.replace("$site", world.site) in last["detail"]:
                 waiting.discard(name)
             elif last and last["reason"] != "local_limit":  # a busy machine passes a look over now and then
@@ -228,9 +229,10 @@ def _(world):
 @story("a certificate's end is a fact, and a warning keeps nobody out")
 def _(world):
     world.wait_for_fact("https2", "certificate_ends=20")
-    ends = world.fairway.metric("fairway_member_certificate_expiry_timestamp_seconds", check="https2", datacenter="east")
-    check(ends and 9 < (ends - time.time()) / 86400 <= 10, f"it ends at {ends}")
-    wait_until("it is up", lambda: world.seen("https2")["verdict"] == "ready", 10)
+    ends = wait_until("the expiry is a metric", lambda: world.fairway.metric(
+        "fairway_member_certificate_expiry_timestamp_seconds", check="https2", datacenter="east"), 20)
+    check(9 < (ends - time.time()) / 86400 <= 10, f"it ends at {ends}")
+    wait_until("it is up", lambda: world.seen("https2")["verdict"] == "ready", 40)  # includes the hold-down after early timeouts
     equal(world.fairway.addresses("https2.gtm.example.com"), [world.site], "the answer")
 
 
