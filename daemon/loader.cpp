@@ -184,7 +184,7 @@ std::string needs_restart(const Model& a, const Model& b) {
     if (a.http.listen != b.http.listen) return "http.listen";
     if (a.control.socket != b.control.socket) return "control.socket";
     if (a.control.listen != b.control.listen) return "control.listen";
-    if (a.probes.threads != b.probes.threads) return "probes.threads";
+    if (std::max(a.probes.threads, 1U) != std::max(b.probes.threads, 1U)) return "probes.threads";
     if (a.log.format != b.log.format) return "log.format";
     if (a.state.directory != b.state.directory) return "state.directory";
     if (a.state.journal_keep != b.state.journal_keep) return "state.journal.keep";

@@ -1,6 +1,7 @@
 #include "probes/monitor.hpp"
 
-#include "probes/async/race.hpp"
+#include "config/probe_cost.hpp"
+#include "probes/probe_timeout.hpp"
 
 #include <algorithm>
 
@@ -10,12 +11,8 @@ namespace {
 constexpr double jitter = 0.1; // of the interval; shortens only, so that it never delays a verdict (L2)
 
 // Looks of many members begin together at this grid, and many are answered in one turn of the loop: waking up
-// for each step of each look is a good part of what looking costs. Nothing is told apart within 10 ms.
-constexpr Duration grid = 10ms;
-
-// How late we may come to a look, or to see its time limit and still believe in silence: this thread promises
-// 100 ms.
-constexpr Duration tolerated_lag = 100ms;
+// for each step of each look is a good part of what looking costs. The jitter spans at least two steps.
+Duration grid_of(Duration interval) { return interval >= 2s ? 100ms : interval >= 1s ? 50ms : 10ms; }
 }
 
 Monitor::Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Report report, Duration first,
@@ -27,13 +24,17 @@ Monitor::Monitor(Loop& loop, MemberId member, CheckPtr check, LookOnce look, Rep
       report_(std::move(report)),
       admission_(admission),
       random_((member + 1) * 2654435761U), // far apart, as neighbouring seeds draw alike at first
+      priority_(admission.priority),
       alarm_(loop),
       task_(run(first)) {
+    if (admission.queue) ticket_.emplace(*admission.queue, probe_cost(*check_));
     task_.start();
 }
 
-void Monitor::look_now() {
+void Monitor::look_now(StartQueue::Priority priority) {
     if (looking_ && begun_ == loop_.now().mono) return;
+    priority_ = std::min(priority_, priority);
+    if (ticket_) ticket_->raise_to(priority);
     alarm_.ring();
 }
 
@@ -43,7 +44,7 @@ Task<void> Monitor::run(Duration first) {
     for (Instant due = place;;) {
         co_await alarm_.until(due);
         begun_ = loop_.now().mono;
-        if (begun_ - due > tolerated_lag) {
+        if (begun_ - due > check_->timing.interval) {
             due = pass_over(begun_ - due);
             continue;
         }
@@ -54,28 +55,36 @@ Task<void> Monitor::run(Duration first) {
             Slots::Held held = co_await admission_.slots->take();
             slot.emplace(std::move(held));
         }
-        if (start > queued || slot) {
-            begun_ = loop_.now().mono;
-            alarm_.clear(); // this probe serves whoever has asked for one meanwhile
-        }
-        looking_ = true;
-        Task<Observation> observing = observe();
-        Observation seen = co_await observing;
-        seen.delayed = begun_ - queued > check_->timing.interval / 2;
-        looking_ = false;
-        due = next_start(seen);
-        if (place > seen.ended) due = std::min(due, place); // the first look was asked for before
-        report_(std::move(seen));
+        if (ticket_) co_await ticket_->wait(priority_);
+        Task<Instant> probing = probe_once();
+        due = co_await probing;
+        if (place > loop_.now().mono) due = std::min(due, place); // the first look was asked for before
     }
 }
 
-/// A thread that cannot keep up looks at fewer members in time rather than at all of them too late. The next
-/// look may come anywhere in an interval: after a stall all members are here at once.
+/// A coroutine of its own, so that an idle monitor keeps no room for a result.
+Task<Instant> Monitor::probe_once() {
+    const Instant queued = std::exchange(begun_, loop_.now().mono);
+    alarm_.clear(); // this probe serves whoever has asked for one meanwhile
+    priority_ = admission_.priority;
+    looking_ = true;
+    Task<Observation> observing = observe();
+    Observation seen = co_await observing;
+    seen.delayed = begun_ - queued > check_->timing.interval / 2;
+    looking_ = false;
+    if (ticket_) ticket_->finished();
+    const Instant due = next_start(seen);
+    report_(std::move(seen));
+    co_return due;
+}
+
+/// After a suspension the last result is outdated. The next look may come anywhere in an interval, because all
+/// members are here at once.
 Instant Monitor::pass_over(Duration late) {
     Observation none;
     none.member = member_;
     none.reason = Reason::local_limit;
-    none.detail = "this node was " + brief(late) + " behind";
+    none.detail = behind_by(late).detail;
     none.begun = none.ended = begun_;
     report_(std::move(none));
     const Duration within = std::min(check_->timing.interval, longest_start);
@@ -84,14 +93,13 @@ Instant Monitor::pass_over(Duration late) {
 
 Task<Observation> Monitor::observe() {
     const Instant begun = begun_;
-    const Instant deadline = begun + check_->timing.timeout;
+    const ProbeTimeout timeout{begun + check_->timing.timeout, check_->timing.timeout, admission_.stalled};
     Reason silence = Reason::internal;
     Finding found;
     try {
         Task<Finding> looking = look_(silence);
-        Task<std::optional<Finding>> limited = with_deadline(loop_, deadline, std::move(looking));
-        std::optional<Finding> in_time = co_await limited;
-        found = in_time ? std::move(*in_time) : timed_out(silence, deadline);
+        Task<Finding> limited = limit_probe(loop_, std::move(looking), timeout, silence);
+        found = co_await limited;
     } catch (const std::exception& e) { found = because(Reason::internal, e.what()); }
 
     Observation seen;
@@ -108,23 +116,19 @@ Task<Observation> Monitor::observe() {
     co_return seen;
 }
 
-/// If we come to see the time limit much too late, we may not have read an answer that is there: that says
-/// something about us, not about the target.
-Finding Monitor::timed_out(Reason silence, Instant deadline) const {
-    const Duration late = loop_.now().mono - deadline;
-    if (late > tolerated_lag) return because(Reason::local_limit, "this node was " + brief(late) + " behind");
-    return because(silence, "no whole answer within " + fairway::to_string(check_->timing.timeout));
-}
-
 double Monitor::random_share() { return std::uniform_real_distribution<>(0.0, 1.0)(random_); }
 
 Instant Monitor::next_start(const Observation& seen) {
-    if (const auto quick = next_look(cadence_, seen, *check_)) return seen.ended + *quick;
-    const auto shortest = std::chrono::duration_cast<Duration>(check_->timing.interval * (1.0 - jitter));
-    const Instant earliest = seen.begun + shortest;
-    const Instant due = earliest + std::chrono::duration_cast<Duration>((check_->timing.interval - shortest) *
-                                                                        random_share());
-    return std::max({due - due.time_since_epoch() % grid, earliest, seen.ended});
+    if (const auto quick = next_look(cadence_, seen, *check_)) {
+        priority_ = std::min(priority_, StartQueue::Priority::confirming);
+        return seen.ended + *quick;
+    }
+    const Duration interval = check_->timing.interval, grid = grid_of(interval);
+    const Instant earliest = seen.begun + std::chrono::duration_cast<Duration>(interval * (1.0 - jitter));
+    const Instant latest = seen.begun + interval - (seen.begun + interval).time_since_epoch() % grid;
+    const auto steps = std::max(latest - earliest, Duration{}) / grid;
+    const Instant due = latest - grid * std::uniform_int_distribution<Duration::rep>(0, steps)(random_);
+    return std::max({due, earliest, seen.ended});
 }
 
 } // namespace fairway::probes

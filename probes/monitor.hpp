@@ -1,7 +1,7 @@
 // Monitor: the rhythm of looking at one member. It knows when to look, not what the results mean.
 //
 // Intervals run start to start, shortened at random by up to a tenth so that members drift apart. A look
-// never overlaps itself. A look that comes much too late is passed over as unknown. After a result that
+// never overlaps itself. A look that comes an interval late is passed over as unknown. After a result that
 // policies want confirmed the next look comes a re-test after its end (L2).
 #pragma once
 
@@ -11,6 +11,7 @@
 #include "probes/async/wait.hpp"
 #include "probes/checks/check.hpp"
 #include "probes/pace.hpp"
+#include "probes/start_queue.hpp"
 
 #include <functional>
 #include <random>
@@ -24,6 +25,9 @@ inline constexpr Duration longest_start = 5s;
 struct Admission {
     Pace* pace = nullptr;
     Slots* slots = nullptr; ///< one is held until the probe ends
+    StartQueue* queue = nullptr;
+    StartQueue::Priority priority = StartQueue::Priority::routine; ///< at least
+    const Duration* stalled = nullptr; ///< as in ProbeTimeout
 };
 
 /// Belongs to its loop's thread; destroying it ends the look under way. Must not be destroyed by its own
@@ -40,12 +44,12 @@ class Monitor {
             Admission admission = {});
 
     /// Looks at once, or right after the look under way, unless that began at this very moment.
-    void look_now();
+    void look_now(StartQueue::Priority priority = StartQueue::Priority::confirming);
 
   private:
     Task<void> run(Duration first);
     Task<Observation> observe();
-    Finding timed_out(Reason silence, Instant deadline) const;
+    Task<Instant> probe_once(); ///< returns when the next probe is due
     Instant pass_over(Duration late);
     Instant next_start(const Observation& seen);
     double random_share(); ///< 0 to 1
@@ -60,6 +64,8 @@ class Monitor {
     std::minstd_rand random_;
     bool looking_ = false;
     Instant begun_{};
+    StartQueue::Priority priority_; ///< of the next probe
+    std::optional<StartQueue::Ticket> ticket_;
     Alarm alarm_;
     Task<void> task_; ///< last: ends before what it uses
 };

@@ -57,6 +57,19 @@ class WorstOfLate {
     std::atomic<Duration::rep> shown_{0};
 };
 
+/// Sums up waits that may overlap.
+struct Stalls {
+    static constexpr Duration normal_turn = 20ms;
+    Duration total{};
+    Instant counted_until{};
+
+    void add(Instant ready, Instant now) {
+        if (now <= ready + normal_turn) return;
+        total += now - std::max(ready + normal_turn, counted_until);
+        counted_until = now;
+    }
+};
+
 struct FdWatch;
 
 // Descriptors, in an epoll set of our own that libuv waits for as for one descriptor. libuv's own handles for
@@ -75,7 +88,7 @@ struct Watches {
     Watches& operator=(const Watches&) = delete;
     void add(int fd, unsigned events, FdWatch& watch);
     void remove(int fd, const FdWatch& watch);
-    void run(Now& now); ///< the callbacks of those that are ready
+    void run(Now& now, Stalls& stalls); ///< the callbacks of those that are ready
 };
 
 } // namespace
@@ -91,6 +104,7 @@ struct UvLoop::Impl {
     Timers timers;
     Watches watches;
     WorstOfLate lag;
+    Stalls stalls;
     std::mutex mutex; // guards posted
     std::vector<Callback> posted;
 
@@ -107,10 +121,13 @@ struct UvLoop::Impl {
 void UvLoop::Impl::run_posted() {
     std::vector<Callback> batch;
     take_posted(batch);
+    now = clocks();
+    const Instant taken = now.mono;
     for (Callback& f : batch) {
-        now = clocks();
         f();
         f = nullptr; // what it owned ends here, not after the batch
+        now = clocks();
+        stalls.add(taken, now.mono);
     }
 }
 
@@ -120,11 +137,13 @@ void UvLoop::Impl::run_timers() {
         now.mono; // what falls due during the callbacks waits for the next turn, after the descriptors
     while (!timers.empty() && timers.begin()->first <= due) {
         lag.add(now.mono, now.mono - timers.begin()->first);
+        stalls.add(timers.begin()->first, now.mono);
         const Callback f = std::exchange(*timers.begin()->second, nullptr);
         timers.erase(timers.begin());
         f();
         now = clocks();
     }
+    stalls.add(due, now.mono);
     arm();
 }
 
@@ -184,9 +203,11 @@ void Watches::remove(int fd, const FdWatch& watch) {
     epoll_ctl(set, EPOLL_CTL_DEL, fd, nullptr);
 }
 
-void Watches::run(Now& now) {
+void Watches::run(Now& now, Stalls& stalls) {
     std::array<epoll_event, 256> seen; // more wait for the next turn
     const int n = epoll_wait(set, seen.data(), seen.size(), 0);
+    now = clocks();
+    const Instant polled = now.mono;
     for (int i = 0; i < n; ++i) {
         const epoll_event& e = seen[static_cast<std::size_t>(i)];
         const Place& p = places[e.data.u64 & 0xffffffff];
@@ -194,9 +215,10 @@ void Watches::run(Now& now) {
         const unsigned events = (e.events & EPOLLIN ? Loop::readable : Loop::none) |
                                 (e.events & EPOLLOUT ? Loop::writable : Loop::none);
         const bool broken = (e.events & (EPOLLERR | EPOLLHUP)) != 0;
-        now = clocks();
         const std::shared_ptr<Loop::IoCallback> f = p.watch->f;
         (*f)(broken ? unsigned{Loop::readable | Loop::writable} : events);
+        now = clocks();
+        stalls.add(polled, now.mono);
     }
 }
 
@@ -244,7 +266,7 @@ UvLoop::UvLoop() : impl_(std::make_unique<Impl>()) {
     impl_->ready.data = impl_.get();
     uv_poll_start(&impl_->ready, UV_READABLE, [](uv_poll_t* p, int, int) noexcept {
         auto* impl = static_cast<Impl*>(p->data);
-        impl->watches.run(impl->now);
+        impl->watches.run(impl->now, impl->stalls);
     });
     impl_->now = clocks();
 }
@@ -264,7 +286,7 @@ UvLoop::~UvLoop() {
 Now UvLoop::now() const { return impl_->now; }
 
 Loop::HandlePtr UvLoop::at(Instant when, Callback f) {
-    return std::make_unique<Timer>(*impl_, when, std::move(f));
+    return std::make_unique<Timer>(*impl_, std::max(when, impl_->now.mono), std::move(f)); // it has not waited yet
 }
 
 Loop::HandlePtr UvLoop::watch(int fd, unsigned events, IoCallback f) {
@@ -295,5 +317,7 @@ void UvLoop::stop() {
 }
 
 Duration UvLoop::lag() const { return impl_->lag.get(); }
+
+const Duration& UvLoop::stalled() const { return impl_->stalls.total; }
 
 } // namespace fairway::probes

@@ -2,12 +2,12 @@
 
 #include "config/fingerprint.hpp"
 #include "config/system/text_file.hpp"
-#include "probes/async/race.hpp"
 #include "probes/checks/tier.hpp"
 #include "probes/checks/tools.hpp"
 #include "probes/monitor.hpp"
 #include "probes/name_watch.hpp"
 #include "probes/newcomers.hpp"
+#include "probes/probe_timeout.hpp"
 #include "probes/uv_loop.hpp"
 #include "probes/watch.hpp"
 
@@ -44,6 +44,12 @@ std::size_t open_limit(std::size_t wanted) {
 Duration first_look(MemberId member, const Check& check) {
     const double part = std::fmod(member * 0.6180339887498949, 1.0);
     return std::chrono::duration_cast<Duration>(std::min(check.timing.interval, longest_start) * part);
+}
+
+Duration thread_cpu_time() {
+    timespec t{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return std::chrono::seconds(t.tv_sec) + std::chrono::nanoseconds(t.tv_nsec);
 }
 
 /// A failure tells more than not knowing, and that more than passing somehow.
@@ -149,7 +155,8 @@ class ProbeWorker::ProbeThread {
           names_(
               loop_, [this](std::string name, Family f) { return aliases_.resolve(std::move(name), f); },
               [this](NameObservation seen) { report(std::move(seen)); }),
-          newcomers_(loop_, std::max<std::size_t>(max_open_ / 2, 1), [this](MemberId id) { look(id); }) {
+          newcomers_(loop_, std::max<std::size_t>(max_open_ / 2, 1),
+                     [this](MemberId id) { look(id, StartQueue::Priority::routine); }) {
         const SignalsBlocked during_creation;
         thread_ = std::thread([this] { loop_.run(); });
     }
@@ -162,7 +169,7 @@ class ProbeWorker::ProbeThread {
 
     UvLoop& loop() { return loop_; }
     void assign(const std::vector<Assignment>& wanted);
-    void look(MemberId id);
+    void look(MemberId id, StartQueue::Priority priority);
     void read_again() {
         tools_.reload();
         aliases_.reload();
@@ -212,6 +219,7 @@ class ProbeWorker::ProbeThread {
     Resolver aliases_;
     NameWatch names_;
     Newcomers newcomers_;
+    StartQueue starts_{loop_, thread_cpu_time};
     std::unordered_map<std::string, Pace> paces_; // by target
     std::unordered_map<MemberId, Member> members_;
 };
@@ -241,7 +249,12 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
     Member& m = place->second;
     if (!a.last_addresses.empty()) tools_.book.remember(std::get<std::string>(a.spec.target), a.last_addresses);
     const bool is_program = std::holds_alternative<ExecCheck>(a.spec.check->kind);
-    const Admission admission{&paces_[a.spec.target_text()], is_program ? &tools_.programs : nullptr};
+    const Admission admission{
+        .pace = &paces_[a.spec.target_text()],
+        .slots = is_program ? &tools_.programs : nullptr,
+        .queue = &starts_,
+        .priority = a.spec.stateful ? StartQueue::Priority::stateful : StartQueue::Priority::routine,
+        .stalled = &loop_.stalled()};
     m.monitor = std::make_unique<Monitor>(
         loop_, a.member, a.spec.check, [this, &m](Reason& silence) { return look_at(m, silence); },
         [this, &m](Observation seen) { report(m, std::move(seen)); }, first_look(a.member, *a.spec.check),
@@ -253,9 +266,9 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
         [&m] { m.monitor->look_now(); });
 }
 
-void ProbeWorker::ProbeThread::look(MemberId id) {
+void ProbeWorker::ProbeThread::look(MemberId id, StartQueue::Priority priority) {
     const auto m = members_.find(id);
-    if (m != members_.end()) m->second.monitor->look_now();
+    if (m != members_.end()) m->second.monitor->look_now(priority);
 }
 
 Task<Finding> ProbeWorker::ProbeThread::look_at(Member& m, Reason& silence) {
@@ -318,9 +331,9 @@ Task<void> ProbeWorker::ProbeThread::look_into(Finding& found, const Member& m, 
         } else {
             const Counted counted(open_);
             Task<Finding> looking = look_at_address(m, address, silence);
-            Task<std::optional<Finding>> limited = with_deadline(loop_, deadline, std::move(looking));
-            std::optional<Finding> in_time = co_await limited;
-            found = in_time ? std::move(*in_time) : because(silence, "no whole answer in time");
+            const ProbeTimeout timeout{deadline, m.spec.check->timing.timeout, &loop_.stalled()};
+            Task<Finding> limited = limit_probe(loop_, std::move(looking), timeout, silence);
+            found = co_await limited;
         }
     } catch (const std::exception& e) { found = because(Reason::internal, e.what()); }
     found.detail = printable(address.ip.to_string() + ": " + found.detail);
@@ -390,7 +403,7 @@ void ProbeWorker::look(std::span<const MemberId> members) {
     for (std::size_t i = 0; i < threads_.size(); ++i)
         if (!parts[i].empty())
             threads_[i]->loop().post([bench = threads_[i].get(), ids = std::move(parts[i])] {
-                for (const MemberId id : ids) bench->look(id);
+                for (const MemberId id : ids) bench->look(id, StartQueue::Priority::confirming);
             });
 }
 

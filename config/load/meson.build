@@ -7,7 +7,7 @@ config_load_lib = static_library('config_load',
   'whom.cpp', 'writing.cpp', 'zones.cpp', 'secret_file.cpp', 'text_file.cpp', 'user.cpp', 'cluster.cpp', 'key_file.cpp', 'transfer.cpp',
   'kubeconfig.cpp', 'kubernetes.cpp', 'heard.cpp', 'joined.cpp', 'joined_services.cpp', 'answer_limits.cpp', 'check_conflicts.cpp', 'check_keys.cpp',
   'acme.cpp', 'key_records.cpp', 'wildcards.cpp',
-  'source.cpp', 'visit_log.cpp', 'measured_networks.cpp',
+  'source.cpp', 'visit_log.cpp', 'measured_networks.cpp', 'probe_demand.cpp',
   cpp_pch: '../pch/model.hpp',
   dependencies: [config_dep, dependency('yaml-cpp', include_type: 'system'), dependency('ldns', include_type: 'system'), dependency('libidn2', include_type: 'system'), dependency('openssl', include_type: 'system'),
     dependency('libmaxminddb', include_type: 'system'), dependency('libpcre2-8', include_type: 'system')])

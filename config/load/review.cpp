@@ -1,6 +1,7 @@
 // What only the whole configuration shows: errors between groups, and the warnings of check-config.
 #include "config/load/draft.hpp"
 #include "config/load/hooks.hpp"
+#include "config/load/probe_demand.hpp"
 #include "config/probe_spec.hpp"
 #include "config/secondary_limits.hpp"
 
@@ -345,50 +346,6 @@ void sites_are_apart(const Service& s, const ServiceNotes& notes, Binding& b) {
     }
 }
 
-/// Looks a second that one thread is good for. Measured: plain HTTP with a new connection each costs 90 us of
-/// a core, so 5,000 are less than half of one (tests/bench/health.py). The other half is for TLS, which costs
-/// some times as much, and for the day on which many fail at once and each is looked at three times in a
-/// second.
-constexpr double looks_a_thread = 5000;
-
-/// More looks than its threads are good for would come late, and what is late is not believed.
-void ceiling_of_looks(Binding& b) {
-    double a_second = 0;
-    std::set<std::string> seen; // identical ones run once
-    std::map<std::string, double> by_target;
-    const auto count = [&](const Service& s, const Endpoint& e, CheckIndex c) {
-        for (const ProbeSpec& p : probe_specs(b.model, s, e, c)) {
-            if (std::holds_alternative<PushCheck>(p.check->kind) || !seen.insert(p.key()).second) continue;
-            const double rate = 1 / std::chrono::duration<double>(p.check->timing.interval).count();
-            a_second += rate;
-            if (p.port != 0) by_target[p.target_text()] += rate;
-        }
-    };
-    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
-        const Service& s = b.model.services[i];
-        if (!b.services[i].usable) continue;
-        for (const Endpoint& e : s.endpoints)
-            for (const auto* tier : {&s.application, &s.stateful})
-                if (*tier && is_checked(s, e))
-                    each_check(**tier, [&](CheckIndex c, bool) { count(s, e, c); });
-    }
-    if (b.model.cluster) review_probes_of_cluster(b, by_target);
-    for (const auto& [target, rate] : by_target)
-        if (rate > most_probes_of_a_target)
-            b.problems.warning({b.file}, "the checks of " + target + " cannot keep their intervals: the limit for one "
-                                         "address is " + std::to_string(most_probes_of_a_target) +
-                                             " probes a second. Raise `interval`, or give services the same `host`, "
-                                             "so that they share a probe");
-    const unsigned threads = b.model.probes.threads;
-    if (a_second <= looks_a_thread * threads) return;
-    const auto text = [](double n) { return std::to_string(static_cast<long>(std::ceil(n))); };
-    b.problems.warning({b.file}, text(a_second) + " checks a second are more than " + std::to_string(threads) +
-                                     (threads == 1 ? " thread" : " threads") + " can do (" +
-                                     text(looks_a_thread) +
-                                     " each, which is 10,000 targets at 2 s). Set `probes: {threads: " +
-                                     text(a_second / looks_a_thread) + "}`, or longer intervals");
-}
-
 /// Signatures are renewed so that a secondary's copy always has this much left.
 constexpr std::chrono::days signatures_left_at_secondary{9};
 
@@ -470,7 +427,7 @@ void review(Binding& b) {
     databases_are_shared(b);
     standbys_agree(b);
     review_sites_files(b);
-    ceiling_of_looks(b);
+    review_probe_demand(b);
     review_external_dns(b);
     for (std::size_t z = 0; z < b.zones.size(); ++z) spread_of_name_servers(z, b);
     for (std::size_t z = 0; z < b.zones.size(); ++z) review_secondaries(z, b);

@@ -256,9 +256,9 @@ constexpr Key name_server_keys[] = {
         .within(1, 1e6),
 
     {"probes", mapping, "", "The threads that run health checks."},
-    Key{"probes.threads", count, "1",
-        "The number of probe threads, among which the targets are divided. Plan one for every 5,000 probes "
-        "per second (10,000 targets at an interval of 2s)."}
+    Key{"probes.threads", count, "auto",
+        "The number of probe threads, among which the targets are divided. With `auto` it follows from the "
+        "estimated cost of the checks at the start, up to the number of CPU cores."}
         .within(1, 64),
 
     {"defaults", mapping, "", "Defaults for all services and checks that do not set their own values."},

@@ -74,7 +74,10 @@ void read_log(const Mapping& m, Binding& b) {
     m.choose("format", b.model.log.format, {{"logfmt", logfmt}, {"json", json}});
 }
 
-void read_probes(const Mapping& m, Binding& b) { m.read("threads", b.model.probes.threads); }
+void read_probes(const Mapping& m, Binding& b) {
+    const Node* threads = m.get("threads");
+    if (threads && !(threads->is_scalar() && threads->text == "auto")) m.read("threads", b.model.probes.threads);
+}
 
 void read_defaults(const Mapping& m, Binding& b) {
     if (const Node* ttl = m.get("ttl")) read_ttl(*ttl, "defaults.ttl", b.default_ttl, b.problems);

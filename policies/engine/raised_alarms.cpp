@@ -327,7 +327,10 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
             AlarmId::probes_delayed,
             "The check " + late.first->spec.check->name + " of " + late.first->spec.target_text() +
                 " waits for other probes and cannot keep its interval, so failures are detected later." +
-                late.others() + " Raise `interval`, or lower the `timeout` of programs that hang.",
+                late.others() +
+                (std::holds_alternative<ExecCheck>(late.first->spec.check->kind)
+                     ? " Raise `interval`, or lower the `timeout` of programs that hang."
+                     : " Raise `interval` or `probes.threads`, or set `reuse` for HTTPS."),
             late.since));
 }
 

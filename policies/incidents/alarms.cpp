@@ -178,7 +178,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "`fairwayctl status --members` has the details."},
     {A::probes_delayed, "probes_delayed", warning,
      "A check waits for other probes and misses its interval, so failures are detected later.",
-     "Raise `interval`, or lower the `timeout` of programs that hang."},
+     "Raise `interval` or `probes.threads`, set `reuse` for HTTPS, or lower the `timeout` of programs that "
+     "hang."},
     {A::configuration, "configuration", critical,
      "The configuration file was refused. An older configuration is in force.",
      "Correct the file, then `fairwayctl reload`.",

@@ -51,7 +51,7 @@ units = {
       'probes/kafka_test.cpp', 'probes/kinds_dns_test.cpp', 'probes/kinds_exec_test.cpp', 'probes/kinds_grpc_test.cpp',
       'probes/kinds_http_test.cpp', 'probes/kinds_lines_test.cpp', 'probes/kinds_mysql_test.cpp',
       'probes/kinds_prometheus_test.cpp', 'probes/kinds_redis_test.cpp', 'probes/kinds_zookeeper_test.cpp',
-      'probes/mongodb_test.cpp', 'probes/monitor_test.cpp', 'probes/name_watch_test.cpp', 'probes/newcomers_test.cpp',
+      'probes/mongodb_test.cpp', 'probes/monitor_test.cpp', 'probes/name_watch_test.cpp', 'probes/newcomers_test.cpp', 'probes/overload_test.cpp',
       'probes/plain_http_test.cpp', 'probes/postgres_test.cpp', 'probes/proxy_test.cpp', 'probes/resolver_test.cpp',
       'probes/tier_test.cpp', 'probes/uv_loop_test.cpp', 'probes/watch_test.cpp', 'probes/worker_test.cpp',
       'probes/gtid_test.cpp', 'probes/waits_test.cpp'),

@@ -1,4 +1,5 @@
 // What a right configuration becomes: defaults, short forms, templates, includes, warnings.
+#include "config/load/probe_demand.hpp"
 #include "config/load/schema.hpp"
 #include "tests/unit/config/fixture.hpp"
 
@@ -449,14 +450,32 @@ TEST_CASE("check-config warns where there are more looks than the threads are go
         }
         return Loaded(text).told();
     };
-    const std::string warning = " checks a second are more than ";
+    const std::string warning = " probes a second take about ";
     CHECK(looks(500, "200ms", "", true).find(warning) == std::string::npos);
     const std::string over = looks(501, "200ms", "", true);
-    CHECK(over.find("warning: 5010 checks a second are more than 1 thread can do (5000 each, which is 10,000 "
-                    "targets at 2 s). Set `probes: {threads: 2}`, or longer intervals") != std::string::npos);
+    CHECK(over.find("warning: 5010 probes a second take about 70 % of a core, and need 2 threads") != std::string::npos);
+    CHECK(over.find("Set `probes: {threads: 2}`") != std::string::npos);
     CHECK(looks(501, "200ms", "probes: {threads: 2}\n", true).find(warning) == std::string::npos);
     CHECK(looks(501, "200ms", "", false).find(warning) == std::string::npos); // identical ones run once
     CHECK(looks(501, "2s", "", true).find(warning) == std::string::npos);
+}
+
+TEST_CASE("the number of probe threads follows from the types of the checks, up to the number of cores") {
+    const auto threads = [](const std::string& check, unsigned cores, const std::string& more = "") {
+        std::string text = base.substr(0, base.find("datacenters:")) + more +
+                           "datacenters: {east: {}}\nchecks: {web: {interval: 200ms, " + check + "}}\nservices:\n";
+        for (int i = 0; i < 300; ++i) // each has its own Host
+            text += "  s" + std::to_string(i) +
+                    ".gtm.example.com: {policy: all, application: web, endpoints: {east: {addresses: [10.1.0.1]}}}\n";
+        const Loaded loaded(text);
+        REQUIRE_MESSAGE(loaded.model, loaded.told());
+        return probe_threads(*loaded.model, cores);
+    };
+    CHECK(threads("type: http", 8) == 1);
+    CHECK(threads("type: https, reuse: true", 8) == 1);
+    CHECK(threads("type: https", 8) == 3);
+    CHECK(threads("type: https", 2, "probes: {threads: auto}\n") == 2);
+    CHECK(threads("type: https", 8, "probes: {threads: 1}\n") == 1);
 }
 
 TEST_CASE("what is heeded is not warned of") {

@@ -1,0 +1,82 @@
+#include "probes/start_queue.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace fairway::probes {
+
+namespace {
+
+/// The work that may be started at once. A response waits about this long for the thread.
+constexpr Duration work_ahead = 15ms;
+/// The rest of the thread's time absorbs the errors of the estimate.
+constexpr double highest_utilization = 0.9;
+/// The estimated work over which the real cost is measured.
+constexpr Duration calibration_work = 50ms;
+/// Probes that fail early are cheap, and the thread has other work at times. Neither predicts the next cost.
+constexpr double lowest_scale = 0.25, highest_scale = 8;
+/// Of this many starts each lower priority gets one, so that it cannot starve.
+constexpr unsigned fairness_period = 16;
+
+} // namespace
+
+StartQueue::Ticket::~Ticket() {
+    if (waiter_) queue_.line(priority_).erase(place_);
+}
+
+void StartQueue::Ticket::raise_to(Priority priority) {
+    if (!waiter_ || priority >= priority_) return;
+    Line& higher = queue_.line(priority);
+    higher.splice(higher.end(), queue_.line(std::exchange(priority_, priority)), place_);
+}
+
+bool StartQueue::empty() const { return std::ranges::all_of(lines_, &Line::empty); }
+
+bool StartQueue::spend(Duration estimated_cost) {
+    const Instant now = loop_.now().mono;
+    if (busy_until_ >= now + work_ahead) return false;
+    busy_until_ = std::max(busy_until_, now) +
+                  std::chrono::duration_cast<Duration>(estimated_cost * scale_ / highest_utilization);
+    return true;
+}
+
+bool StartQueue::admit_at_once(const Ticket& ticket) { return empty() && spend(ticket.cost_); }
+
+void StartQueue::add(Ticket& ticket, Priority priority, std::coroutine_handle<> waiter) {
+    ticket.priority_ = priority;
+    ticket.waiter_ = waiter;
+    ticket.place_ = line(priority).insert(line(priority).end(), &ticket);
+    if (!timer_) schedule();
+}
+
+StartQueue::Line& StartQueue::next_line() {
+    const std::size_t favored = fairness_period - started_ % fairness_period;
+    if (favored < lines_.size() && !lines_.at(favored).empty()) return lines_.at(favored);
+    return *std::ranges::find_if_not(lines_, &Line::empty);
+}
+
+void StartQueue::start_waiting() {
+    while (!empty()) {
+        Line& from = next_line();
+        Ticket& ticket = *from.front();
+        if (!spend(ticket.cost_)) return schedule();
+        from.pop_front();
+        ++started_;
+        std::exchange(ticket.waiter_, nullptr).resume();
+    }
+    timer_.reset();
+}
+
+void StartQueue::schedule() {
+    timer_ = loop_.at(std::max(busy_until_ - work_ahead / 3, loop_.now().mono), [this] { start_waiting(); });
+}
+
+void StartQueue::calibrate(Duration estimated_cost) {
+    estimated_ += estimated_cost;
+    if (estimated_ < calibration_work) return;
+    const Duration cpu = cpu_time_();
+    const std::chrono::duration<double> used = cpu - std::exchange(cpu_before_, cpu);
+    scale_ = (scale_ + std::clamp(used / std::exchange(estimated_, {}), lowest_scale, highest_scale)) / 2;
+}
+
+} // namespace fairway::probes

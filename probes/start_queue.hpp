@@ -1,0 +1,79 @@
+// StartQueue: starts the probes of one thread no faster than that thread can finish them.
+//
+// It limits the work that is started per second, and not the number of probes in progress, because a probe
+// that waits for an unreachable target costs nothing. Under overload the probes wait here in order, which
+// stretches all intervals evenly. Belongs to the thread of its loop, and outlives its tickets.
+#pragma once
+
+#include "probes/async/loop.hpp"
+
+#include <array>
+#include <coroutine>
+#include <list>
+
+namespace fairway::probes {
+
+class StartQueue {
+  public:
+    /// Highest first. `confirming` is a retest, or a probe that a decision waits for.
+    enum class Priority : std::uint8_t { stateful, confirming, routine };
+
+    /// `cpu_time` reads the CPU clock of the thread, by which the estimated costs are corrected.
+    StartQueue(Loop& loop, std::function<Duration()> cpu_time)
+        : loop_(loop), cpu_time_(std::move(cpu_time)) {}
+
+    /// The place of one member. `co_await ticket.wait(priority)` before each probe, and `finished()` after.
+    class Ticket {
+      public:
+        Ticket(StartQueue& queue, Duration estimated_cost) : queue_(queue), cost_(estimated_cost) {}
+        ~Ticket();
+        Ticket(const Ticket&) = delete;
+        Ticket& operator=(const Ticket&) = delete;
+
+        struct Awaiter {
+            Ticket& ticket;
+            Priority priority;
+            bool await_ready() const { return ticket.queue_.admit_at_once(ticket); }
+            void await_suspend(std::coroutine_handle<> h) const { ticket.queue_.add(ticket, priority, h); }
+            void await_resume() const noexcept {}
+        };
+        Awaiter wait(Priority priority) { return {*this, priority}; }
+
+        /// Has no effect unless it is waiting with a lower priority.
+        void raise_to(Priority priority);
+        void finished() { queue_.calibrate(cost_); }
+
+      private:
+        friend class StartQueue;
+        StartQueue& queue_;
+        const Duration cost_;
+        Priority priority_ = Priority::routine;
+        std::coroutine_handle<> waiter_; ///< null unless it is waiting
+        std::list<Ticket*>::iterator place_;
+    };
+
+  private:
+    using Line = std::list<Ticket*>;
+
+    Line& line(Priority p) { return lines_.at(static_cast<std::size_t>(p)); }
+    bool empty() const;
+    bool spend(Duration estimated_cost);
+    bool admit_at_once(const Ticket& ticket);
+    void add(Ticket& ticket, Priority priority, std::coroutine_handle<> waiter);
+    Line& next_line();
+    void start_waiting();
+    void schedule();
+    void calibrate(Duration estimated_cost);
+
+    Loop& loop_;
+    std::function<Duration()> cpu_time_;
+    std::array<Line, 3> lines_;
+    unsigned started_ = 0;
+    Instant busy_until_{}; ///< when the thread will have done the work that was started
+    double scale_ = 1;     ///< measured over estimated cost
+    Duration estimated_{}; ///< of the probes that have finished since `cpu_before_` was read
+    Duration cpu_before_{};
+    Loop::HandlePtr timer_;
+};
+
+} // namespace fairway::probes
