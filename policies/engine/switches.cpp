@@ -31,11 +31,12 @@ SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, N
             std::max(own, state.held_until.value_or(own)) - now.mono};
 }
 
-/// Its node has lost the switch, no other one has taken it over, and this one never can. With a primary at
-/// work nothing is left to do.
+/// Its node has lost the switch or was lost before it acted, no other one has taken it over, and this one
+/// never can. With a primary at work nothing is left to do.
 bool is_abandoned(const ServiceState& s, const ServiceContext& c) {
     const auto copy = c.votes->switches.find(c.service.title());
-    if (copy == c.votes->switches.end() || !copy->second.forgotten || takeover_due(c)) return false;
+    if (copy == c.votes->switches.end() || !c.votes->orphaned(copy->second) || takeover_due(c)) return false;
+    if (!copy->second.forgotten && copy->second.is.has_acted()) return false;
     const Ability ability = own_hooks(s, c).ability;
     return (ability == Ability::none || ability == Ability::witness) &&
            (s.claimed || !c.service.follows_primary());

@@ -75,7 +75,10 @@ void merge(SiteClaim& site, const MemberState& m, Instant now, bool site_dead) {
     ++site.databases;
     site.known &= claims.has_value();
     site.answers |= t.role.has_value() && !down && young;
-    site.judged &= (t.role && young) || t.roleless >= timing.fall || down;
+    // `roleless` omits the failures from before the other nodes agreed (L26).
+    const bool agreed_down =
+        m.health.shared && m.health.proved_down() && t.roleless > 0 && m.health.works.fails >= timing.fall;
+    site.judged &= (t.role && young) || t.roleless >= timing.fall || down || agreed_down;
     site.dark |= !silent && (last.begun == Instant{} || last.outcome == Outcome::unknown || m.health.held ||
                              last.inconclusive());
     site.mute |= last.about_us() || hides_role(last, m.spec.check->kind);

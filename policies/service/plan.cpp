@@ -203,7 +203,7 @@ AnswerPlan with_an_address(AnswerPlan plan, Turn& t) {
         if (is_empty(choice)) choice.endpoint = no_endpoint;
     if (plan.choices.size() > 1) return plan;
     t.due(t.s.born + 1s);
-    return {.undecided = plan.undecided || t.c.now.mono < t.s.born + 1s};
+    return {.undecided = plan.undecided || (t.c.now.mono < t.s.born + 1s && !t.c.doubt)};
 }
 
 AnswerPlan plan_on(Footing g, Turn& t, std::vector<Candidate> list) {

@@ -4,6 +4,7 @@
 #include "policies/service/objects.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
@@ -72,6 +73,7 @@ class Gate {
             add(no_runner, asks,
                 "the name server that runs the hooks, " + c_.model.node.name +
                     ", would be lost with the primary in " + w_.from);
+        if (c_.votes) check_runners_reach();
         const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to);
         if (preflight.cannot_fence && requires_fence(c_.service))
             add(not_ready, waits,
@@ -214,6 +216,18 @@ class Gate {
                                when(c_.now.wall_at(*since), c_.now.wall);
         if (const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to); preflight.fails)
             add(not_ready, waits, preflight.hook + " fails for " + w_.to);
+    }
+
+    /// The node that would run the hooks has to read the remaining databases itself.
+    void check_runners_reach() {
+        const auto runner = runs_hooks_after_loss(s_, c_, w_.from, w_.to).node;
+        for (EndpointIndex e = 0; runner && e < s_.endpoints.size(); ++e)
+            c_.each_stateful(e, [&](const MemberState& m) {
+                if (e != from_ && (outvoted_nodes(c_, m) & only(*runner)) != 0)
+                    add(not_ready, waits,
+                        c_.votes->cluster.nodes[*runner].name + " would run the hooks, and cannot reach " +
+                            m.spec.target_text());
+            });
     }
 
     void check_never_passed() {

@@ -76,6 +76,11 @@ NodeSet disputing_nodes(const ServiceContext& c, EndpointIndex e) {
     return nodes;
 }
 
+NodeSet outvoted_nodes(const ServiceContext& c, const MemberState& m) {
+    if (m.health.verdict() != Readiness::ready) return 0;
+    return nodes_where(c, m, [](const Cast& k) { return k.failing && k.vote != Vote::pass; });
+}
+
 std::string lacks_quorum(const ServiceContext& c, EndpointIndex e, Loss loss) {
     std::string why;
     if (loss == Loss::target) {

@@ -29,4 +29,7 @@ std::string lacks_quorum(const ServiceContext& c, EndpointIndex e, Loss loss);
 /// Until when a node that has just connected is waited for, because it has not probed a failing target yet.
 Instant first_votes_due(const ServiceContext& c, EndpointIndex e);
 
+/// The nodes for which the member is down, although the cluster finds it healthy.
+NodeSet outvoted_nodes(const ServiceContext& c, const MemberState& m);
+
 } // namespace fairway::policies

@@ -104,3 +104,14 @@ TEST_CASE("G6: a member of etcd whose location is not known could be beside the 
     s.runs(1min);
     CHECK(s.answers("ns2", "shop") == "west");
 }
+
+TEST_CASE("G6: no node reports readiness while the one that would run the hooks cannot reach a standby") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, with_etcd};
+    s.runs(1min);
+    s.cut("west", "eu");
+    s.runs(15s);
+    CHECK(s.report("ns1").services.front().automatic_off.find("cannot reach") != std::string::npos);
+    s.mend("west", "eu");
+    s.runs(15s);
+    CHECK(s.report("ns1").services.front().automatic_off == "");
+}

@@ -208,3 +208,19 @@ TEST_CASE("what-if: the loss of the datacenter of a drill moves the service in a
     const auto answer = policies::what_if(s.controller("ns2")->engine(), {.lose = {"east"}}, s.clock("ns2"));
     CHECK(answer.services.at(0).after.size() == 2);
 }
+
+TEST_CASE("L15: a witness forgets the waiting switch of a stopped node when the primary is back") {
+    std::string service = automatic;
+    service.replace(service.find("automatic"), std::string("automatic").size(), "approval");
+    ClusterStory s{
+        sites(2, {{"shop", service}}), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud", true}}, with_etcd};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(40s);
+    REQUIRE(s.report("ns3").services.front().running);
+    s.stop_node("ns2");
+    s.runs(12s);
+    s.revive("east");
+    s.runs(45s);
+    CHECK_FALSE(s.report("ns3").services.front().running);
+}

@@ -69,7 +69,9 @@ void AnswerJudge::published(const Subject& s, const Served* before, std::uint64_
     Memory& m = memories_[s.server.name];
     if (generation < m.generation) stage_.violated("generation", "it went back on " + s.server.name);
     m.generation = generation;
-    if (const auto kept = m.before_stop.extract(s.title()); kept && s.server.reloaded < m.stopped) {
+    const bool stopping = s.server.started < m.stopped; // The old process may still decide.
+    if (const auto kept = m.before_stop.extract(s.title());
+        kept && !stopping && s.server.reloaded < m.stopped) {
         ++stage_.counts["Restart: the first answer is the last one"];
         if (kept.mapped() != s.served.sites)
             stage_.violated("Restart", s.answers() + " after a short restart");

@@ -15,13 +15,13 @@ namespace {
 /// Messages round to whole percents.
 constexpr double rounding = 0.0101;
 
-/// Another service of its group has no site left, and has thereby ceased to hold the group.
+/// A service of its group has no site left, and has thereby ceased to hold the group.
 bool has_siteless_partner(const Subject& s) {
     return s.service.group && std::ranges::any_of(subjects_of(s.stage, s.server), [&](const Subject& other) {
                bool healthy = false;
                for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
                    healthy |= other.truth(site).application.holds;
-               return other.service.group && &other.service != &s.service && !healthy;
+               return other.service.group && !healthy;
            });
 }
 
