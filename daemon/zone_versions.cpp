@@ -149,6 +149,7 @@ void ZoneVersions::follow_decisions() {
     if (next == decisions_) return;
     if (newest_->effect(decisions_, next) == Serials::Effect::changes && !budget_.spend(now.mono)) return;
     decisions_ = next;
+    decided_.insert(outdated_.begin(), outdated_.end());
     parts_.loader.hear([next = std::move(next)](Serials& s) { return s.follow(next); });
 }
 
@@ -193,7 +194,9 @@ bool ZoneVersions::judge(const Secondaries::Reported& r) {
          .reused = r.first && !newest_->is_inherited(r.zone) && last_sent_[r.zone] != ours,
          .majority = contact().majority ||
                      parts_.controller.engine().model().cluster.no_quorum == Cluster::NoQuorum::act,
-         .lane = newest_->lane()});
+         .lane = newest_->lane(),
+         .has_decision = decided_.contains(r.zone)});
+    if (verdict == current) decided_.erase(r.zone);
     if (verdict == current || verdict == behind) return verdict == current;
     const Instant now = parts_.loop.now().mono;
     const auto last = moved_past_.find({r.zone, r.secondary});

@@ -73,6 +73,7 @@ class ZoneVersions {
     policies::StandingDecisions decisions_; ///< as the loader has them
     policies::SerialBudget budget_;
     std::set<Name> outdated_; ///< the zones whose offered version lacks a decision
+    std::set<Name> decided_;  ///< the zones with a decision that no secondary is known to have
     std::map<std::string, std::map<Name, policies::ZoneVersion>> peer_versions_; ///< by node
     std::vector<std::shared_ptr<dns::TransferLog>> transfer_logs_; ///< that a transfer may still write to
     std::map<Name, std::uint32_t> last_sent_;

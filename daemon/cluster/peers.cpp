@@ -535,7 +535,7 @@ void Peers::review_clocks() {
 
 bool Peers::hears(std::string_view node) const {
     const auto n = cluster_.find(node);
-    return n && (*n == cluster_.self || peers_[*n].heard);
+    return n && (*n == cluster_.self || (peers_[*n].heard && !peers_[*n].left));
 }
 
 void Peers::say_goodbye() {

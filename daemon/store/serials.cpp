@@ -217,7 +217,8 @@ dns::SnapshotPtr Serials::compile(Model& model, const policies::ZoneDigests& dig
         if (const dns::ZoneCopy* copy = offered_copy(*names, zone.name)) {
             issued_[zone.name] = {copy->serial(), copy->digest()};
             if (const auto c = candidates_.find(zone.name); c != candidates_.end())
-                last_offers_[zone.name] = {c->second.digest, copy->serial()};
+                last_offers_[zone.name] =
+                    policies::with_offer(status(zone.name).last, {c->second.digest, copy->serial()}, *view_);
         }
     return names;
 }

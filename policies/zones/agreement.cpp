@@ -89,4 +89,8 @@ OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last,
     return {.superseded = outvoted ? latest.last.serial : 0};
 }
 
+ZoneOffer with_offer(ZoneOffer last, ZoneOffer next, const ClusterView& view) {
+    return view.nodes.empty() && next.digest == last.digest ? last : next;
+}
+
 } // namespace fairway::policies

@@ -68,4 +68,8 @@ struct OfferVerdict {
 /// content that was offered last, and if no node has that any more, the present one of the node that did.
 OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last, const ClusterView& view);
 
+/// The last offer of a node once it has made `next`. Content does not become newer by being offered again
+/// while no other node could object, so a survivor with old files loses the tie when the other node returns.
+ZoneOffer with_offer(ZoneOffer last, ZoneOffer next, const ClusterView& view);
+
 } // namespace fairway::policies

@@ -50,7 +50,8 @@ CopyVerdict judge_copy(const SecondarySerial& r) {
     const bool equal = r.serial == r.ours;
     if (!equal && !is_later(r.serial, r.ours)) return CopyVerdict::behind;
     if (r.served_by_peer || (equal && !r.reused)) return CopyVerdict::current;
-    return r.majority || r.lane.has(r.serial) ? CopyVerdict::move_past : CopyVerdict::foreign;
+    const bool knows_best = r.majority || r.has_decision || r.lane.has(r.serial);
+    return knows_best ? CopyVerdict::move_past : CopyVerdict::foreign;
 }
 
 bool SerialBudget::spend(Instant now) {

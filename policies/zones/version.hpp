@@ -54,6 +54,7 @@ struct SecondarySerial {
     bool reused = false;
     bool majority = true; ///< this node reaches most of its cluster, is alone, or has `no_quorum: act`
     SerialLane lane{};
+    bool has_decision = false; ///< our version has a decision that no secondary has fetched
 };
 enum class CopyVerdict {
     current,

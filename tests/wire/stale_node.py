@@ -216,5 +216,27 @@ def _(stage: Stage) -> None:
     stage.wait_copied("shop", WEST)
 
 
+@story("the secondary gets the newer records back when their node returns", stop=True)
+def _(stage: Stage) -> None:
+    stage.wait_copied("www", "192.0.2.2")
+    stage.ns2.start()
+    stage.wait_copied("www", "192.0.2.4")
+    stage.wait_copied("shop", WEST)
+
+
+@story("a node that has missed several serials, and starts alone, passes a failover on")
+def _(stage: Stage) -> None:
+    stage.ns2.ctl("undrain", "east")
+    wait_until("ns1 knows that the drain has ended", lambda: not stage.ns1.status()["overrides"], 20)
+    stage.ns1.stop()
+    for www in (5, 6, 7):
+        change(www, stage.ns2)
+        stage.wait_copied("www", f"192.0.2.{www}")
+    stage.ns2.kill()
+    stage.ns1.configure(CONFIG, www=7).start()
+    stage.ns1.ctl("drain", "west", "--force", "--reason", "it is lost")
+    stage.wait_copied("both", "198.51.100.11")
+
+
 if __name__ == "__main__":
     tell(Stage)

@@ -54,6 +54,8 @@ TEST_CASE("only a serial that no other node may stand for is moved past") {
     CHECK(judge_copy({.serial = 10, .ours = 10, .reused = true}) == move_past);
     CHECK(judge_copy({.serial = 11, .ours = 10, .served_by_peer = true}) == current);
     CHECK(judge_copy({.serial = 11, .ours = 10, .majority = false, .lane = {3, 1}}) == foreign);
+    CHECK(judge_copy({.serial = 11, .ours = 10, .majority = false, .lane = {3, 1}, .has_decision = true}) ==
+          move_past);
     CHECK(judge_copy({.serial = 13, .ours = 10, .majority = false, .lane = {3, 1}}) == move_past);
 }
 
