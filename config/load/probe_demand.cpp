@@ -23,7 +23,7 @@ struct ProbeDemand {
 
     void add(const ProbeSpec& p) {
         if (std::holds_alternative<PushCheck>(p.check->kind) || !counted.insert(p.key()).second) return;
-        const double per_second = 1.0s / p.check->timing.interval;
+        const double per_second = std::chrono::duration<double>(1) / p.check->timing.interval;
         rate += per_second;
         work += std::chrono::duration_cast<Duration>(probe_cost(*p.check) * per_second);
         if (p.port != 0) by_target[p.target_text()] += per_second;
