@@ -43,7 +43,6 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
           incidents(s, outlets, open_incidents, l.now().mono),
           last_id(outlets.last_id) {
         incidents.cluster(engine.model().cluster, l.now().mono);
-        for (const auto& r : restored.services) records[r.service] = r;
     }
 
     Loop& loop;
@@ -66,9 +65,9 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     bool beat_unanswered = false;
     std::size_t open_hooks = 0; ///< they run, or wait for the disk or for their lock
 
-    std::map<std::string, StoredService> records; ///< the newest record of each service
+    std::map<std::string, StoredService> records; ///< the newest of each service, until all are stored
     std::vector<std::string> owed;                ///< services whose last write failed: in the next one again
-    std::map<std::string, MemberRecord> members;  ///< the newest record of each, by key
+    std::map<std::string, MemberRecord> members;  ///< likewise, by key
     std::set<std::string> members_owed;           ///< by key
     bool overrides_owed = false, aliases_owed = false;
     /// The daemon's own alarms, by id, datacenter and subject.
@@ -280,6 +279,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
                 self->aliases_owed |= aliases;
             }
             self->written(names, overrides, error);
+            if (self->unwritten == 0 && self->owed.empty() && self->members_owed.empty())
+                self->records.clear(), self->members.clear();
             after(*self, error);
         };
         store.write(std::move(write), std::move(done));

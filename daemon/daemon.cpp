@@ -204,7 +204,7 @@ struct Daemon::State {
     Loader loader;
     Learner learner;
     std::vector<Loop::HandlePtr> signals;
-    Loop::HandlePtr watchdog, reaper, predecessor;
+    Loop::HandlePtr watchdog, reaper, trimmer, predecessor;
     bool settled = false; ///< nobody else is the main process any more
 
     // ---- what the controller tells the world
@@ -363,6 +363,16 @@ struct Daemon::State {
                    {"cluster", neighbours.addresses()},
                    {"services", std::to_string(model->services.size())}});
         give_back_memory();
+        trim_after(4s);
+    }
+
+    /// The first probes and decisions, and later each outage, need much more memory than the steady state.
+    void trim_after(Duration pause) {
+        trimmer = loop.after(pause, [this, pause] {
+            reports.discard();
+            give_back_heap();
+            trim_after(std::min<Duration>(2 * pause, 5min));
+        });
     }
 
     void on_signal(int number) {

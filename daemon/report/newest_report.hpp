@@ -27,6 +27,8 @@ class NewestReport {
     void changed() { changed_ = true; }                                ///< something happened; control thread
     std::shared_ptr<const policies::Report> here() { return fresh(); } ///< control thread
 
+    void discard() { made_.reset(); } ///< frees the report unless a reader has it; control thread
+
     struct Latest {
         std::shared_ptr<const policies::Report> report; ///< null only before the first
         Duration age{};
