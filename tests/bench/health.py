@@ -1,12 +1,12 @@
 #!/usr/bin/python3
-"""What looking costs, and how soon a failure is seen, beside gdnsd and PowerDNS on the same targets.
+"""What looking costs, and how soon a failure is seen, beside gdnsd, HAProxy and PowerDNS on the same targets.
 
     tests/bench/health.py [--build DIR] [--phases 5] [--no-cpu] [--no-times]
 
-DIR is a release build. Needs root, and gdnsd, pdns-server, pdns-backend-bind and nftables beside what the tests need. It works in a
-network namespace of its own. Targets are nginx: 500 names of 4 addresses, looked at over plain HTTP.
+DIR is a release build. Needs root, and gdnsd, haproxy, pdns-server, pdns-backend-bind and nftables beside what the tests need. It works in a
+network namespace of its own. Targets are nginx (HTTP, and TLS 1.3 with ECDSA P-256 and X25519) and PostgreSQL; a name has 4 addresses.
 
-CPU is the process' own clock over ten seconds, in percent of a core. Failures are three: nginx stopped (refused), nginx
+CPU is the process' own clock over ten seconds; the rows of a group run at the same time. Failures are three: nginx stopped (refused), nginx
 stopped by a signal (frozen: connects and never answers), packets to it dropped. Each phase, at any moment of everybody's interval,
 has targets of its own that fail: one that came back too often would be damped by some.
 """
@@ -16,6 +16,7 @@ import os
 import pathlib
 import random
 import resource
+import shutil
 import socket
 import statistics
 import subprocess
@@ -26,8 +27,11 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests"))
 from lab import Fairwayd, Lab, Process, Silence, ask, wait_until  # noqa: E402
+from lab import postgres  # noqa: E402
+from lab.pki import authority, issue  # noqa: E402
 
-PORT = 18590
+PORT, TLS_PORT, DATABASE_PORT = 18590, 18591, 18592
+HOST = "www.example.com"
 KINDS = ("refused", "frozen", "dropped")  # the first address of the names 3p, 3p + 1 and 3p + 2 fails so in phase p
 MOST_PHASES = 20
 NODE = """dns: {listen: ["$dns"], threads: 1}
@@ -56,7 +60,7 @@ def pool(i):
 class Web:
     """One nginx for some addresses."""
 
-    def __init__(self, lab, name, addresses):
+    def __init__(self, lab, name, addresses, more=""):
         self.lab, self.name, self.home = lab, name, lab.directory / f"nginx-{name}"
         self.home.mkdir()
         paths = " ".join(f"{kind}_temp_path {self.home};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
@@ -64,7 +68,7 @@ class Web:
         (self.home / "nginx.conf").write_text(
             f"daemon off; master_process off; pid {self.home}/pid; error_log {self.home}/error.log;\n"
             f"events {{ worker_connections 16384; }}\nhttp {{ access_log off; {paths} keepalive_requests 1000000; keepalive_timeout 1h;\n"
-            f"server {{ {listen}\nlocation / {{ return 200 ok; }} }} }}\n")
+            f"server {{ {listen} {more}\nlocation / {{ return 200 ok; }} }} }}\n")
         self.process = Process(lab, f"nginx-{name}", ["nginx", "-e", self.home / "error.log", "-c", self.home / "nginx.conf"])
         wait_until(f"nginx {name} answers\n{self.process.tail()}", lambda: all(map(self.answers, (addresses[0], addresses[-1]))), 60)
 
@@ -80,11 +84,11 @@ class Web:
 
 # ---------------------------------------------------------------- the servers
 
-def fairway(lab, name, names, check, ttl="5s"):
+def fairway(lab, name, names, check, ttl="5s", kind=f"type: http, port: {PORT}, path: /"):
     services = "".join(
         f"  {name_of(i)}:\n    policy: all\n    application: web\n    ttl: {ttl}\n    endpoints:\n" + "".join(
             f"      dc{k}: {{addresses: [{a}]}}\n" for k, a in enumerate(pool(i))) for i in range(names))
-    f = Fairwayd(lab, NODE + f"checks: {{web: {{type: http, port: {PORT}, path: /, {check}}}}}\nservices:\n" + services, name=name)
+    f = Fairwayd(lab, NODE + f"checks: {{web: {{{kind}, {check}}}}}\nservices:\n" + services, name=name)
     return f.start(), f.dns
 
 
@@ -99,6 +103,33 @@ def gdnsd(lab, name, names, settings):
         f"plugins => {{ multifo => {{ service_types => web, up_thresh => 0.1,\n{resources}\n}} }}\n")
     (home / "zones" / "gtm.test").write_text(SOA + "".join(f"h{i:06d} 5 DYNA multifo!m{i}\n" for i in range(names)))
     return started(lab, name, ["gdnsd", "-c", home, "start"], server)
+
+
+def haproxy(lab, name, names, interval, tls=False):
+    secure = f"check-ssl check-sni {HOST} verifyhost {HOST} verify required ca-file {lab.directory}/ca.pem" if tls else ""
+    config = lab.directory / f"{name}.cfg"
+    config.write_text(
+        f"global\n nbthread 1\n maxconn 100\n stats socket {lab.directory}/{name}.sock\n"
+        f"defaults\n mode http\n timeout connect 2s\n timeout server 2s\n option httpchk\n default-server check inter {interval} {secure}\n"
+        + "".join(f"backend b{i}\n" + "".join(f" server s{a} {a}:{TLS_PORT if tls else PORT}\n" for a in pool(i)) for i in range(names)))
+    process = Process(lab, name, ["haproxy", "-db", "-f", config])
+    process.process = process  # as Fairwayd has it
+    return process, None
+
+
+def database(lab):
+    """Starts a PostgreSQL with TLS and SCRAM on all addresses of the namespace, and returns the check for it."""
+    home, password = lab.directory / "postgres", lab.directory / "password"
+    home.mkdir()
+    shutil.chown(home, postgres.USER)
+    postgres.initialize(home, "CREATE ROLE fairway LOGIN PASSWORD 'bench' IN ROLE pg_monitor\n")
+    for source, name in (("web.pem", "server.crt"), ("web.key", "server.key")):
+        shutil.chown(shutil.copy(lab.directory / source, home / name), postgres.USER)
+    postgres.PostgresServer(home, "0.0.0.0", DATABASE_PORT).configure("hostssl all all 127.0.0.0/8 scram-sha-256\n", {"ssl": "on"})
+    Process(lab, "postgres", [postgres.program("postgres"), "-D", home, "-h", "0.0.0.0", "-p", DATABASE_PORT], user=postgres.USER)
+    password.touch(0o600)
+    password.write_text("bench\n")
+    return f"type: postgres, port: {DATABASE_PORT}, user: fairway, password_file: {password}"
 
 
 def powerdns(lab, name, names, function, interval="", options=""):
@@ -151,31 +182,38 @@ def memory(pid):
     return 0
 
 
-def cost(lab, what, make, per_second, settle=12, seconds=10):
-    """`settle`: until every first look is over, every verdict reached, and written."""
-    server, _ = make()
-    time.sleep(settle)
-    pid = server.process.pid
-    before, begun = clock(pid), time.monotonic()
+def cost(targets, interval, servers, seconds=10):
+    time.sleep(10 + 2 * interval)  # until every verdict is reached and stored
+    before, begun = {what: clock(server.process.pid) for what, (server, _) in servers.items()}, time.monotonic()
     time.sleep(seconds)
-    used = (clock(pid) - before) / (time.monotonic() - begun)
-    lag = ""
-    if isinstance(server, Fairwayd):
-        lag = f"{server.metric('fairway_probe_lag_seconds') * 1000:.0f}"
-    print(f"| {what} | {per_second} | {100 * used:.1f} | {used / per_second * 1e6:.0f} | {memory(pid):.0f} | {lag} |", flush=True)
-    server.stop()
+    for what, (server, _) in servers.items():
+        used = (clock(server.process.pid) - before[what]) / (time.monotonic() - begun)
+        print(f"| {what} | {targets:,} | {interval} s | {used * interval / targets * 1e6:,.0f} | {memory(server.process.pid):.0f} |", flush=True)
+    for what, (server, _) in servers.items():
+        if isinstance(server, Fairwayd) and any(m["verdict"] != "ready" for m in server.status()["members"]):
+            sys.exit(f"{what}: not all probes pass")
+        server.stop()
 
 
 def costs(lab):
-    print("\n| server and check | probes per second | % of a core | us per probe | MiB | timer lag, ms |\n|---|---|---|---|---|---|")
-    quiet = "fall: 3, hold_down: 0s"
-    # 2,000 targets at 2 s, which is the least that gdnsd accepts.
-    cost(lab, "Fairway, a new connection per probe", lambda: fairway(lab, "c-new", 500, f"interval: 2s, {quiet}"), 1000)
-    cost(lab, "Fairway, persistent connections", lambda: fairway(lab, "c-kept", 500, f"interval: 2s, reuse: true, {quiet}"), 1000)
-    cost(lab, "gdnsd http_status", lambda: gdnsd(lab, "c-gdnsd", 500, "interval => 2"), 1000)
-    cost(lab, "PowerDNS ifurlup", lambda: powerdns(lab, "c-pdns", 500, "ifurlup", "lua-health-checks-interval=2"), 1000)
-    cost(lab, "Fairway, 10,000 checks with an interval of 2 s", lambda: fairway(lab, "c-full", 2500, f"interval: 2s, {quiet}"), 5000, 20)
-    cost(lab, "Fairway, 20,000 checks with an interval of 10 s", lambda: fairway(lab, "c-many", 5000, f"interval: 10s, timeout: 2s, {quiet}"), 2000, 35, 20)
+    authority(lab.directory)
+    issue(lab.directory, "web", f"subjectAltName=DNS:{HOST}")
+    Web(lab, "tls", ["127.0.0.1"], f"listen {TLS_PORT} ssl backlog=4096; ssl_protocols TLSv1.3; ssl_ecdh_curve X25519; "
+        f"ssl_certificate {lab.directory}/web.pem; ssl_certificate_key {lab.directory}/web.key;")
+    https = f"type: https, port: {TLS_PORT}, path: /, host: {HOST}, tls: {{ca: {lab.directory}/ca.pem}}"
+    print("\n| server and check | targets | interval | µs of CPU time per probe | MiB |\n|---|---|---|---|---|")
+    quiet = "timeout: 2s, hold_down: 0s"
+    cost(1000, 2, {"Fairway, HTTP": fairway(lab, "c-new", 250, quiet),
+                   "Fairway, HTTP with `reuse`": fairway(lab, "c-kept", 250, f"reuse: true, {quiet}"),
+                   "gdnsd, HTTP": gdnsd(lab, "c-gdnsd", 250, "interval => 2"),
+                   "HAProxy, HTTP": haproxy(lab, "c-haproxy", 250, "2s"),
+                   "PowerDNS `ifurlup`, HTTP": powerdns(lab, "c-pdns", 250, "ifurlup", "lua-health-checks-interval=2")})
+    cost(200, 2, {"Fairway, HTTPS": fairway(lab, "c-tls", 50, quiet, kind=https),
+                  "Fairway, HTTPS with `reuse`": fairway(lab, "c-tls-kept", 50, f"reuse: true, {quiet}", kind=https),
+                  "HAProxy, HTTPS": haproxy(lab, "c-haproxy-tls", 50, "2s", tls=True)})
+    cost(40, 2, {"Fairway, PostgreSQL with TLS and SCRAM": fairway(lab, "c-database", 10, quiet, kind=database(lab))})
+    cost(10000, 10, {"Fairway, HTTP": fairway(lab, "c-many", 2500, f"interval: 10s, {quiet}"),
+                     "HAProxy, HTTP": haproxy(lab, "c-haproxy-many", 2500, "10s")})
 
 
 # ---------------------------------------------------------------- how soon a failure is seen
@@ -267,13 +305,13 @@ def main():
     if "FAIRWAY_ALONE" not in os.environ:
         inside = [sys.executable, "-B", *sys.argv]
         os.execvpe("unshare", ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", *inside],
-                   {**os.environ, "FAIRWAY_ALONE": "1"})
+                   {**os.environ, "FAIRWAY_ALONE": "1", "OPENSSL_CONF": os.devnull})
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     nft("add table ip b; add chain ip b i { type filter hook input priority 0; }")
     with Lab() as lab:
         failing = range(len(KINDS) * options.phases)
-        rest = sorted({a for i in range(5000) for a in pool(i)} - {victim(i) for i in failing})
+        rest = sorted({a for i in range(2500) for a in pool(i)} - {victim(i) for i in failing})
         for begin in range(0, len(rest), 5000):  # a connection of its 16384 is taken by each address
             Web(lab, f"rest-{begin}", rest[begin:begin + 5000])
         webs = [Web(lab, str(i), [victim(i)]) for i in failing]
