@@ -119,7 +119,8 @@ struct Daemon::State {
           worker(
               loop, [this](std::span<const Observation> batch) { observe(batch); },
               [this](const NameObservation& seen) { controller.resolved(seen); },
-              probes::ProbeWorker::Options{.threads = load::probe_threads(*model, std::thread::hardware_concurrency())}),
+              probes::ProbeWorker::Options{
+                  .threads = load::probe_threads(*model, std::thread::hardware_concurrency())}),
           prober(loop, worker,
                  [this](std::span<const Observation> batch) { controller.observe(with_marks(batch)); }),
           told_hooks(loop, hooks, [this](JournalEntry e) { recorder.hook(evidence.marked(std::move(e))); }),

@@ -78,8 +78,8 @@ Task<Instant> Monitor::probe_once() {
     co_return due;
 }
 
-/// After a suspension the last result is outdated. The next look may come anywhere in an interval, because all
-/// members are here at once.
+/// After a suspension the last result is outdated. The next look may come anywhere in an interval, because
+/// all members are here at once.
 Instant Monitor::pass_over(Duration late) {
     Observation none;
     none.member = member_;

@@ -27,7 +27,7 @@ struct Admission {
     Slots* slots = nullptr; ///< one is held until the probe ends
     StartQueue* queue = nullptr;
     StartQueue::Priority priority = StartQueue::Priority::routine; ///< at least
-    const Duration* stalled = nullptr; ///< as in ProbeTimeout
+    const Duration* stalled = nullptr;                             ///< as in ProbeTimeout
 };
 
 /// Belongs to its loop's thread; destroying it ends the look under way. Must not be destroyed by its own

@@ -11,19 +11,25 @@ constexpr Duration tolerated_lateness = 100ms;
 /// In timeouts. A probe that has waited longer is abandoned, because the target may have given up on it.
 constexpr int longest_extension = 2;
 
-Task<Finding> expire(Loop& loop, ProbeTimeout timeout, const Reason& silence) {
+/// Returns how far the thread was behind, or zero if that casts no doubt on the timeout.
+Task<Duration> expire(Loop& loop, ProbeTimeout timeout) {
     const Duration stalled_before = timeout.stalled ? *timeout.stalled : Duration{};
     Duration waited{};
     do {
         co_await Sleep(loop, timeout.deadline + waited);
         if (timeout.stalled) waited = *timeout.stalled - stalled_before;
-        if (waited > longest_extension * timeout.length) co_return behind_by(waited);
+        if (waited > longest_extension * timeout.length) co_return waited;
     } while (timeout.deadline + waited > loop.now().mono);
     const Duration late = loop.now().mono - timeout.deadline - waited;
-    if (late > tolerated_lateness) co_return behind_by(late);
+    if (late > tolerated_lateness) co_return late;
     // The loop reads what arrived during a stall before it runs a new timer.
     if (waited > Duration{}) co_await sleep(loop, 1ms);
-    co_return because(silence, "no whole answer within " + to_string(timeout.length));
+    co_return Duration{};
+}
+
+Finding timed_out(Duration behind, Duration length, Reason silence) {
+    return behind > Duration{} ? behind_by(behind)
+                               : because(silence, "no whole answer within " + to_string(length));
 }
 
 } // namespace
@@ -33,10 +39,12 @@ Finding behind_by(Duration late) {
 }
 
 Task<Finding> limit_probe(Loop& loop, Task<Finding> probe, ProbeTimeout timeout, const Reason& silence) {
-    Task<Finding> expiry = expire(loop, timeout, silence);
-    Task<std::variant<Finding, Finding>> racing = race(std::move(probe), std::move(expiry));
-    std::variant<Finding, Finding> first = co_await racing;
-    co_return std::move(first.index() == 0 ? std::get<0>(first) : std::get<1>(first));
+    Task<Duration> expiry = expire(loop, timeout);
+    detail::Either<Finding, Duration> either{probe, expiry};
+    co_await either;
+    Finding found = probe.done() ? probe.take() : timed_out(expiry.take(), timeout.length, silence);
+    probe = Task<Finding>(); // a parameter would outlive the result
+    co_return found;
 }
 
 } // namespace fairway::probes

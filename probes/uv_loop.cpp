@@ -286,7 +286,8 @@ UvLoop::~UvLoop() {
 Now UvLoop::now() const { return impl_->now; }
 
 Loop::HandlePtr UvLoop::at(Instant when, Callback f) {
-    return std::make_unique<Timer>(*impl_, std::max(when, impl_->now.mono), std::move(f)); // it has not waited yet
+    return std::make_unique<Timer>(*impl_, std::max(when, impl_->now.mono),
+                                   std::move(f)); // it has not waited yet
 }
 
 Loop::HandlePtr UvLoop::watch(int fd, unsigned events, IoCallback f) {

@@ -67,8 +67,9 @@ void review_probe_demand(Binding& b) {
     if (demand.threads() <= std::max(configured, 1U)) return;
     const std::string needed = std::to_string(demand.threads());
     // The file may be checked on another machine than the one that runs it.
-    const std::string present = configured == 0 ? "fairwayd chooses their number when it starts, at most one per core"
-                                                : "`probes.threads` is " + std::to_string(configured);
+    const std::string present = configured == 0
+                                    ? "fairwayd chooses their number when it starts, at most one per core"
+                                    : "`probes.threads` is " + std::to_string(configured);
     b.problems.warning({b.file}, std::to_string(std::lround(demand.rate)) + " probes a second take about " +
                                      std::to_string(demand.work / 10ms) + " % of a core, and need " + needed +
                                      " threads; " + present + ". Set `probes: {threads: " + needed +

@@ -76,7 +76,8 @@ void read_log(const Mapping& m, Binding& b) {
 
 void read_probes(const Mapping& m, Binding& b) {
     const Node* threads = m.get("threads");
-    if (threads && !(threads->is_scalar() && threads->text == "auto")) m.read("threads", b.model.probes.threads);
+    if (threads && !(threads->is_scalar() && threads->text == "auto"))
+        m.read("threads", b.model.probes.threads);
 }
 
 void read_defaults(const Mapping& m, Binding& b) {

@@ -31,19 +31,18 @@ Url parts(std::string_view url) {
 
 /// A header given replaces the usual one; given without a value, it only takes that away.
 void add_headers(std::string& text, const HttpRequest& r, std::string_view host) {
-    std::vector<std::string> usual{"Host: " + std::string(host), std::string("User-Agent: ") + user_agent,
-                                   "Accept: */*"};
-    if (!r.body.empty()) {
-        usual.push_back("Content-Length: " + std::to_string(r.body.size()));
-        usual.emplace_back("Content-Type: application/x-www-form-urlencoded");
-    }
     const auto name = [](std::string_view header) { return header.substr(0, header.find(':')); };
-    const auto given = [&](const std::string& u) {
-        return std::any_of(r.headers.begin(), r.headers.end(),
-                           [&](auto& h) { return same_header(name(h), name(u)); });
+    const auto usual = [&](std::string_view header, std::string_view value) {
+        if (std::ranges::none_of(r.headers, [&](auto& h) { return same_header(name(h), header); }))
+            text.append(header).append(": ").append(value).append("\r\n");
     };
-    for (const std::string& u : usual)
-        if (!given(u)) text.append(u).append("\r\n");
+    usual("Host", host);
+    usual("User-Agent", user_agent);
+    usual("Accept", "*/*");
+    if (!r.body.empty()) {
+        usual("Content-Length", std::to_string(r.body.size()));
+        usual("Content-Type", "application/x-www-form-urlencoded");
+    }
     for (const std::string& h : r.headers)
         if (h.find_first_not_of(' ', name(h).size() + 1) < h.size()) text.append(h).append("\r\n");
 }
@@ -51,10 +50,12 @@ void add_headers(std::string& text, const HttpRequest& r, std::string_view host)
 std::string text_of(const HttpRequest& r) {
     auto [host, path] = parts(r.url);
     if (host.ends_with(":80")) host.remove_suffix(3); // as users' browsers say it
-    std::string text = r.method + ' ';
-    text.append(path).append(" HTTP/1.1\r\n");
+    std::string text;
+    text.reserve(256); // most requests
+    text.append(r.method).append(" ").append(path).append(" HTTP/1.1\r\n");
     add_headers(text, r, host);
-    return text.append("\r\n").append(r.body);
+    text.append("\r\n").append(r.body);
+    return text;
 }
 
 /// Where a Location leads (RFC 3986 section 5.2; dots are left to the server).
@@ -88,16 +89,20 @@ Task<bool> send_all(Loop& loop, int fd, HttpResponseReader& a) {
     co_return true;
 }
 
+/// Returns whether more is expected. The buffer is not part of a coroutine, so a waiting probe has none.
+bool receive_piece(int fd, HttpResponseReader& a) {
+    std::array<char, piece> buffer;
+    const ssize_t n = recv(fd, buffer.data(), buffer.size(), 0);
+    if (n >= 0) return a.take(buffer.data(), static_cast<std::size_t>(n));
+    if (errno == EAGAIN || errno == EINTR) return true;
+    fail(a, errno);
+    return false;
+}
+
 Task<void> exchange(Loop& loop, int fd, HttpResponseReader& a) {
     Task<bool> sending = send_all(loop, fd, a);
     const bool sent = co_await sending;
-    std::array<char, piece> buffer;
-    for (bool more = sent; more;) {
-        co_await Ready(loop, fd, Loop::readable);
-        const ssize_t n = recv(fd, buffer.data(), buffer.size(), 0);
-        if (n >= 0) more = a.take(buffer.data(), static_cast<std::size_t>(n));
-        else if (errno != EAGAIN && errno != EINTR) fail(a, errno), more = false;
-    }
+    for (bool more = sent; more; more = receive_piece(fd, a)) co_await Ready(loop, fd, Loop::readable);
     if (a.answer.status != 0 && !a.answer.location.empty())
         a.answer.location = absolute(a.answer.location, a.request.url);
 }
@@ -123,7 +128,9 @@ Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence)
         if (again.spoke) co_return std::move(again.answer); // else it had been given up meanwhile
     }
     silence = Reason::timeout_connect;
-    Task<Connection> connecting = connect(loop_, request.address, request.route);
+    Route route = request.route;
+    route.sends_at_once = !request.reuse;
+    Task<Connection> connecting = connect(loop_, request.address, route);
     Connection c = co_await connecting;
     if (!c.stands()) {
         HttpAnswer none;

@@ -73,15 +73,18 @@ Connection prepared(const SocketAddress& to, int type, const std::optional<IpAdd
     return c;
 }
 
-Task<Connection> connect_directly(Loop& loop, SocketAddress to, std::optional<IpAddress> from) {
+Task<Connection> connect_directly(Loop& loop, SocketAddress to, std::optional<IpAddress> from,
+                                  bool sends_at_once = false) {
     Connection c = prepared(to, SOCK_STREAM, from);
     if (c.error != 0) co_return c;
+    if (const int off = 0; sends_at_once)
+        setsockopt(c.socket.fd(), IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
     const RawAddress address = raw(to);
     if (::connect(c.socket.fd(), address.get(), address.size) == 0) co_return c;
     c.error = errno;
     if (c.error == EINPROGRESS) {
-        co_await Ready(loop, c.socket.fd(), Loop::writable);
-        c.error = pending_error(c.socket.fd());
+        const unsigned events = co_await Ready(loop, c.socket.fd(), Loop::writable);
+        c.error = events == Loop::writable ? 0 : pending_error(c.socket.fd());
     }
     if (c.error != 0) c.socket = Descriptor();
     co_return c;
@@ -165,7 +168,7 @@ Task<Connection> connect_as_proxy(Loop& loop, SocketAddress to, Route route) {
 Task<Connection> connect(Loop& loop, SocketAddress to, Route route) {
     if (route.proxy_protocol) return connect_as_proxy(loop, to, route);
     if (route.proxy) return connect_by_proxy(loop, to, *route.proxy, route.source);
-    return connect_directly(loop, to, route.source);
+    return connect_directly(loop, to, route.source, route.sends_at_once);
 }
 
 Reason Connection::reason(const SocketAddress& to) const {

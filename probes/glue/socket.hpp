@@ -28,6 +28,7 @@ struct Route {
     std::optional<IpAddress> source{};    ///< the address of ours to come from
     std::optional<SocketAddress> proxy{}; ///< an HTTP proxy that is asked to CONNECT (RFC 9110 section 9.3.6)
     bool proxy_protocol = false; ///< the target wants to hear first who asks, as from a proxy in front of it
+    bool sends_at_once = false;  ///< the last ACK of the handshake is sent with the request
 };
 
 /// A connected socket (non-blocking, close-on-exec) or what it failed with.
