@@ -129,7 +129,7 @@ struct AlertSettings {
 };
 
 struct ProbeSettings {
-    unsigned threads = 1; ///< that look; targets are shared out among them
+    unsigned threads = 0; ///< targets are divided among them; 0: as load::probe_threads() estimates
 };
 
 /// What should answer whatever happens to the targets: "tcp://198.51.100.1:53", "icmp://198.51.100.1".
