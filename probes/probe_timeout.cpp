@@ -29,7 +29,7 @@ Task<Duration> expire(Loop& loop, ProbeTimeout timeout) {
 
 Finding timed_out(Duration behind, Duration length, Reason silence) {
     return behind > Duration{} ? behind_by(behind)
-                               : because(silence, "no whole answer within " + to_string(length));
+                               : because(silence, "no whole answer within " + fairway::to_string(length));
 }
 
 } // namespace
