@@ -34,7 +34,7 @@ struct BusyThread {
         co_await sleep(loop, round_trip);
         loop.stall(cost);
         cpu += cost;
-        co_return because(fault, "");
+        co_return fault == Reason::ok ? pass() : because(fault, "");
     }
     void add(unsigned count, StartQueue::Priority priority = StartQueue::Priority::routine) {
         for (unsigned i = 0; i < count; ++i) {
