@@ -68,7 +68,9 @@ void StartQueue::start_waiting() {
 }
 
 void StartQueue::schedule() {
-    timer_ = loop_.at(std::max(busy_until_ - work_ahead / 3, loop_.now().mono), [this] { start_waiting(); });
+    // Early enough that the responses to one batch do not delay the next until the thread is idle.
+    const Instant when = busy_until_ - work_ahead * 2 / 3;
+    timer_ = loop_.at(std::max(when, loop_.now().mono), [this] { start_waiting(); });
 }
 
 void StartQueue::calibrate(Duration estimated_cost) {
