@@ -5,10 +5,10 @@ namespace fairway {
 namespace {
 
 struct CostOfKind {
-    static constexpr Duration exchange = 140us;     // a connection, a request and a response
-    static constexpr Duration tls_exchange = 1ms;   // the same with a resumed TLS session
-    static constexpr Duration database_login = 5ms; // a full handshake, and the key derivation of SCRAM
-    static constexpr Duration program = 1ms;        // without the program's own time
+    static constexpr Duration exchange = 140us;      // a connection, a request and a response
+    static constexpr Duration tls_exchange = 1400us; // the same with a resumed TLS session
+    static constexpr Duration database_login = 10ms; // a full handshake, and the key derivation of SCRAM
+    static constexpr Duration program = 1ms;         // without the program's own time
 
     static Duration connection(bool tls) { return tls ? tls_exchange : exchange; }
 

@@ -5,7 +5,7 @@
 
 namespace fairway {
 
-/// An estimate by the type of the check, rounded up from the figures of tests/bench/health.py. A type that
+/// An estimate by the type of the check, close to the figures of tests/bench/health.py. A type that
 /// may negotiate TLS is assumed to do so.
 Duration probe_cost(const Check& check);
 

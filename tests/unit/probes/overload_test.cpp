@@ -57,7 +57,7 @@ struct BusyThread {
 
 TEST_CASE("overload stretches all intervals evenly and fails no probe, and the intervals return") {
     BusyThread t;
-    t.add(2000); // twice the thread's capacity, at twice the estimated cost
+    t.add(2000); // twice the thread's capacity, above the estimated cost
     t.loop.advance(20s);
     for (MemberId id = 0; id < 2000; ++id) {
         REQUIRE(std::ranges::all_of(t.seen[id], [](auto& o) { return o.reason == Reason::ok; }));
