@@ -25,6 +25,9 @@ route:
       routes:
         - matchers: ['job!=""']
           group_by: [page, incident_uid]
+    - matchers: ['incident=""', 'severity="critical"']
+      group_by: [alertname]
+      group_interval: 30s
 receivers:
   - name: nobody
   - name: on_call

@@ -30,6 +30,10 @@ route:
         # Prometheus repeats a resolved alert for 15 minutes, which would notify again in the group of the next incident.
         - matchers: ['job!=""']
           group_by: [page, incident_uid]
+    # A critical alert of Prometheus itself, such as FairwayUnreachable, must not wait five minutes in the group of an earlier one.
+    - matchers: ['incident=""', 'severity="critical"']
+      group_by: [alertname]
+      group_interval: 30s
 receivers:
   - name: nobody
   - name: on_call

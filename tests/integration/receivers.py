@@ -79,6 +79,7 @@ LIMITS = {"slack": 40_000, "teams": 28_000, "pagerduty": 512_000}  # bytes
 
 class World:
     def __init__(self, lab: Lab) -> None:
+        self.lab = lab
         shutil.copy(SHIPPED / "fairway.tmpl", lab.directory)
         self.pagers = {"slack": Pager(), "teams": Pager(202, b""), "pagerduty": Pager(202, {"status": "success"})}
         self.alertmanagers = [Alertmanager(lab, vendor, json.dumps(self.configuration(lab, vendor))) for vendor in self.pagers]
@@ -121,7 +122,7 @@ def _(world: World) -> None:
         own, common = shipped(f"alertmanager-{vendor}"), shipped("alertmanager")
         routes = common["route"]["routes"]
         for route in (common["route"], *routes, *(child for parent in routes for child in parent.get("routes", ()))) if vendor == "pagerduty" else ():
-            if "group_by" in route:
+            if route.get("group_by", ["alertname"]) != ["alertname"]:
                 route["group_by"] += ["incident", "revision"] if "page" in route["group_by"] else ["alertname", "severity"]
         equal((own["route"], own["inhibit_rules"]), (common["route"], common["inhibit_rules"]), f"the routes of {vendor}")
 
@@ -187,14 +188,30 @@ def _(world: World) -> None:
             check(vendor == "pagerduty" or "fairwayctl failback shop" in text.splitlines(), f"{vendor} lacks the line after a long one")
 
 
-@story("alerts that are no page arrive with or without annotations: in a channel together, and in PagerDuty each with its own dedup_key")
+@story("alerts that are no page arrive with or without annotations: warnings in a channel together, and in PagerDuty each with its own dedup_key")
 def _(world: World) -> None:
     alerts = [{"labels": {"alertname": "FairwayBare"}}, {"labels": {"alertname": "FairwayStandbyLag", "severity": "warning"}, "annotations": {"summary": "lags"}},
               {"labels": {"alertname": "FairwayUnreachable", "severity": "critical"}, "annotations": {"summary": "ns2 is unreachable"}}]
-    for vendor, (message, _, text) in world.send("ns2 is unreachable", *alerts).items():
-        check(vendor == "pagerduty" or {"FairwayBare", "lags"} <= set(text.splitlines()), f"{vendor}: {message}")
+    world.send("ns2 is unreachable", *alerts)
+    for vendor in ("slack", "teams"):
+        wait_until(f"{vendor} has both warnings in one message", lambda: any(
+            all(name in "".join(READERS[vendor](message)) for name in ("FairwayBare", "lags")) for message in world.pagers[vendor].messages), 20)
     wait_until("PagerDuty has three alerts", lambda: 3 == len({m["dedup_key"] for m in world.pagers["pagerduty"].messages
                                                                if pagerduty_text(m)[0] in ("FairwayBare", "lags", "ns2 is unreachable")}), 20)
+
+
+@story("a critical alert without an incident waits behind no earlier alert, and those that begin together are one message")
+def _(world: World) -> None:
+    # The default group_interval of five minutes stays.
+    pager, text = Pager(), (SHIPPED / "alertmanager.yml").read_text()
+    alertmanager = Alertmanager(world.lab, "webhook", re.sub(r"(group_\w+): \d+s", r"\1: 1s", text).replace("http://127.0.0.1:9099/", pager.url))
+    steps = [("FairwayCertificateEnds", "warning", ["ns1"]), ("FairwayUnreachable", "critical", ["ns1", "ns2"]),
+             ("FairwayNodesDisagree", "critical", ["ns1"]), ("FairwayUnreachable", "critical", ["ns3"])]
+    for number, (name, severity, nodes) in enumerate(steps, 1):
+        alertmanager.post([{"labels": {"alertname": name, "severity": severity, "instance": node}} for node in nodes])
+        wait_until(f"{name} of {nodes} arrives", lambda: len(pager.bodies) >= number, 20)
+    equal([(message["commonLabels"]["alertname"], len(message["alerts"])) for message in pager.messages],
+          [("FairwayCertificateEnds", 1), ("FairwayUnreachable", 2), ("FairwayNodesDisagree", 1), ("FairwayUnreachable", 3)], "the messages")
 
 
 tell(World)
