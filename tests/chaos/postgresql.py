@@ -64,6 +64,9 @@ class Postgresql(Store):
             settings["wal_keep_size"] = "128MB"
         if self.setup.synchronous:
             settings["synchronous_standby_names"] = f"ANY 1 ({', '.join(other for other in self.setup.sites if other != site)})"
+        if self.setup.tls_key:
+            self.write(self.data(site) / "server.key", site)
+            (self.data(site) / "server.key").chmod(0o400)
         self.write(self.read_only_file(site), "")
         self.server(site).configure("\n".join([*HBA, ""]), settings)
         if site != self.setup.sites[0]:

@@ -46,6 +46,7 @@ class Setup:
     logical_slot: bool = False   # the first primary has one, and nobody consumes it
     archive: bool = False        # all servers archive WAL, and restore it from there
     small_disk: bool = False     # each data directory is a file system that can be filled
+    tls_key: bool = False        # each data directory has a key with mode 0400
     automatic: bool = True
     deep_check: bool = False     # the application's health page fails while its database does not answer
     hidden_switch: bool = False  # a partition also hides the site's power switch, so cut_off fails
@@ -194,12 +195,12 @@ FIXED = {schedule.name: schedule for schedule in (
     Schedule("mariadb-broken-apply", Setup(), (Event("break_apply", "standby", 0, 50, until="decided"), Event("power", "primary", 8, 60))),
     Schedule("mariadb-restore", Setup(), (Event("partition", "primary", 0, 60), Event("restore", anchor="errant"))),
     # Short ones, for CI.
-    Schedule("short-power-loss", Setup(synchronous=True), (Event("power", "primary", 0, 25), Event("reload", at=2))),
+    Schedule("short-power-loss", Setup(synchronous=True, tls_key=True), (Event("power", "primary", 0, 25), Event("reload", at=2))),
     Schedule("short-lagging-switchover", Setup(slots=True), (Event("stall", "standby", 0, 5), Event("switchover", "standby", 1))),
     Schedule("short-killed-daemon", Setup(pgbouncer=True, deep_check=True), (Event("crash", "primary", 0, 20), Event("kill", lasts=0.5, anchor="promote"))),
     Schedule("short-firewall", Setup(), (Event("firewall", "primary", 0, 13), Event("upgrade", at=3))),
     Schedule("short-switchover", Setup(), (Event("switchover", "standby"),)),
-    Schedule("short-partition", Setup(), (Event("partition", "primary", 0, 60),)),
+    Schedule("short-partition", Setup(tls_key=True), (Event("partition", "primary", 0, 60),)),
     # The standby misses the last writes, after Fairway has seen it catch up. Only the proof of `promote` prevents their loss.
     Schedule("short-unproven-switchover", Setup(), (Event("switchover", "standby", 1), Event("cut", "standby", 0, 60, "before_fence", until="decided"))),
 )}

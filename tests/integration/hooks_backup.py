@@ -190,4 +190,46 @@ def _(world: World) -> None:
     equal(world.state("east"), ("fail", None, True), "east")
 
 
+@story("a failover cuts off a machine whose volume is lost or read-only, but not for a wrong path while the database runs")
+def _(world: World) -> None:
+    lost = "data[east]=/nonexistent/data"
+    world.hooks.was_cut_off()
+    world.hooks.run("fence", "east", "west", 1, "cuts nothing off", more=lost, no_loss=1)
+    world.hooks.run("preflight", "east", "west", 1, "must be writable", more=lost)
+    world.hooks.run("fence", "east", "west", says="cut off east", more=lost)
+    shutil.copy(world.west.directory / "pg_hba.conf", world.east.directory)
+    run("sh", "-c", world.east.start, user=USER)
+    world.east.directory.chmod(0o555)
+    try:
+        world.hooks.run("fence", "east", "west", says="cut off east")
+    finally:
+        world.east.directory.chmod(0o755)
+    check(world.hooks.was_cut_off(), "cut_off did not run")
+    world.hooks.run("fence", "east", "west", 1, "The primary runs in", more=lost)
+    check(not world.hooks.was_cut_off() and world.east.accepts(5), "east is untouched")
+
+
+@story("a restore gets the limits of the backup and of later WAL, and a failed start has PostgreSQL's reason")
+def _(world: World) -> None:
+    east, west = world.east, world.west
+
+    def restart_with(setting: str) -> None:
+        east.settings_file.write_text(f"{east.settings_file.read_text()}{setting}\nwal_keep_size = 1GB\n")
+        run("sh", "-c", f"{east.stop}; {east.start}", user=USER)
+
+    restart_with("max_connections = 120")
+    world.take_backup("west")
+    restart_with("max_locks_per_transaction = 70\nmax_prepared_transactions = 3")
+    check(east.accepts(6), "a write")
+    world.hooks.run("fence", "east", "west")
+    # The old primary's WAL stands for an archive.
+    west.settings_file.write_text(f"{west.settings_file.read_text()}restore_command = 'cp {east.home}/pg_wal/%f %p'\nmax_wal_senders = 12\n")
+    fixed = west.start.replace("-c config_file", "-c max_connections=50 -c config_file")
+    world.hooks.run("promote", "east", "west", 113, "max_connections = 50 is a lower setting", more=f'start_command[west]="{fixed}"')
+    world.hooks.run("promote", "east", "west", says="raises max_connections to 120")
+    equal((west.rows(), west.accepts(7)), ([1, 2, 3, 5, 6], True), "the restored database")
+    equal(sorted(west.sql("SELECT name || '=' || setting FROM pg_file_settings WHERE sourcefile ~ 'auto.conf$'")),
+          ["max_connections=120", "max_locks_per_transaction=70", "max_prepared_transactions=3"], "the settings that stay")
+
+
 tell(World)

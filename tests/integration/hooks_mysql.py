@@ -221,6 +221,12 @@ def _(w: World) -> None:
         writer.progress()
     w.settle("west", "north")
     w.crash("west")
+    home = w.servers["west"].home
+    unmounted = home.rename(home.with_name("unmounted"))
+    w.hooks.run("fence", "west", "east", 1, "planned switch", no_loss=1)
+    w.hooks.run("fence", "west", "east", says="check its volume")
+    check(w.hooks.was_cut_off(), "a machine without its data volume is cut off")
+    unmounted.rename(home)
     w.hooks.ssh_fails("west", DEAD)
     w.hooks.run("fence", "west", "east", more=w.hooks.cut_off_program())
     check(w.hooks.was_cut_off(), "west is cut off")

@@ -107,7 +107,7 @@ def _(w: World) -> None:
     for more in ("data[west2]=/nonexistent", "replication=user=nobody", "curl_options=()"):
         w.hooks.run("preflight", "east", "west", 1, more=more)
     for more in ("curl_options=(--user lab:wrong)", "api[east]=${api[east]/http/https}", "curl() { return 127; }",
-                 f"{NO_SHELL}; api[east]=${{api[east]%:*}}:1"):
+                 f"{NO_SHELL}; api[east]=${{api[east]%:*}}:1", "data[east1]=/nonexistent; api[east]=${api[east]%:*}:1"):
         w.hooks.run("fence", "east", "west", 1, more=more)
     w.hooks.ssh_fails("east1", "Host key verification failed.")
     w.hooks.run("fence", "east", "west", 1, "Host key", more="api[east]=${api[east]%:*}:1")
@@ -250,6 +250,8 @@ def _(w: World) -> None:
     check(w.hooks.was_cut_off(), "east is cut off")
     os.kill(postmaster, signal.SIGCONT)
     w.east.kill()
+    w.hooks.run("fence", "east", "west", says="check its volume", more="data[east1]=/nonexistent")
+    check(w.hooks.was_cut_off(), "a machine without its data volume is cut off")
     w.hooks.ssh_fails("east1", DEAD)
     w.hooks.run("fence", "east", "west", more=w.hooks.cut_off_program())
     check(w.hooks.was_cut_off(), "the dead site is cut off")

@@ -47,6 +47,11 @@ def preflight(world: World) -> None:
     world.hook("preflight", east, west, 1, "could not be started", conf="settings[west]=/missing saved_wal[east]=/missing")
     world.hook("preflight", east, west, 1, "cannot log in to west", conf="conninfo[west]+=' user=stranger'")
     world.hook("preflight", east, west, 1, "no superuser", conf="admin[east]=${conninfo[east]}")
+    west.set("primary_conninfo", "")
+    east.sql("ALTER SYSTEM SET synchronous_commit = local")
+    east.set(SYNC, "west")
+    output = world.hook("preflight", east, west)
+    check(f"WARNING={SYNC} is set in east but not in west" in output and "WARNING=The standby in west does not stream" in output, output)
     east.sql("REVOKE EXECUTE ON FUNCTION pg_stat_file(text, boolean) FROM replicator")
     world.hook("preflight", east, west, 1, "pg_rewind needs")
 
@@ -104,6 +109,34 @@ def cut_off(world: World) -> None:
     (world.lab.directory / "off-east").unlink()
     world.hook("fence", east, west, 0, "cut off east", conf=world.wrap("pg_controldata", "exec sleep 20"), SECONDS_LEFT=3)
     check(world.cut.exists(), "a machine whose disk hangs is cut off")
+
+
+@story("a failover cuts off a machine whose data volume is lost or read-only, but not for a wrong path while the database serves")
+def lost_volume(world: World) -> None:
+    east, west = world.pair()
+    world.hook("fence", east, west, 1, "not a data directory", conf="data[east]=/missing conninfo[east]+=' user=stranger'")
+    check(not world.cut.exists(), "a server that rejects the login is not cut off")
+
+    def is_cut_off(state: str) -> None:
+        world.hook("fence", east, west, 1, "planned switch", NO_LOSS=1, TOKEN=1)
+        world.hook("fence", east, west, 0, "cut off east", TOKEN=2)
+        check(world.cut.exists(), state)
+        world.cut.unlink()
+
+    (east.data / "global").rename(east.data / "lost")
+    is_cut_off("the postmaster has outlived its files")
+    (east.data / "lost").rename(east.data / "global")
+    east.crash()
+    east.data.rename(world.home / "unmounted data")
+    is_cut_off("the volume is not mounted")
+    world.hook("preflight", east, west, 1, "not a data directory")
+    (world.home / "unmounted data").rename(east.data)
+    (world.home / f"{east.data.name}.fairway-token").unlink()
+    try:
+        run("chmod", "u-w", east.data, east.data / "postgresql.auto.conf", world.home)
+        is_cut_off("the volume is read-only")
+    finally:
+        run("chmod", "u+w", east.data, world.home)
 
 
 @story("with real ssh, an unknown host key, a refused key or a closed port cuts nothing off, but a timeout does")
@@ -380,6 +413,34 @@ def power_loss(world: World) -> None:
     world.hook("rejoin", east, west)
     east.replicates(west)
     equal(west.sql("SELECT sync_state FROM pg_stat_replication"), ["sync"], "east as a standby")
+
+
+@story("read-only files do not stop a rewind, and one that has failed halfway is continued")
+def read_only_files(world: World) -> None:
+    east, west = world.pair()
+    for server in (east, west):
+        run("sh", "-c", 'cd "$0" && umask 277 && echo "$1" >server.key && echo >notes', server.data, server.name)
+        (server.data / "root.key").write_text(server.name)  # of another user, if the test runs as root
+    east.sql("CHECKPOINT", "INSERT INTO rows VALUES (0)", "SELECT pg_switch_wal()")
+    west.replicates(east)
+    world.hook("promote", east, west)
+    east.sql("INSERT INTO rows VALUES (-1)")
+    # It leaves the files empty that it has not yet received.
+    failing = world.wrap("pg_rewind", """[[ $* == *--dry-run ]] && exec $real "$@"
+        [[ $(find "$2" -type f ! -writable) ]] || { truncate -s 0 "$2"/pg_wal/0*; chmod 400 "$2/notes"; echo halfway; }; exit 1""")
+    world.hook("rejoin", east, west, 1, "halfway", conf=failing)
+    world.hook("rejoin", east, west)
+    east.replicates(west)
+    equal([((east.data / name).read_text().strip(), (east.data / name).stat().st_mode & 0o777) for name in ("server.key", "root.key")],
+          [("east", 0o400), ("east", 0o600)], "the keys of east")
+
+
+@story("a base backup whose recovery has not begun is not taken for a primary")
+def starting_copy(world: World) -> None:
+    east, west = world.pair()
+    run("touch", west.data / "backup_label")
+    starting = world.wrap("pg_controldata", """$real "$@" | sed 's/in archive recovery/in production/'""")
+    check("fenced" not in world.hook("rejoin", west, east, conf=starting, SUPERSEDED=1), "west is left running")
 
 
 @story("rejoin refuses while the new primary is down, so that Fairway retries it")

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Hook `fence`: stops the application in the old primary's datacenter, and makes its data read-only. A machine that is unreachable or
-# hangs is cut off, except in a switchover. Safe to run again.
+# Hook `fence`: stops the application in the old primary's datacenter, and makes its data read-only. A machine that is unreachable,
+# hangs or cannot store the fence is cut off, except in a switchover. Safe to run again.
 set -euo pipefail
 # shellcheck source=../rbd/common.sh
 . "$(dirname "$0")/common.sh"

@@ -2,7 +2,8 @@
 # Hook `fence`: after it, the server of the old site accepts no write, also after a restart.
 #
 # A server that responds becomes read-only and keeps running, so that its replicas can fetch the rest of its binary log.
-# One that hangs is killed. The site is cut off only if its machine is unreachable or the server cannot be killed.
+# One that hangs is killed. The site is cut off only if its machine is unreachable, the server cannot be killed, or the
+# fence cannot be stored.
 set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"

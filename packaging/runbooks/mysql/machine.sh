@@ -6,7 +6,21 @@ export LC_ALL=C
 fail() { echo "$site: $*"; exit 1; }
 hung() { echo "$site: $*"; exit 70; }
 
-[ -d "$data/mysql" ] || fail "$data is not a data directory that $(id -un) can read: correct data[$site]"
+run_client() { # STATEMENTS OPTION...
+    local statements=$1
+    shift
+    printf '%s;\n' "$statements" | timeout -s KILL "${patience:-10}" bash -c "$client --batch $*"
+}
+
+# While a server answers from another directory, the settings are wrong. Otherwise the volume is lost, and may return with a primary
+# that has no fence.
+if ! problem=$({ ls "$data/mysql/" && { [ ! -e "$data/fairway.cnf" ] || cat "$data/fairway.cnf"; }; } 2>&1 >/dev/null); then
+    output=$(patience=5 run_client 'SELECT @@datadir' --skip-column-names 2>&1) && status=0 || status=$?
+    if [[ $status == 137 || $output =~ ERROR\ (1053|2002|2003|2006|2013) || (${output##*$'\n'} == "${data%/}/" && $problem != *denied) ]]; then
+        hung "$data cannot be read (${problem##*: }): check its volume, and data[$site]"
+    fi
+    fail "$data is not a data directory that $(id -un) can read: correct data[$site]"
+fi
 [ -O "$data" ] || fail "$data does not belong to $(id -un): correct host[$site]"
 version=$(eval "$server --version" 2>&1) || fail "cannot run server[$site]: $version"
 if [[ $version == *MariaDB* ]]; then
@@ -16,12 +30,6 @@ else
 fi
 
 # ---- SQL
-
-run_client() { # STATEMENTS OPTION...
-    local statements=$1
-    shift
-    printf '%s;\n' "$statements" | timeout -s KILL "${patience:-10}" bash -c "$client --batch $*"
-}
 
 sql() { run_client "$1" --skip-column-names 2> >(grep -v -i 'warning' >&2); }
 

@@ -8,10 +8,24 @@ fail() { echo "$machine: $*"; exit 1; }
 data=${data%/}
 control=$data/global/pg_control copy=$data.fairway-copy
 [ -x "$bin/pg_ctl" ] || fail "there is no $bin/pg_ctl: correct bin"
-# A fresh copy that is complete may have been interrupted while it replaced the data directory.
-[[ -O $data/PG_VERSION || -e $copy.complete ]] || fail "$data is not a data directory of $(id -un): correct data"
 
 psql() { "$bin/psql" -XAtqw -v ON_ERROR_STOP=1 "$@"; }
+
+# Does a server with intact files run at conninfo? It may reject this login.
+is_serving() {
+    local answer
+    answer=$(PGCONNECT_TIMEOUT=2 psql -d "$conninfo" -c 'SELECT 1' 2>&1) ||
+        { [[ ! $answer =~ FATAL:.*(could\ not\ (open|read|access)|is\ missing) ]] && "$bin/pg_isready" -q -t 2 -d "$conninfo"; }
+}
+
+# A fresh copy that is complete may have been interrupted while it replaced the data directory.
+if [[ ! -e $copy.complete ]] && ! { [[ -O $data/PG_VERSION ]] && read -r _ <"$data/PG_VERSION"; } 2>/dev/null; then
+    ! is_serving || fail "$data is not a data directory of $(id -un): correct data"
+    # The volume is lost, and may return with a primary that has no fence.
+    echo "$machine: no database answers, and $data is not a data directory of $(id -un): check its volume, and data"
+    exit 70
+fi
+
 control_value() { "$bin/pg_controldata" -D "$data" | sed -n "s/^$1: *//p"; }
 
 # Also finds backends that have outlived their postmaster.
@@ -152,7 +166,7 @@ fetch_copy() { # HOST PORT
     rm -rf "$copy"
     output=$("$bin/pg_basebackup" -w -d "host=$1 port=$2 $replication" -D "$copy" -c fast -X stream 2>&1) || fail "$output"
     for file in "$data"/*.conf "$data"/*.conf.backup "$data"/*.{crt,key} "$data/patroni.dynamic.json"; do
-        [ ! -e "$file" ] || cp -p "$file" "$copy/"
+        [ ! -e "$file" ] || cp -pf "$file" "$copy/"
     done
     touch "$copy/standby.signal"
     begin_recovery

@@ -35,8 +35,10 @@ age_of() { # BACKUP
 describe() {
     local backup
     type -P pg_ctl >/dev/null || fail "pg_ctl is not in bin or in the PATH."
-    # This needs no connection, so it also works while the application holds them all.
-    if is_running && [[ $(control "$data" 'Database cluster state') == 'in production' ]]; then
+    # This needs no connection, so it also works while the application holds them all. A restored backup has the state of its source
+    # until its recovery has begun.
+    if [[ ! -e $data/backup_label || ! -e $data/standby.signal ]] && is_running &&
+        [[ $(control "$data" 'Database cluster state') == 'in production' ]]; then
         printf '@role primary\n@system %s\n' "$(control "$data" 'Database system identifier')"
         return
     fi
@@ -81,21 +83,110 @@ stop_database() {
     ! is_running || fail "PostgreSQL still runs after stop_command[$site]."
 }
 
+# ---- The limits: five settings that a server in recovery must not have lower than the primary that wrote the WAL
+
+RAISED='# raised for a recovery'
+
+# Prints "NAME VALUE" for each. The control file has the values of the backup, and then those of the WAL that has been replayed.
+needed_limits() { pg_controldata "$data" 2>/dev/null | sed -n 's/_xact/_transaction/; s/^\(max_[a-z_]*\) setting: */\1 /p'; }
+
+# Sets all of them, because only a running server shows its settings. Fails if that changes nothing.
+raise_limits() {
+    local name value before file=$data/postgresql.auto.conf status=1
+    [[ -e $data/standby.signal ]] || return 1
+    [[ -s $file ]] || echo >"$file" # sed appends only after a line
+    while read -r name value; do
+        before=$(sed -n "s/^$name = \([0-9]*\) $RAISED\$/\1/p" "$file")
+        ((value > ${before:--1})) || continue
+        { sed -i -e "\$a $name = $value $RAISED" -e "/^$name = .* $RAISED\$/d" "$file" && sync "$file"; } || return 1
+        status=0
+    done < <(needed_limits)
+    return "$status"
+}
+
+# Replay then pauses until a restart.
+lacks_limits() {
+    [[ $(sql "SELECT bool_or(setting::int < needed) FROM pg_settings
+              JOIN (VALUES $(needed_limits | sed "s/\(.*\) \(.*\)/('\1', \2)/" | paste -sd ,)) AS limits (name, needed) USING (name)" 2>&1) == t ]]
+}
+
+# Keeps only those that are higher than the site's own settings, because postgresql.auto.conf hides later changes of these.
+release_limits() {
+    local name value file=$data/postgresql.auto.conf
+    while read -r name _ value _; do
+        if [[ $(sql "SELECT $value <= coalesce((SELECT setting FROM pg_file_settings WHERE name = '$name' ORDER BY seqno DESC OFFSET 1 LIMIT 1),
+                     boot_val)::int FROM pg_settings WHERE name = '$name'" 2>&1) == t ]]; then
+            sed -i "/^$name = .* $RAISED\$/d" "$file"
+        else
+            echo "$site: postgresql.auto.conf raises $name to $value, as on the old primary"
+        fi
+    done < <(grep "$RAISED\$" "$file")
+}
+
+# ---- Starting
+
+# Prints the files in which the server may log: that of its Debian cluster, of pg_ctl's option, and of the logging collector.
+log_files() {
+    pg_lsclusters --no-header 2>/dev/null | awk -v data="$data" '$6 == data { print $7 }' || true
+    [[ ! $start_command =~ \ (-l\ *|--log[=\ ])[\"\']?(/[^\ \"\']+) ]] || echo "${BASH_REMATCH[2]}"
+    printf '%s\n' "$data"/log/*
+}
+
+declare -A log_size
+note_log_sizes() {
+    local file
+    while read -r file; do log_size[$file]=$(stat -L -c %s "$file" 2>/dev/null) || true; done < <(log_files)
+}
+
+# Fails with the last fatal error that the server has logged since note_log_sizes. Rejected clients are logged as such, too.
+fail_with_log() { # MESSAGE
+    local file reason
+    reason=$(while read -r file; do tail -c "+$((${log_size[$file]:-0} + 1))" "$file" 2>/dev/null || true; done < <(log_files) | awk '
+        /(FATAL|PANIC): / && !/the database system is|terminating connection/ { sub(/.*(FATAL|PANIC): +/, ""); reason = $0; line = NR }
+        line && NR == line + 1 && sub(/.*DETAIL: +/, "") { reason = reason ": " $0 }
+        END { print reason }')
+    fail "${reason:+PostgreSQL has stopped: ${reason%.}. }$1"
+}
+
 # Returns when it accepts queries. A recovery may outlast the timeout of the start command, and ends with the hook's time.
 start_database() {
-    local said
-    said=$(run_setting start_command) || is_running || fail "${said##*@error }"
+    local said problem="PostgreSQL does not run after start_command[$site]. See its log."
+    note_log_sizes
+    said=$(run_setting start_command) || problem=${said##*@error }
     until said=$(PGCONNECT_TIMEOUT=3 sql 'SELECT 1' 2>&1); do
-        is_running || fail "PostgreSQL does not run after start_command[$site]. See its log."
+        if ! is_running; then
+            raise_limits || fail_with_log "$problem"
+            restart_database
+            return
+        fi
         (($(seconds_left) > 5)) || fail "PostgreSQL runs, but has accepted no query within the timeout of the hook: $said"
         sleep 1
+    done
+}
+
+restart_database() {
+    stop_database
+    start_database
+}
+
+# The promotion replays the rest of the WAL, which may need higher limits.
+promote_database() {
+    local said=''
+    until [[ $(sql 'SELECT pg_is_in_recovery()' 2>&1) == f ]]; do
+        (($(seconds_left) > 5)) || fail "PostgreSQL was not promoted within the timeout of the hook. ${said#f}"
+        if ! is_running || lacks_limits; then
+            raise_limits || fail_with_log "PostgreSQL was not promoted. See its log."
+            restart_database
+        fi
+        said=$(sql 'SELECT pg_promote(true, 1)' 2>&1) || sleep 1
     done
 }
 
 open_for_writes() {
     set_state primary
     start_database
-    [[ $(sql 'SELECT pg_is_in_recovery()') == f || $(sql "SELECT pg_promote(true, $seconds)") == t ]] || fail "PostgreSQL was not promoted."
+    promote_database
+    release_limits
     progress "starting the application"
     run_setting start_application
 }
@@ -103,12 +194,28 @@ open_for_writes() {
 # With standby.signal the server accepts no write, whoever starts it.
 shut_down() { # STATE
     run_setting stop_application
-    [[ ! -d $data ]] || { touch "$data/standby.signal" && sync "$data"; }
+    [[ ! -d $data ]] || { touch "$data/standby.signal" && sync "$data"; } || stop_with hung "The fence cannot be stored in $data."
     set_state "$1"
     stop_database
 }
 
+# A volume that is lost, read-only or full cannot hold the fence, so the machine has to be cut off. That does not apply to wrong settings.
+require_storage() {
+    local said process directory probe=$data.probe-$$ status=0
+    said=$({ echo >"$probe" && sync "$probe"; } 2>&1) || status=$?
+    rm -f "$probe" 2>/dev/null || true
+    ((status != 0)) || return 0
+    [[ ! -e $data || -O $data ]] || fail "$data does not belong to $(id -un). Check host[$site]."
+    for process in /proc/[0-9]*; do
+        [[ -e $process/cwd/postmaster.pid && ! $process/cwd -ef $data ]] || continue
+        directory=$(readlink "$process/cwd") || continue
+        ! grep -qsx primary "$directory.state" || fail "The primary runs in $directory, not in $data. Check data[$site]."
+    done
+    stop_with hung "The fence cannot be stored in ${data%/*} (${said##*: }). Check its volume, and data[$site]."
+}
+
 fence() { # NO_LOSS
+    require_storage
     lock
     if [[ $1 ]]; then
         shut_down switched
@@ -209,6 +316,7 @@ prepare_copy() { # NO_LOSS FINAL OBSTACLE
 }
 
 confirm_fence() {
+    is_running || require_storage
     lock
     [[ $(state) == primary ]] || return 0
     if is_running; then

@@ -15,28 +15,41 @@ main() {
     export PGCONNECT_TIMEOUT=5
     report reached 1
     cd /
-    data=${data%/} saved_wal=${saved_wal:-$data.diverged} login='' log=${data%/}/startup.log
-    [[ -e $data/PG_VERSION && -O $data ]] || fail "$data is not a data directory of the user $(id -un). Check data and host in the configuration."
+    data=${data%/} saved_wal=${saved_wal:-$data.diverged} login='' log=${data%/}/startup.log step=$1
     [[ -x $bin/pg_ctl ]] || fail "$bin/pg_ctl does not exist. Check bin in the configuration."
+    { [[ -O $data ]] && read -r version <"$data/PG_VERSION"; } 2>/dev/null ||
+        unreadable "$data is not a data directory of the user $(id -un). Check its volume, and data and host in the configuration."
     [[ -e /proc/self/cwd ]] || fail "the hooks need the /proc file system of Linux."
-    read -r version <"$data/PG_VERSION"
     "$@"
     report 'done' 1
+}
+
+# Does a server with intact files run at this site's conninfo? It may reject this login.
+is_serving() {
+    result=$(LC_ALL=C PGCONNECT_TIMEOUT=2 query "$conninfo" 'SELECT 1' 2>&1) ||
+        { [[ ! $result =~ FATAL:.*(could\ not\ (open|read|access)|is\ missing) ]] && "$bin/pg_isready" -q -t 2 -d "$conninfo"; }
+}
+
+# Fails for data that cannot be read. While the database serves, the configuration is wrong. Otherwise the volume is lost, and may return
+# with a primary that has no fence, so the machine has to be cut off.
+unreadable() { # MESSAGE
+    if [[ $step == fence ]] && ! is_serving; then fail "no database answers, and the fence cannot be stored: $1" hung; fi
+    fail "$1"
 }
 
 # Waits for the end of any other step on this server, which may have outlived its hook. Fails if a later step has been here.
 begin_change() {
     report doing "waiting for an earlier step"
-    exec 9<"$data"
+    exec 9<"$data" || unreadable "$data cannot be opened. Check its volume."
     flock 9
     report doing ''
     if [[ $token ]]; then
         local newest=0 file=$data.fairway-token
-        [[ ! -s $file ]] || read -r newest <"$file"
+        [[ ! -s $file ]] || read -r newest <"$file" || unreadable "$file cannot be read. Check its volume."
         ((newest <= token)) || fail "a later step than number $token has changed this database, so this one does nothing."
         if ((newest < token)); then
-            # A full disk must not prevent a fence.
-            { echo "$token" >"$file.new" && mv -f "$file.new" "$file"; } || [[ -w ${file%/*} ]] ||
+            # A full or read-only disk must not prevent a fence.
+            { echo "$token" >"$file.new" && mv -f "$file.new" "$file"; } || [[ $step == fence || -w ${file%/*} ]] ||
                 fail "cannot write $file. Make its directory writable."
         fi
     fi
@@ -144,7 +157,8 @@ lsn() { printf '%X/%X' $(($1 >> 32)) $(($1 & 0xffffffff)); }
 read_control() {
     local output key text file
     limits=''
-    output=$(LC_ALL=C "$bin/pg_controldata" -D "$data") || fail "pg_controldata cannot read $data. Check data and bin in the configuration."
+    output=$(LC_ALL=C "$bin/pg_controldata" -D "$data") ||
+        unreadable "pg_controldata cannot read $data. Check its volume, and data and bin in the configuration."
     while IFS=: read -r key text; do
         text=${text#"${text%%[! ]*}"}
         case $key in
@@ -180,11 +194,14 @@ find_fork() { # HISTORY TIMELINE
 
 # Sets $role to what the server is, or will be when it starts: primary, promoting or standby.
 inspect() {
+    local copied=''
+    # A base backup has the state of its source until its recovery has begun.
+    [[ ! -e $data/backup_label ]] || copied=1
     find_processes
     read_control
     load_settings
     role=standby
-    if [[ ! -e $data/standby.signal || ($postmaster && $state == 'in production') ]]; then
+    if [[ ! -e $data/standby.signal || ($postmaster && $state == 'in production' && ! $copied) ]]; then
         role=primary
     elif [[ $postmaster ]] && { [[ -e $data/promote ]] || { get fairway.promoting && [[ $value == "$postmaster ${pid_file[2]}" ]]; }; }; then
         role=promoting

@@ -7,7 +7,7 @@ STARTED='SELECT extract(epoch FROM pg_postmaster_start_time())'
 check_files() {
     local program parent=$saved_wal
     ((version >= 13)) || fail "PostgreSQL $version is too old for the hook rejoin, which needs version 13."
-    for program in "$bin"/{postgres,psql,pg_controldata,pg_waldump,pg_rewind} flock sync base64 realpath find; do
+    for program in "$bin"/{postgres,psql,pg_isready,pg_controldata,pg_waldump,pg_rewind} flock sync base64 realpath find; do
         command -v "$program" >/dev/null || fail "$program is missing. Install it."
     done
     [[ -w $data ]] || fail "$data is not writable, so a fence cannot be stored. Check the file system."
@@ -61,6 +61,7 @@ check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES
     check_site "$1" "$2"
     [[ $role == primary ]] || fail "the server in $data is a standby, not the primary. Set host and conninfo to the primary's machine."
     report limits "$limits"
+    report standby_names "$(configured synchronous_standby_names)"
     sql "SELECT 'slots ' || coalesce(string_agg(slot_name, ' '), '') FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid
          WHERE NOT temporary AND (slot_type = 'logical' OR NOT ARRAY[slot_name::text, application_name, host(client_addr)] && string_to_array('$3', ' ', ''))" ||
         fail "cannot read the replication slots: $result"
@@ -70,12 +71,16 @@ check_primary() { # TARGET ITS_CONNINFO FURTHER_SITES
     say "$site is ready ($role)"
 }
 
-check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS
+check_target() { # PRIMARY ITS_CONNINFO ITS_LIMITS ITS_STANDBY_NAMES
     check_site "$1" "$2"
     report slot "$(configured primary_slot_name)"
     if [[ $3 ]]; then
         ! limits_differ '<' "$3" || fail "$result, so it cannot replay WAL. Raise that, and restart it."
         ! limits_differ '>' "$3" || say "FAIRWAY_WARNING=$site: $result. After a switch, $1 cannot rejoin until that is raised there."
     fi
+    [[ ! $4 || $(configured synchronous_standby_names) ]] ||
+        say "FAIRWAY_WARNING=synchronous_standby_names is set in $1 but not in $site. After a switch, replication is asynchronous."
+    [[ $role != standby ]] || within 2 sql_true "SELECT count(*) > 0 FROM pg_stat_wal_receiver WHERE status = 'streaming'" ||
+        say "FAIRWAY_WARNING=The standby in $site does not stream, so it may lack writes of $1. Read its log."
     say "$site is ready ($role)"
 }

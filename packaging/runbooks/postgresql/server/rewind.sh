@@ -66,12 +66,23 @@ run_pg_rewind() { # [OPTION]
     [[ $output != *'no rewind required'* ]]
 }
 
+# pg_rewind stops halfway at a file that it cannot write, such as a TLS key with mode 0400, and its dry run does not notice.
+# It overwrites or removes such a file anyway, so one of another user is replaced by a copy.
+make_writable() {
+    local file
+    while IFS= read -r -d '' file; do
+        if [[ -O $file ]]; then chmod u+w "$file"; else install -m 600 "$file" "$file.fairway" && mv -f "$file.fairway" "$file"; fi ||
+            fail "pg_rewind could not write $file. The server stays fenced. Move it out of the data directory, and run rejoin again."
+    done < <(find "$data/" "$data/pg_wal/" "$data"/pg_tblspc/*/PG_*/ \( -type f -o -type d \) ! -writable -print0)
+}
+
 rewind() {
     save_wal
     say "the WAL that only $site had, from $(lsn "$fork") on, is saved in $copy/pg_wal"
     recover
     report doing "running pg_rewind"
     run_pg_rewind --dry-run || fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or use pg_basebackup."
+    make_writable
     chmod o=w "$data"
     sync "$data"
     finish_rewind
@@ -80,7 +91,12 @@ rewind() {
 resume_rewind() {
     copy=$(readlink "$saved_wal/unfinished")
     say "continuing an interrupted rewind; the WAL that only $site had is saved in $copy/pg_wal"
-    [[ $state != 'shut down'* ]] || cp "$copy"/pg_wal/* "$data/pg_wal"
+    if [[ $state == 'shut down'* ]]; then
+        make_writable
+        # pg_rewind empties a file long before it writes the new content. run_pg_rewind fetches the segments that it then lacks.
+        find "$data/pg_wal/" -maxdepth 1 -type f -regextype posix-extended -regex '.*/[0-9A-F]{24}' -size "-${segment_size}c" -delete
+        cp "$copy"/pg_wal/* "$data/pg_wal"
+    fi
     finish_rewind
 }
 
@@ -91,6 +107,8 @@ finish_rewind() {
         sync -f "$data" "$data/pg_wal/" "$data"/pg_tblspc/*/
     fi
     cp -a --remove-destination "$copy"/configuration/* "$data"
+    # PostgreSQL accepts a key that its group can read only if root owns it, and this copy has lost that owner.
+    find "$data/" -maxdepth 1 -type f -name '*.key' -exec chmod go= {} +
     : >>"$data/standby.signal"
     sync "$data"/*.conf "$data/standby.signal" "$data"
     chmod o= "$data"

@@ -4,7 +4,8 @@
 
 load_settings() {
     lines=()
-    [[ ! -e $data/postgresql.auto.conf ]] || mapfile -t lines <"$data/postgresql.auto.conf"
+    [[ ! -e $data/postgresql.auto.conf ]] || mapfile -t lines <"$data/postgresql.auto.conf" ||
+        unreadable "$data/postgresql.auto.conf cannot be read. Check its volume and its owner."
     # An empty file stands in for the note that a full disk had no room for.
     if [[ -e $data/fairway.fenced ]]; then put fairway.fenced primary; fi
 }
