@@ -104,12 +104,12 @@ struct Daemon::State {
           unknown(std::move(opened.unknown)),
           open_incidents(std::move(opened.incidents)),
           unknown_until(opened.unknown_until),
-          model(loaded.model),
+          settings(process_settings(*loaded.model)),
           last_id(opened.last_id),
           front(
               loaded, first_answers(loaded, restored), restored.generation,
               [this](const dns::Server::Notice& n) { address(n); }, given.sockets),
-          listeners(*model, given, routes, log),
+          listeners(settings, given, routes, log),
           history(opened.journal_file, wall_now),
           storage(
               std::move(opened), [this](auto f) { loop.post(std::move(f)); }, wall_now,
@@ -120,14 +120,14 @@ struct Daemon::State {
               loop, [this](std::span<const Observation> batch) { observe(batch); },
               [this](const NameObservation& seen) { controller.resolved(seen); },
               probes::ProbeWorker::Options{
-                  .threads = load::probe_threads(*model, std::thread::hardware_concurrency())}),
+                  .threads = load::probe_threads(*loaded.model, std::thread::hardware_concurrency())}),
           prober(loop, worker,
                  [this](std::span<const Observation> batch) { controller.observe(with_marks(batch)); }),
           told_hooks(loop, hooks, [this](JournalEntry e) { recorder.hook(evidence.marked(std::move(e))); }),
           right(loop, told_hooks, process_word(), restored.token, right_callbacks()),
-          controller(loop, prober, storage, right, outlets(), model, restored, open_incidents),
+          controller(loop, prober, storage, right, outlets(), loaded.model, restored, open_incidents),
           neighbours(
-              loop, http_client, model->cluster, &given.sockets,
+              loop, http_client, loaded.model->cluster, &given.sockets,
               {controller, right,
                [this](const std::string& id, const OperatorMessage& text) { alarms.cluster(id, text); },
                full_version, [this](const Command& c) { return operators.ordered(c); },
@@ -137,14 +137,16 @@ struct Daemon::State {
           zones(
               {loop, log, controller, reports, front, neighbours, loader, [this] { return handover.done(); }},
               configured),
-          handover(std::move(program), {loop, control_thread, controller, front, listeners, neighbours,
-                                        storage, learner, loader, metrics, alerts, carried, recorder, log,
-                                        model->state.directory, model->control.socket, given.control_stays}),
+          handover(std::move(program),
+                   {loop, control_thread, controller, front, listeners, neighbours, storage, learner, loader,
+                    metrics, alerts, carried, recorder, log, settings.state.directory,
+                    settings.control.socket, given.control_stays}),
           loader(configured, learned(configured, restored), adoption.callbacks()),
-          learner(loop, storage, model->learned, restored.learned,
+          learner(loop, storage, loaded.model->learned, restored.learned,
                   {[this] { return frozen(); }, [this](Learned l) { loader.learn(std::move(l)); }}) {
         add_routes();
         start(loaded);
+        restored = {};
     }
 
     ~State() {
@@ -160,12 +162,12 @@ struct Daemon::State {
     }
 
     Inherited given;
-    const Restored restored;
+    Restored restored; ///< empty once all parts have started
     const std::vector<std::string> set_aside, unknown, open_incidents;
     const WallTime unknown_until;
-    const ModelPtr model; ///< the first: its settings stay
+    const Model settings; ///< process_settings() of the first model
     const std::uint64_t last_id;
-    Log log{model->log.format};
+    Log log{settings.log.format};
     Metrics metrics;
     probes::UvLoop loop;
     ControlThread control_thread{loop};
@@ -190,11 +192,11 @@ struct Daemon::State {
                           [this](const ServiceOutage& o) { neighbours.tell_outage(o); }},
                          history.file(),
                          {bool(given.from), restored.alive}};
-    OwnAlarms alarms{loop, log, controller, reports, model->state.directory + "/state.db"};
+    OwnAlarms alarms{loop, log, controller, reports, settings.state.directory + "/state.db"};
     Neighbours neighbours;
     Operators operators{{loop, controller, neighbours, front, reports, recorder}};
     KubernetesClusters kubernetes{{loop, http_client, storage, controller, neighbours, alarms, loader, log},
-                                  model->state.directory};
+                                  settings.state.directory};
     ExternalDns external_dns{routes, control_thread, controller, kubernetes, log};
     CarriedCounters carried;
     ZoneVersions zones;
@@ -272,17 +274,17 @@ struct Daemon::State {
     // ---- HTTP
 
     void add_routes() {
-        add_status_routes(routes, reports, liveness, {full_version, model->file, wall_now(), getpid()});
+        add_status_routes(routes, reports, liveness, {full_version, settings.file, wall_now(), getpid()});
         add_metrics_route(routes, {reports, metrics, carried, front, alerts, worker, listeners, kubernetes,
                                    [this] { return zones.vitals(); }});
         add_command_routes(routes, control_thread, operators);
         add_admin_routes(routes, control_thread, loader, handover, kubernetes, recorder);
-        add_preview_routes(routes, control_thread, controller, loader, reports, model->file);
+        add_preview_routes(routes, control_thread, controller, loader, reports, settings.file);
         add_latency_routes(routes, control_thread, controller, learner);
         add_push_route(routes, control_thread, controller, prober);
-        add_report_routes(routes, history, reports, model->node.name);
+        add_report_routes(routes, history, reports, settings.node.name);
         add_zone_route(routes, control_thread, front, controller);
-        add_page_routes(routes, control_thread, reports, operators, history, model->node.name);
+        add_page_routes(routes, control_thread, reports, operators, history, settings.node.name);
     }
 
     // ---- the process whose place we take
@@ -314,7 +316,7 @@ struct Daemon::State {
     // ---- start and stop
 
     void start(const Loaded& first) {
-        alerts.configure(model->alerts, model->node.name); // before the first alarm
+        alerts.configure(first.model->alerts, settings.node.name); // before the first alarm
         for (const auto* list : {&set_aside, &unknown})
             for (const auto& what : *list)
                 controller.announce(Change::state_set_aside, Severity::critical, what);
@@ -359,10 +361,10 @@ struct Daemon::State {
                   {{"version", full_version},
                    {"dns", joined(front.addresses())},
                    {"http", listeners.readers()},
-                   {"control", model->control.socket},
+                   {"control", settings.control.socket},
                    {"remote_control", listeners.remote()},
                    {"cluster", neighbours.addresses()},
-                   {"services", std::to_string(model->services.size())}});
+                   {"services", std::to_string(controller.engine().model().services.size())}});
         give_back_memory();
         trim_after(4s);
     }
@@ -371,7 +373,7 @@ struct Daemon::State {
     void trim_after(Duration pause) {
         trimmer = loop.after(pause, [this, pause] {
             reports.discard();
-            give_back_heap();
+            pause < 30s ? give_back_memory() : give_back_heap(); // their code is needed only at the start
             trim_after(std::min<Duration>(2 * pause, 5min));
         });
     }

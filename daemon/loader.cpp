@@ -184,12 +184,25 @@ std::string needs_restart(const Model& a, const Model& b) {
     if (a.http.listen != b.http.listen) return "http.listen";
     if (a.control.socket != b.control.socket) return "control.socket";
     if (a.control.listen != b.control.listen) return "control.listen";
-    if (std::max(a.probes.threads, 1U) != std::max(b.probes.threads, 1U)) return "probes.threads";
+    if (a.probes.threads != b.probes.threads) return "probes.threads";
     if (a.log.format != b.log.format) return "log.format";
     if (a.state.directory != b.state.directory) return "state.directory";
     if (a.state.journal_keep != b.state.journal_keep) return "state.journal.keep";
     if (a.state.journal_megabytes != b.state.journal_megabytes) return "state.journal.megabytes";
     return "";
+}
+
+Model process_settings(const Model& model) {
+    Model settings;
+    settings.file = model.file;
+    settings.node = model.node;
+    settings.dns = model.dns;
+    settings.http = model.http;
+    settings.control = model.control;
+    settings.state = model.state;
+    settings.log = model.log;
+    settings.probes = model.probes;
+    return settings;
 }
 
 Loaded with_learned(const Loaded& configured, const policies::Learned& learned) {
@@ -205,7 +218,7 @@ Loaded with_learned(const Loaded& configured, const policies::Learned& learned) 
 }
 
 Loader::Loader(Loaded running, policies::Learned learned, Callbacks callbacks)
-    : first_(running.model),
+    : first_(process_settings(*running.model)),
       configured_(std::move(running)),
       learned_(std::move(learned)),
       callbacks_(std::move(callbacks)) {
@@ -252,7 +265,7 @@ Prospect Loader::prospect_of(const Candidate& candidate) const {
     for (const auto& problem : problems.all()) p.problems.push_back(problem.to_string());
     if (!loaded.model) return p;
     p.model = with_learned(loaded, learned_).model;
-    p.restart = needs_restart(*first_, *loaded.model);
+    p.restart = needs_restart(first_, *loaded.model);
     p.loses = loss_by(*configured_.model, *loaded.model);
     for (const auto& [zone, loss] : loaded.keys.losses) p.key_losses.push_back(loss);
     p.keys = differences(*configured_.written, *loaded.written);
@@ -359,7 +372,7 @@ void Loader::read_data_files() {
 void Loader::keep_data_files() const {
     if (configured_.fallback) return;
     try {
-        ServedCopies(first_->state.directory)
+        ServedCopies(first_.state.directory)
             .keep_data(configured_.data_files, unusable_files(*configured_.model));
     } catch (const std::exception& e) {
         if (callbacks_.kept) callbacks_.kept(e.what());
@@ -373,7 +386,7 @@ std::string Loader::guard(const Model& next) {
     if (loss.empty()) return loss;
     const SourceFiles files = configured_.files ? *configured_.files : SourceFiles();
     try {
-        ServedCopies(first_->state.directory).hold(configured_.copy, files);
+        ServedCopies(first_.state.directory).hold(configured_.copy, files);
     } catch (const std::exception& e) {
         loss +=
             ". A restart would load it, because the refusal cannot be stored (" + std::string(e.what()) + ")";
@@ -435,7 +448,7 @@ bool Loader::hand_over(Loaded next, Update what) {
 
 /// A write that fails is repeated by keep(), and by each reload.
 void Loader::store_signed_zones() const {
-    const std::filesystem::path state = first_->state.directory;
+    const std::filesystem::path state = first_.state.directory;
     if (read_signed_zones(state) != configured_.keys.known)
         replace_file(signed_zones_file(state), signed_zones_text(configured_.keys.known));
 }
@@ -444,7 +457,7 @@ void Loader::keep() {
     queue_.post([this] {
         store_signed_zones();
         const auto files = configured_.files;
-        const ServedCopies copies(first_->state.directory);
+        const ServedCopies copies(first_.state.directory);
         std::string error;
         try {
             if (files && !files->empty()) {
@@ -474,15 +487,15 @@ CommandResult Loader::read_and_hand_over(bool forced) {
     if (watch_) watch_->acknowledge(); // a load that throws is not repeated either
     Before running = before();
     if (forced) running.accepted_losses = configured_.keys.losses;
-    Loaded loaded = load_all(first_->file, problems, {}, running);
+    Loaded loaded = load_all(first_.file, problems, {}, running);
     if (watch_) watch_.emplace(*loaded.inputs);
     if (!loaded.model) return refusal("the configuration is refused", problems);
     // The guard comes first: a file that is cut off may lose its listeners, too, and must not advise a
     // restart.
-    if (forced) ServedCopies(first_->state.directory).release();
+    if (forced) ServedCopies(first_.state.directory).release();
     else if (const auto loss = guard(*loaded.model); !loss.empty())
         return refusal(loss, problems, ". To load the new one anyway: fairwayctl reload --force");
-    if (const auto key = needs_restart(*first_, *loaded.model); !key.empty())
+    if (const auto key = needs_restart(first_, *loaded.model); !key.empty())
         return refusal("a change of " + key + " needs a restart", problems);
     problems = load::refusing_programs(problems); // else a switch would find out
     if (!problems.ok()) return refusal("a program that it names cannot be run", problems);
@@ -498,7 +511,7 @@ CommandResult Loader::read_and_hand_over(bool forced) {
         configured_ = std::move(loaded);
         store_signed_zones();
         keep_data_files();
-        ServedCopies(first_->state.directory).release();
+        ServedCopies(first_.state.directory).release();
         if (const std::string withheld = callbacks_.withheld ? callbacks_.withheld() : ""; !withheld.empty())
             taken_over.message = as_sentence(taken_over.message) + " " + withheld;
         return taken_over;

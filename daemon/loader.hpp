@@ -85,6 +85,10 @@ Loaded with_learned(const Loaded& configured, const policies::Learned& learned);
 /// nothing does.
 std::string needs_restart(const Model& running, const Model& next);
 
+/// The path and the sections that concern the process, such as its sockets and its state directory. Keep this
+/// instead of the first model, whose services and client networks a reload must be able to free.
+Model process_settings(const Model& model);
+
 class Loader {
   public:
     enum class Update { joins, learned, data_files, signatures, serials };
@@ -142,7 +146,7 @@ class Loader {
     Before before() const;
     Prospect prospect_of(const Candidate& candidate) const;
 
-    const ModelPtr first_; ///< its settings stay
+    const Model first_; ///< only its process_settings()
     Loaded configured_;
     policies::Learned learned_;
     Callbacks callbacks_;

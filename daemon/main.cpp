@@ -113,13 +113,12 @@ JournalBounds bounds(const StateSettings& settings) {
 
 int serve(const Options& o, Loaded loaded, Helper helper, const Program& program) {
     raise_descriptor_limit();
-    const ModelPtr model = loaded.model;
-    const StateSettings& settings = model->state;
-    OpenedState state = open_state(settings.directory, clock_now().wall, bounds(settings));
-    Inherited given = from_service_manager(model->control.socket);
+    const Model settings = process_settings(*loaded.model);
+    OpenedState state = open_state(settings.state.directory, clock_now().wall, bounds(settings.state));
+    Inherited given = from_service_manager(settings.control.socket);
     Daemon(std::move(loaded), std::move(helper), std::move(state), std::move(given), program)
         .run(o.reload_on_change);
-    ended_in_order(*model);
+    ended_in_order(settings);
     return stopped;
 }
 
@@ -127,14 +126,14 @@ int serve(const Options& o, Loaded loaded, Helper helper, const Program& program
 int serve_what_can_be(const Options& o, Helper helper, const Program& program) {
     Loaded loaded = first_configuration(o.config);
     if (!loaded.model) return bad_input;
-    const ModelPtr model = loaded.model;
+    const Model settings = process_settings(*loaded.model);
     const bool older = !loaded.files;
     const auto inputs = loaded.inputs;
     try {
         return serve(o, std::move(loaded), std::move(helper), program);
     } catch (const std::exception& e) {
-        ended_in_order(*model);
-        Loaded other = older ? Loaded() : other_configuration(*model, e.what());
+        ended_in_order(settings);
+        Loaded other = older ? Loaded() : other_configuration(settings, e.what());
         if (!other.model) throw;
         other.inputs = inputs;
         return serve(o, std::move(other), start_helper(), program); // no thread is left of the first

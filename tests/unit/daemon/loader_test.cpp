@@ -32,6 +32,7 @@ struct Reloading {
     std::vector<std::string> askers;
     std::function<void()> in_between = [] {}; // before it is adopted
     bool in_time = true;
+    std::weak_ptr<const Model> first_model;
     std::unique_ptr<Loader> loader;
 
     Reloading() {
@@ -40,6 +41,7 @@ struct Reloading {
         Loaded first = load_all(file, problems);
         INFO(problems.to_string());
         REQUIRE(first.model);
+        first_model = first.model;
         auto take = [this](Loaded l, bool) {
             in_between();
             adopted.push_back(std::move(l));
@@ -155,10 +157,18 @@ TEST_CASE("what sockets and files in use depend on needs a restart") {
     }
     SUBCASE("") { r.write(std::string(good) + "state: {directory: /tmp/other}\n"), key = "state.directory"; }
     SUBCASE("") { r.write(std::string(good) + "http: {listen: \"127.0.0.1:1\"}\n"), key = "http.listen"; }
+    SUBCASE("") { r.write(std::string(good) + "probes: {threads: 1}\n"), key = "probes.threads"; }
     const auto result = r.loader->reload({"ann", "here"}).get();
     CHECK_FALSE(result.accepted);
     CHECK(result.message.find(key + " needs a restart") != std::string::npos);
     CHECK(r.adopted.empty());
+}
+
+TEST_CASE("a reload frees the first model") {
+    Reloading r;
+    CHECK_FALSE(r.first_model.expired());
+    CHECK(r.loader->reload({"ann", "here"}).get().accepted);
+    CHECK(r.first_model.expired());
 }
 
 TEST_CASE("reloads come one after the other, and the end waits for the one under way") {
