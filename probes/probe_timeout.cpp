@@ -22,8 +22,8 @@ Task<Duration> expire(Loop& loop, ProbeTimeout timeout) {
     } while (timeout.deadline + waited > loop.now().mono);
     const Duration late = loop.now().mono - timeout.deadline - waited;
     if (late > tolerated_lateness) co_return late;
-    // The loop reads what arrived during a stall before it runs a new timer.
-    if (waited > Duration{}) co_await sleep(loop, 1ms);
+    // A response may be waiting for this thread. The loop reads it before it runs a new timer.
+    if (waited + late > Duration{}) co_await sleep(loop, 1ms);
     co_return Duration{};
 }
 

@@ -1,4 +1,5 @@
 #include "probes/monitor.hpp"
+#include "probes/probe_timeout.hpp"
 #include "probes/uv_loop.hpp"
 #include "tests/unit/probes/virtual_loop.hpp"
 
@@ -116,6 +117,24 @@ TEST_CASE("the time in which the thread was stalled is not part of a timeout") {
         t.loop.advance(1ms);
         CHECK(t.seen[0].at(0).outcome == Outcome::unknown);
     }
+}
+
+TEST_CASE("a response that waits for the thread at the deadline is read, however short the wait") {
+    VirtualLoop loop;
+    Alarm response(loop);
+    const auto probe = [&]() -> Task<Finding> {
+        co_await response.until(Instant::max());
+        co_return pass();
+    };
+    const Reason silence = Reason::timeout_first_byte;
+    Task<Finding> limited = limit_probe(loop, probe(), {loop.now().mono + 2s, 2s}, silence);
+    limited.start();
+    loop.advance(1995ms);
+    loop.stall(10ms);
+    const auto poll = loop.after(0s, [&] { response.ring(); }); // after the overdue timer
+    loop.advance(1ms);
+    REQUIRE(limited.done());
+    CHECK(limited.take().outcome == Outcome::pass);
 }
 
 TEST_CASE("the loop measures a stall once, however many timers it has delayed") {
