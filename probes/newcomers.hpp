@@ -10,6 +10,7 @@
 
 #include <deque>
 #include <functional>
+#include <list>
 #include <string>
 #include <unordered_map>
 
@@ -33,7 +34,7 @@ class Newcomers {
   private:
     struct Target {
         unsigned under_way = 0;
-        std::deque<MemberId> line; ///< their turn came while the target was busy
+        std::list<MemberId> line; ///< their turn came while the target was busy
     };
     struct Member {
         std::string target;

@@ -19,7 +19,19 @@ namespace fairway::probes {
 
 namespace {
 
-using Timers = std::multimap<Instant, Loop::Callback*>;
+struct Timer;
+using Timers = std::multimap<Instant, Timer*>;
+
+struct Timer final : Loop::Handle {
+    UvLoop::Impl& loop;
+    Loop::Callback f;
+    Timers::iterator place;
+    Timers::node_type fired; // its node, while that is not among the loop's timers
+
+    Timer(UvLoop::Impl& l, Instant when, Loop::Callback cb);
+    ~Timer() override;
+    void restart(Instant when, Loop::Callback cb);
+};
 
 Now clocks() {
     const auto read = [](clockid_t id) {
@@ -138,8 +150,9 @@ void UvLoop::Impl::run_timers() {
     while (!timers.empty() && timers.begin()->first <= due) {
         lag.add(now.mono, now.mono - timers.begin()->first);
         stalls.add(timers.begin()->first, now.mono);
-        const Callback f = std::exchange(*timers.begin()->second, nullptr);
-        timers.erase(timers.begin());
+        Timer& timer = *timers.begin()->second;
+        const Callback f = std::exchange(timer.f, nullptr);
+        timer.fired = timers.extract(timers.begin());
         f();
         now = clocks();
     }
@@ -160,19 +173,22 @@ void UvLoop::Impl::arm() {
 
 namespace {
 
-struct Timer final : Loop::Handle {
-    UvLoop::Impl& loop;
-    Loop::Callback f;
-    Timers::iterator place;
+Timer::Timer(UvLoop::Impl& l, Instant when, Loop::Callback cb)
+    : loop(l), f(std::move(cb)), place(loop.timers.emplace(when, this)) {
+    if (place == loop.timers.begin()) loop.arm();
+}
 
-    Timer(UvLoop::Impl& l, Instant when, Loop::Callback cb) : loop(l), f(std::move(cb)) {
-        place = loop.timers.emplace(when, &f);
-        if (place == loop.timers.begin()) loop.arm();
-    }
-    ~Timer() override {
-        if (f) loop.timers.erase(place); // else it has fired
-    }
-};
+Timer::~Timer() {
+    if (!fired) loop.timers.erase(place);
+}
+
+void Timer::restart(Instant when, Loop::Callback cb) {
+    Timers::node_type node = fired ? std::exchange(fired, {}) : loop.timers.extract(place);
+    node.key() = when;
+    f = std::move(cb);
+    place = loop.timers.insert(std::move(node));
+    if (place == loop.timers.begin()) loop.arm();
+}
 
 struct FdWatch final : Loop::Handle {
     UvLoop::Impl& loop;
@@ -288,6 +304,12 @@ Now UvLoop::now() const { return impl_->now; }
 Loop::HandlePtr UvLoop::at(Instant when, Callback f) {
     return std::make_unique<Timer>(*impl_, std::max(when, impl_->now.mono),
                                    std::move(f)); // it has not waited yet
+}
+
+void UvLoop::restart(HandlePtr& timer, Instant when, Callback f) {
+    if (auto* own = dynamic_cast<Timer*>(timer.get()))
+        own->restart(std::max(when, impl_->now.mono), std::move(f));
+    else timer = at(when, std::move(f));
 }
 
 Loop::HandlePtr UvLoop::watch(int fd, unsigned events, IoCallback f) {

@@ -21,6 +21,7 @@ class UvLoop final : public Loop {
 
     Now now() const override;
     HandlePtr at(Instant when, Callback f) override;
+    void restart(HandlePtr& timer, Instant when, Callback f) override;
     HandlePtr watch(int fd, unsigned events, IoCallback f) override; ///< throws std::system_error
     void post(Callback f) override;
 

@@ -46,6 +46,8 @@ Duration first_look(MemberId member, const Check& check) {
     return std::chrono::duration_cast<Duration>(std::min(check.timing.interval, longest_start) * part);
 }
 
+std::size_t target_hash(const ProbeSpec& spec) { return std::hash<std::string>()(spec.target_text()); }
+
 Duration thread_cpu_time() {
     timespec t{};
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
@@ -220,7 +222,7 @@ class ProbeWorker::ProbeThread {
     NameWatch names_;
     Newcomers newcomers_;
     StartQueue starts_{loop_, thread_cpu_time};
-    std::unordered_map<std::string, Pace> paces_; // by target
+    std::unordered_map<std::size_t, Pace> paces_; // by target_hash()
     std::unordered_map<MemberId, Member> members_;
 };
 
@@ -232,8 +234,8 @@ void ProbeWorker::ProbeThread::assign(const std::vector<Assignment>& wanted) {
 
 void ProbeWorker::ProbeThread::drop_all_but(const std::vector<Assignment>& wanted) {
     std::set<MemberId> ids;
-    std::set<std::string> targets;
-    for (const Assignment& a : wanted) ids.insert(a.member), targets.insert(a.spec.target_text());
+    std::set<std::size_t> targets;
+    for (const Assignment& a : wanted) ids.insert(a.member), targets.insert(target_hash(a.spec));
     std::erase_if(members_, [&](const auto& m) {
         const bool gone = !ids.contains(m.first);
         if (gone) newcomers_.seen(m.first);
@@ -250,7 +252,7 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
     if (!a.last_addresses.empty()) tools_.book.remember(std::get<std::string>(a.spec.target), a.last_addresses);
     const bool is_program = std::holds_alternative<ExecCheck>(a.spec.check->kind);
     const Admission admission{
-        .pace = &paces_[a.spec.target_text()],
+        .pace = &paces_[target_hash(a.spec)],
         .slots = is_program ? &tools_.programs : nullptr,
         .queue = &starts_,
         .priority = a.spec.stateful ? StartQueue::Priority::stateful : StartQueue::Priority::routine,
@@ -387,7 +389,7 @@ void ProbeWorker::assign(std::vector<Assignment> members) {
     std::vector<std::vector<Assignment>> parts(threads_.size());
     bench_of_.clear();
     for (Assignment& a : members) {
-        const std::size_t place = std::hash<std::string>()(a.spec.target_text()) % threads_.size();
+        const std::size_t place = target_hash(a.spec) % threads_.size();
         bench_of_[a.member] = place;
         parts[place].push_back(std::move(a));
     }

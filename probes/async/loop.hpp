@@ -34,6 +34,10 @@ class Loop {
     /// Runs `f` once, at `when` or as soon after as the loop gets to it.
     virtual HandlePtr at(Instant when, Callback f) = 0;
 
+    /// As `timer = at(when, f)`, for a `timer` that is null or one of this loop's. It may keep its memory: timers
+    /// that last and are allocated among the frames of running tasks keep those pages from being released.
+    virtual void restart(HandlePtr& timer, Instant when, Callback f) { timer = at(when, std::move(f)); }
+
     /// Watches a descriptor until the handle is destroyed, which must be before the descriptor is closed.
     virtual HandlePtr watch(int fd, unsigned events, IoCallback f) = 0;
 

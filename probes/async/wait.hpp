@@ -66,15 +66,17 @@ class Alarm {
         Instant until;
         bool await_ready() const noexcept { return false; }
         void await_suspend(std::coroutine_handle<> h) { alarm.wait(until, h); }
-        void await_resume() const noexcept { alarm.rung_ = false; }
-        ~Awaiter() { alarm.timer_.reset(); }
+        void await_resume() const noexcept { alarm.rung_ = false, alarm.waiter_ = nullptr; }
+        ~Awaiter() {
+            if (std::exchange(alarm.waiter_, nullptr)) alarm.timer_.reset(); // the task is cancelled
+        }
     };
     Awaiter until(Instant t) { return Awaiter{*this, t}; }
 
   private:
     void wait(Instant until, std::coroutine_handle<> h);
     Loop& loop_;
-    std::coroutine_handle<> waiter_;
+    std::coroutine_handle<> waiter_; ///< null while nobody waits
     Loop::HandlePtr timer_;
     bool rung_ = false;
 };

@@ -31,6 +31,21 @@ TEST_CASE("timers run in order, not before their time, and not once destroyed") 
     CHECK(order == std::vector<int>{1, 2, 3});
 }
 
+TEST_CASE("a timer that is restarted keeps its memory, and runs only its new callback") {
+    UvLoop loop;
+    std::string ran;
+    Loop::HandlePtr timer;
+    loop.restart(timer, loop.now().mono, [&] { ran += "replaced "; });
+    const Loop::Handle* const first = timer.get();
+    loop.restart(timer, loop.now().mono + 1ms, [&] {
+        loop.restart(timer, loop.now().mono, [&] { ran += "second", loop.stop(); });
+        ran += "first ";
+    });
+    CHECK(timer.get() == first);
+    loop.run();
+    CHECK(ran == "first second");
+}
+
 TEST_CASE("a timer and a watch may be destroyed by their own callback") {
     UvLoop loop;
     std::array<int, 2> pair{};
