@@ -9,9 +9,9 @@ namespace fairway {
 namespace {
 
 /// Every key and every section above one.
-std::set<std::string_view> places(const Written& w) {
+std::set<std::string_view> places(const std::vector<Written::Line>& lines) {
     std::set<std::string_view> all;
-    for (const Written::Line& line : w.lines) {
+    for (const Written::Line& line : lines) {
         const std::string_view key = line.key;
         for (auto at = key.find(Written::within); at != key.npos; at = key.find(Written::within, at + 1))
             all.insert(key.substr(0, at));
@@ -41,9 +41,37 @@ bool may_be_secret(const std::string& key, const std::string& value) {
 
 } // namespace
 
+Written::Written(std::vector<Line> lines) {
+    std::ranges::sort(lines);
+    const auto length = [](std::size_t n) { return static_cast<std::uint32_t>(n); };
+    lengths_.reserve(lines.size());
+    std::string_view previous;
+    for (const auto& [key, value] : lines) {
+        const auto shared = static_cast<std::size_t>(std::ranges::mismatch(key, previous).in1 - key.begin());
+        lengths_.push_back({length(shared), length(key.size() - shared), length(value.size())});
+        text_.append(key, shared).append(value);
+        previous = key;
+    }
+    text_.shrink_to_fit();
+}
+
+std::vector<Written::Line> Written::lines() const {
+    std::vector<Line> all;
+    all.reserve(lengths_.size());
+    std::string key;
+    std::size_t at = 0;
+    for (const auto& [shared, rest, value] : lengths_) {
+        key.erase(shared).append(text_, at, rest);
+        all.push_back({key, text_.substr(at + rest, value)});
+        at += rest + value;
+    }
+    return all;
+}
+
 std::vector<KeyChange> differences(const Written& before, const Written& after) {
     using enum KeyChange::Kind;
-    const auto old_places = places(before), new_places = places(after);
+    const auto old_lines = before.lines(), new_lines = after.lines();
+    const auto old_places = places(old_lines), new_places = places(new_lines);
     std::vector<KeyChange> all;
     std::string_view told; // the section told last
     const auto tell_one_sided = [&](const Written::Line& line, KeyChange::Kind kind) {
@@ -55,10 +83,10 @@ std::vector<KeyChange> differences(const Written& before, const Written& after) 
         if (!section) (kind == added ? c.after : c.before) = line.value;
         all.push_back(std::move(c));
     };
-    auto o = before.lines.begin(), n = after.lines.begin();
-    while (o != before.lines.end() || n != after.lines.end()) {
-        const bool gone = n == after.lines.end() || (o != before.lines.end() && o->key < n->key);
-        const bool fresh = o == before.lines.end() || (n != after.lines.end() && n->key < o->key);
+    auto o = old_lines.begin(), n = new_lines.begin();
+    while (o != old_lines.end() || n != new_lines.end()) {
+        const bool gone = n == new_lines.end() || (o != old_lines.end() && o->key < n->key);
+        const bool fresh = o == old_lines.end() || (n != new_lines.end() && n->key < o->key);
         if (gone) tell_one_sided(*o, removed);
         else if (fresh) tell_one_sided(*n, added);
         else if (o->value != n->value)

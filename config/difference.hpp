@@ -1,6 +1,7 @@
 // What one configuration says otherwise than another, key by key: what an operator reads before a reload.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,13 +10,26 @@ namespace fairway {
 
 /// What a configuration says: every key with the value that was written there, in the order of the keys.
 /// Parts of a key are kept apart by `Written::within`, because names of services have dots.
-struct Written {
+class Written {
+  public:
     static constexpr char within = '\x1f';
     struct Line {
         std::string key, value; ///< a list of plain values is one value: "[a, b]"
         auto operator<=>(const Line&) const = default;
     };
-    std::vector<Line> lines;
+
+    Written() = default;
+    explicit Written(std::vector<Line> lines); ///< in any order
+    std::vector<Line> lines() const;
+
+  private:
+    /// It is kept as long as its configuration runs, and seldom read. A key shares most of its text with the
+    /// previous one, so only the rest is stored.
+    struct Lengths {
+        std::uint32_t shared = 0, rest = 0, value = 0;
+    };
+    std::vector<Lengths> lengths_;
+    std::string text_; ///< the rest of each key, and its value
 };
 
 /// A key that is not what it was; a section that came or went is one, without its values.

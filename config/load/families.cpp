@@ -53,6 +53,7 @@ Service half_of(const Service& whole, Family family) {
 
 void split_families(Binding& b) {
     std::vector<Service> all;
+    all.reserve(b.model.services.size());
     std::vector<ServiceIndex> moved_to;
     for (std::size_t i = 0; i < b.model.services.size(); ++i) {
         Service& s = b.model.services[i];

@@ -114,7 +114,8 @@ std::shared_ptr<Model> Source::bind(const std::vector<Join>& joins, Diagnostics&
     review(b_);
     review_wildcards(b_);
     add_acme_records(b_);
-    split_families(b_); // from here on `b_.services` is of other services than the model's
+    split_families(b_);
+    b_.services = std::vector<ServiceNotes>(); // they are not of the halves, and a join makes its own
     for (Node::Member& section : document_.members)
         if (section.key.text == "services" || section.key.text == "zones") section.value = {};
     problems = std::exchange(found_, Diagnostics(found_.faults()));

@@ -21,12 +21,12 @@ std::string value_of(const Node& n) {
     return text + "]";
 }
 
-void write(const Node& n, const std::string& key, Written& out) {
+void write(const Node& n, const std::string& key, std::vector<Written::Line>& out) {
     const auto under = [&](const std::string& part) {
         return key.empty() ? part : key + Written::within + part;
     };
     if (is_plain(n) || (n.is_mapping() && n.members.empty()))
-        return out.lines.push_back({key, n.is_mapping() ? "{}" : value_of(n)});
+        return out.push_back({key, n.is_mapping() ? "{}" : value_of(n)});
     for (const Node::Member& m : n.members)
         if (!key.empty() || m.key.text != "include") write(m.value, under(m.key.text), out);
     for (std::size_t i = 0; i < n.items.size(); ++i)
@@ -64,10 +64,9 @@ std::uint64_t hash_of_section(const std::string& name, const Node& section) {
 } // namespace
 
 Written written_in(const Node& root) {
-    Written out;
-    write(root, "", out);
-    std::ranges::sort(out.lines);
-    return out;
+    std::vector<Written::Line> lines;
+    write(root, "", lines);
+    return Written(std::move(lines));
 }
 
 std::map<std::string, std::uint64_t> section_hashes(const Node& document) {
