@@ -61,11 +61,11 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     Instant due_at{};                ///< what `due` waits for; zero: it waits for nothing
     std::map<Publisher::Ticket, std::vector<HookRequest>> hooks_held; ///< run when their step is on disk
     std::map<Publisher::Ticket, Loop::HandlePtr> patience; ///< one per publication that waits for the store
-    std::size_t unwritten = 0;                             ///< records that the store has not answered for
+    std::multiset<std::string> unwritten;                  ///< records that the store has not answered for
     bool beat_unanswered = false;
     std::size_t open_hooks = 0; ///< they run, or wait for the disk or for their lock
 
-    std::map<std::string, StoredService> records; ///< the newest of each service, until all are stored
+    std::map<std::string, StoredService> records; ///< the newest of each service, until it is stored
     std::vector<std::string> owed;                ///< services whose last write failed: in the next one again
     std::map<std::string, MemberRecord> members;  ///< likewise, by key
     std::set<std::string> members_owed;           ///< by key
@@ -268,22 +268,30 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         const bool overrides = write.overrides.has_value(), aliases = write.aliases.has_value();
         std::vector<std::string> keys = write.forgotten_members;
         for (const auto& r : write.members) keys.push_back(r.key);
-        unwritten += names.size() + keys.size();
+        unwritten.insert(names.begin(), names.end());
+        unwritten.insert(keys.begin(), keys.end());
         auto done = [weak = weak_from_this(), names, keys, overrides, aliases,
                      after = std::move(after)](const std::string& error) {
             auto self = weak.lock();
             if (!self) return;
-            self->unwritten -= names.size() + keys.size();
             if (!error.empty()) {
                 self->members_owed.insert(keys.begin(), keys.end());
                 self->aliases_owed |= aliases;
             }
             self->written(names, overrides, error);
-            if (self->unwritten == 0 && self->owed.empty() && self->members_owed.empty())
-                self->records.clear(), self->members.clear();
+            self->answered(names, self->records);
+            self->answered(keys, self->members);
             after(*self, error);
         };
         store.write(std::move(write), std::move(done));
+    }
+
+    /// Frees the records that no later write needs again.
+    template<class Records> void answered(const std::vector<std::string>& names, Records& kept) {
+        for (const std::string& name : names) {
+            unwritten.erase(unwritten.find(name));
+            if (owed.empty() && members_owed.empty() && !unwritten.contains(name)) kept.erase(name);
+        }
     }
 
     void written(const std::vector<std::string>& names, bool overrides, const std::string& error) {
@@ -326,7 +334,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     /// The disk is not blamed for the time in which this thread is busy, nor for the size of the job.
     void await_store(Publisher::Ticket ticket) {
         const Duration limit =
-            store_patience + 250ms * static_cast<int>(std::min<std::size_t>(unwritten / 1000, 10));
+            store_patience + 250ms * static_cast<int>(std::min<std::size_t>(unwritten.size() / 1000, 10));
         patience[ticket] = loop.after(limit, [this, ticket, limit] {
             unless_answered(ticket, [ticket, limit](State& self) {
                 self.store_failed(state_part, "the disk is slow (no answer within " + to_string(limit) + ")");

@@ -106,7 +106,7 @@ void Neighbours::replace_parts(const Cluster& cluster) {
         parts_->streams.listen(nullptr);
     } catch (const std::runtime_error& e) { not_bound = e.what(); }
     share();
-    parts_->peers.members(members_);
+    parts_->peers.members(callbacks_.controller.engine().members());
     if (started_) start_parts();
     if (!not_bound.empty()) throw std::runtime_error(not_bound);
 }
@@ -132,7 +132,6 @@ void Neighbours::review_names() {
 }
 
 void Neighbours::members(std::span<const policies::Member> all) {
-    members_.assign(all.begin(), all.end());
     if (parts_) parts_->peers.members(all);
 }
 

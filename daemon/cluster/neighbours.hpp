@@ -71,7 +71,6 @@ class Neighbours {
     std::set<std::string> raised_; ///< ids of the alarms that are active
     const Peers::Callbacks callbacks_;
     std::unique_ptr<Parts> parts_;
-    std::vector<policies::Member> members_;
     bool started_ = false;
 };
 

@@ -147,7 +147,7 @@ void Events::publish(std::string_view event, std::string_view data) {
     {
         const std::lock_guard hold(ring_->mutex);
         std::string frame = "id: " + std::to_string(++ring_->last) + "\nevent: ";
-        frame.append(event).append("\ndata: ").append(data).append("\n\n");
+        frame.append(event).append("\ndata: ").append(data).append("\n\n").shrink_to_fit();
         ring_->frames.push_back(std::make_shared<const Frame>(std::move(frame)));
         if (ring_->frames.size() > kept) ring_->frames.pop_front();
     }

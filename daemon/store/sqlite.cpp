@@ -80,6 +80,8 @@ void Database::has_format(std::int64_t format) {
 
 void Database::settle() { run("PRAGMA wal_checkpoint(PASSIVE)"); }
 
+void Database::free_cache() { sqlite3_db_release_memory(db_.get()); }
+
 int Database::overdue(void* deadline) { return Clock::now() > *static_cast<Clock::time_point*>(deadline); }
 
 void Database::give_up_after(std::chrono::milliseconds patience) {
@@ -148,6 +150,7 @@ Transaction::~Transaction() {
 void Transaction::commit() {
     db_.run("COMMIT");
     open_ = false;
+    db_.free_cache();
 }
 
 } // namespace fairway::daemon

@@ -38,6 +38,8 @@ class Database {
 
     /// Brings what was committed into the file itself, so that a copy of it alone is whole. Waits for nobody.
     void settle();
+    /// Frees the cached pages. The kernel caches them, too.
+    void free_cache();
 
     /// What is asked from now on fails once so long has passed from now.
     void give_up_after(std::chrono::milliseconds patience);

@@ -136,7 +136,7 @@ void Engine::State::bind_members(Now now) {
         m.datacenter = model->find_datacenter(spec.datacenter);
         tells->push_back({m.id, std::move(spec)});
     }
-    bound->probes = {}; // each member has its own by now
+    bound->probes = std::vector<ProbeSpec>(); // each member has its own by now
     binding = std::move(bound);
     told = std::move(tells);
     std::ranges::fill(slot_of, -1);
