@@ -80,7 +80,7 @@ TEST_CASE("protocol parsers accept their seeds, and survive mutations of them") 
     const std::pair<std::string, std::size_t (*)(std::string_view)> harnesses[] = {
         {"cassandra", check_cassandra}, {"http", check_http},   {"kafka", check_kafka},
         {"mongodb", check_mongodb},     {"mysql", check_mysql}, {"node", check_node},
-        {"proxy", check_proxy},         {"resp", check_resp}};
+        {"proxy", check_proxy},         {"resp", check_resp},   {"json", check_json}};
     for (const auto& [name, check] : harnesses) {
         for (const auto& entry : std::filesystem::directory_iterator(FUZZ_CORPUS "/" + name)) {
             const std::filesystem::path& file = entry.path();

@@ -12,6 +12,7 @@ namespace fairway::fuzz {
 
 std::size_t check_cassandra(std::string_view input);
 std::size_t check_http(std::string_view input);
+std::size_t check_json(std::string_view input);
 std::size_t check_kafka(std::string_view input);
 std::size_t check_mongodb(std::string_view input);
 std::size_t check_mysql(std::string_view input);
