@@ -65,10 +65,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     bool beat_unanswered = false;
     std::size_t open_hooks = 0; ///< they run, or wait for the disk or for their lock
 
-    std::map<std::string, StoredService> records; ///< the newest of each service, until it is stored
-    std::vector<std::string> owed;                ///< services whose last write failed: in the next one again
-    std::map<std::string, MemberRecord> members;  ///< likewise, by key
-    std::set<std::string> members_owed;           ///< by key
+    std::map<std::string, ServiceRecordPtr> records; ///< the newest of each service, until it is stored
+    std::vector<std::string> owed;               ///< services whose last write failed: in the next one again
+    std::map<std::string, MemberRecord> members; ///< likewise, by key
+    std::set<std::string> members_owed;          ///< by key
     bool overrides_owed = false, aliases_owed = false;
     /// The daemon's own alarms, by id, datacenter and subject.
     std::map<std::tuple<std::string, std::string, std::string>, Alarm> own_alarms;
@@ -264,7 +264,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         add_owed(write);
         write.generation = publisher.generation() + generation_reserve;
         std::vector<std::string> names = write.forgotten_services;
-        for (const auto& r : write.services) names.push_back(r.service);
+        for (const auto& r : write.services) names.push_back(r->service);
         const bool overrides = write.overrides.has_value(), aliases = write.aliases.has_value();
         std::vector<std::string> keys = write.forgotten_members;
         for (const auto& r : write.members) keys.push_back(r.key);
@@ -279,9 +279,9 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
                 self->aliases_owed |= aliases;
             }
             self->written(names, overrides, error);
+            after(*self, error);
             self->answered(names, self->records);
             self->answered(keys, self->members);
-            after(*self, error);
         };
         store.write(std::move(write), std::move(done));
     }
@@ -394,8 +394,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         w.forgotten_services = std::move(e.forgotten_services);
         for (const auto& key : e.forgotten_members) members.erase(key);
         w.forgotten_members = std::move(e.forgotten_members);
-        for (const auto& r : e.services) records[r.service] = r;
-        w.services = std::move(e.services);
+        for (StoredService& r : e.services) {
+            const auto& shared = w.services.emplace_back(std::make_shared<const StoredService>(std::move(r)));
+            records[shared->service] = shared;
+        }
         for (const auto& r : e.members) members[r.key] = r;
         w.members = std::move(e.members);
         if (e.overrides) take_overrides(w);

@@ -14,9 +14,11 @@ using namespace policies;
 
 namespace {
 
+/// Services and members have a rowid, because their records exceed 1,000 octets: without one each takes an
+/// overflow page, which every comparison of keys reads. The tables of an older file work as they are.
 constexpr std::string_view state_schema = R"(
-CREATE TABLE IF NOT EXISTS services(name TEXT PRIMARY KEY, record TEXT NOT NULL) WITHOUT ROWID;
-CREATE TABLE IF NOT EXISTS members(key TEXT PRIMARY KEY, record TEXT NOT NULL, written INTEGER NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS services(name TEXT PRIMARY KEY NOT NULL, record TEXT NOT NULL);
+CREATE TABLE IF NOT EXISTS members(key TEXT PRIMARY KEY NOT NULL, record TEXT NOT NULL, written INTEGER NOT NULL);
 CREATE TABLE IF NOT EXISTS overrides(id TEXT PRIMARY KEY, record TEXT NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS aliases(record TEXT NOT NULL);
 CREATE TABLE IF NOT EXISTS incidents(record TEXT NOT NULL);
@@ -76,7 +78,7 @@ std::vector<T> hints(Database& db, std::string_view table, std::optional<T> (*pa
 }
 
 std::string select(const Table& t) {
-    return "SELECT " + std::string(t.key) + ", record FROM " + std::string(t.name);
+    return "SELECT " + std::string(t.key) + ", record FROM " + std::string(t.name) + " ORDER BY 1";
 }
 
 std::string sentence(const Table& t, const std::map<std::string, std::string>& unknown) {
@@ -145,9 +147,11 @@ void put(Database& db, const StateWrite& w, std::int64_t now) {
     }
     for (const auto& key : w.forgotten_members)
         Statement(db, "DELETE FROM members WHERE key=?").bind(1, key).run();
-    Statement service(db, "INSERT OR REPLACE INTO services(name,record) VALUES(?,?)");
-    for (const auto& r : w.services) service.bind(1, r.service).bind(2, to_json(r)).run();
-    Statement member(db, "INSERT OR REPLACE INTO members(key,record,written) VALUES(?,?,?)");
+    Statement service(db,
+                      "INSERT INTO services(name,record) VALUES(?1,?2) ON CONFLICT DO UPDATE SET record=?2");
+    for (const auto& r : w.services) service.bind(1, r->service).bind(2, to_json(*r)).run();
+    Statement member(db, "INSERT INTO members(key,record,written) VALUES(?1,?2,?3)"
+                         " ON CONFLICT DO UPDATE SET record=?2, written=?3");
     for (const auto& r : w.members) member.bind(1, r.key).bind(2, to_json(r)).bind(3, now).run();
     if (w.overrides) put_overrides(db, *w.overrides);
     if (w.aliases) put_aliases(db, *w.aliases);
@@ -187,7 +191,7 @@ Restored read_all(Database& db, Unknown& of_services, Unknown& of_overrides) {
     r.services = records<StoredService>(db, select(service_table), of_services, known_service);
     r.overrides = records<Override>(db, select(override_table), of_overrides,
                                     [](const std::string& text, bool&) { return override_record(text); });
-    r.members = hints<MemberRecord>(db, "members", member_record);
+    r.members = hints<MemberRecord>(db, "members ORDER BY key", member_record);
     r.aliases = hints<AliasRecord>(db, "aliases", alias_record);
     r.learned = hints<LearnedRecord>(db, "learned", learned_record);
     r.generation = static_cast<std::uint64_t>(number(db, "generation").value_or(0));
@@ -230,6 +234,7 @@ Remembered told(Restored restored, const Unknown& of_services, Unknown of_overri
 }
 
 StateDb::StateDb(const std::filesystem::path& file, WallTime now) : db_(file, "FULL"), opened_(now) {
+    db_.run("PRAGMA wal_autocheckpoint=0"); // It would delay a commit. settle() follows each one.
     db_.run(std::string(state_schema));
     db_.has_format(format);
     forget_old_members(db_, now);

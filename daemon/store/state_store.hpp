@@ -5,15 +5,19 @@
 #include "policies/command.hpp"
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace fairway::daemon {
 
+/// The writer keeps it until it is on disk, to repeat a write that fails.
+using ServiceRecordPtr = std::shared_ptr<const policies::StoredService>;
+
 /// One durable change, written as one transaction.
 struct StateWrite {
-    std::vector<policies::StoredService> services;             ///< replaced by name
+    std::vector<ServiceRecordPtr> services;                    ///< replaced by name
     std::vector<policies::MemberRecord> members;               ///< replaced by key
     std::optional<std::vector<policies::Override>> overrides;  ///< replaced whole
     std::optional<std::vector<policies::AliasRecord>> aliases; ///< replaced whole

@@ -28,7 +28,7 @@ void Disk::apply(daemon::StateWrite write) {
     ++writes_;
     for (const auto& name : write.forgotten_services) services_.erase(name);
     for (const auto& key : write.forgotten_members) members_.erase(key);
-    for (const auto& s : write.services) services_[s.service] = daemon::to_json(s);
+    for (const auto& s : write.services) services_[s->service] = daemon::to_json(*s);
     for (const auto& m : write.members) members_[m.key] = daemon::to_json(m);
     for (const auto& r : write.learned) learned_[r.network.to_string()] = daemon::to_json(r);
     if (write.overrides) {

@@ -53,7 +53,7 @@ struct HeldStore : StateStore {
     }
     void keep(const StateWrite& w) {
         if (w.generation) durable_generation = *w.generation;
-        for (const auto& r : w.services) services[r.service] = r;
+        for (const auto& r : w.services) services[r->service] = *r;
         if (w.overrides) overrides = *w.overrides;
     }
 };

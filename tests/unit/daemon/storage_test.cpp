@@ -21,7 +21,9 @@ const WallTime today = wall(1'760'000'000'123);
 
 const std::string shop_text = R"({"service":"shop.test","active":"east","failure":"exit status 1: \\ \"quoted\"\n"})";
 
-StoredService service(const std::string& text) { return service_record(text).value(); }
+ServiceRecordPtr service(const std::string& text) {
+    return std::make_shared<const StoredService>(service_record(text).value());
+}
 
 StateWrite a_write() {
     StateWrite w;
