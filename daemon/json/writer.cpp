@@ -8,49 +8,82 @@
 
 namespace fairway::daemon {
 
-void JsonWriter::separate() {
-    if (std::exchange(after_value_, true)) text_ += ',';
+namespace {
+
+bool is_verbatim_in_json(char c) {
+    static constexpr auto verbatim = [] {
+        std::array<bool, 256> table{};
+        for (std::size_t i = ' '; i <= '~'; ++i) table[i] = i != '"' && i != '\\';
+        return table;
+    }();
+    return verbatim[static_cast<unsigned char>(c)];
+}
+
+} // namespace
+
+char* JsonWriter::extend(std::size_t size) {
+    constexpr std::size_t ahead = 256;
+    if (written_ + size > text_.size()) text_.resize(written_ + size + ahead);
+    return text_.data() + std::exchange(written_, written_ + size);
+}
+
+char* JsonWriter::next_value(std::size_t size) {
+    if (!std::exchange(after_value_, true)) return extend(size);
+    char* at = extend(size + 1);
+    *at = ',';
+    return at + 1;
 }
 
 JsonWriter& JsonWriter::open(char bracket) {
-    separate();
-    text_ += bracket;
+    *next_value(1) = bracket;
     after_value_ = false;
     return *this;
 }
 
 JsonWriter& JsonWriter::close(char bracket) {
-    text_ += bracket;
+    *extend(1) = bracket;
     after_value_ = true;
     return *this;
 }
 
 JsonWriter& JsonWriter::key(std::string_view name) {
     value(name);
-    text_ += ':';
+    *extend(1) = ':';
     after_value_ = false;
     return *this;
 }
 
 JsonWriter& JsonWriter::raw(std::string_view json) {
-    separate();
-    text_ += json;
+    std::ranges::copy(json, next_value(json.size()));
     return *this;
 }
 
-/// The library escapes, and replaces invalid UTF-8.
 JsonWriter& JsonWriter::value(std::string_view text) {
-    static constexpr auto verbatim = [] {
-        std::array<bool, 256> table{};
-        for (std::size_t c = ' '; c <= '~'; ++c) table[c] = c != '"' && c != '\\';
-        return table;
-    }();
-    if (!std::all_of(text.begin(), text.end(), [](unsigned char c) { return verbatim[c]; }))
-        return value(nlohmann::ordered_json(text));
-    separate();
-    text_ += '"';
-    text_ += text;
-    text_ += '"';
+    if (!std::ranges::all_of(text, [](char c) { return is_verbatim_in_json(c); })) return escaped(text);
+    char* at = next_value(text.size() + 2);
+    *at = '"';
+    *std::ranges::copy(text, at + 1).out = '"';
+    return *this;
+}
+
+/// Every key of a member has quotes, and most reasons have the marks of foreign text (U+2062, U+2063). All
+/// else is left to the library, which also replaces invalid UTF-8.
+JsonWriter& JsonWriter::escaped(std::string_view text) {
+    std::size_t escapes = 0;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (is_verbatim_in_json(text[i])) continue;
+        const std::string_view next = text.substr(i, 3);
+        if (text[i] == '"' || text[i] == '\\') ++escapes;
+        else if (next == "\u2062" || next == "\u2063") i += 2;
+        else return value(nlohmann::ordered_json(text));
+    }
+    char* at = next_value(text.size() + escapes + 2);
+    *at++ = '"';
+    for (const char c : text) {
+        if (c == '"' || c == '\\') *at++ = '\\';
+        *at++ = c;
+    }
+    *at = '"';
     return *this;
 }
 

@@ -6,6 +6,8 @@
 #include "config/address.hpp"
 #include "config/time.hpp"
 
+#include <array>
+#include <charconv>
 #include <concepts>
 #include <optional>
 #include <string>
@@ -31,7 +33,10 @@ class JsonWriter {
     JsonWriter& value(const IpAddress& address) { return value(address.to_string()); }
     template<std::integral T> JsonWriter& value(T number) {
         if constexpr (std::same_as<T, bool>) return raw(number ? "true" : "false");
-        else return raw(std::to_string(number));
+        else {
+            std::array<char, 24> digits{};
+            return raw({digits.data(), std::to_chars(digits.begin(), digits.end(), number).ptr});
+        }
     }
     template<class T> JsonWriter& value(const std::optional<T>& maybe) {
         return maybe ? value(*maybe) : value(nullptr);
@@ -51,12 +56,19 @@ class JsonWriter {
         return key(name).value(content);
     }
 
-    std::string take() { return std::move(text_); }
+    std::string take() {
+        text_.resize(written_);
+        return std::move(text_);
+    }
 
   private:
-    void separate();
+    /// Appends `size` octets for the caller to fill, after a comma if one is due.
+    char* next_value(std::size_t size);
+    char* extend(std::size_t size);
+    JsonWriter& escaped(std::string_view text);
 
-    std::string text_;
+    std::string text_; ///< longer than `written_`, because appending to a string costs a call for each piece
+    std::size_t written_ = 0;
     bool after_value_ = false;
 };
 

@@ -23,7 +23,7 @@ std::string without_x_and_b_of_a(std::string_view text) {
 
 TEST_CASE("the JSON writer writes every byte and number as the library does") {
     for (int byte = 0; byte < 256; ++byte)
-        for (const char* before : {"", "a", "\xc3"}) {
+        for (const char* before : {"", "a", "\xc3", "\xe2\x81", "\"\u2062\\\u2063"}) {
             const std::string text = before + std::string(1, static_cast<char>(byte));
             CHECK(JsonWriter().open('{').field(text, text).close('}').take() == dump({{text, text}}));
         }
