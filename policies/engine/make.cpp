@@ -53,6 +53,38 @@ RoleTrack grown_old(const RoleTrack& t) {
     return old;
 }
 
+/// A member for each probe, without its spec. Those of `old` that continue are moved from, and keep their
+/// ids.
+std::vector<MemberState> successors(std::vector<MemberState>& old, std::span<const ProbeSpec> probes,
+                                    ProbeIdentities& identities, std::vector<std::int32_t>& slot_of) {
+    std::unordered_map<std::string, MemberState*> known;
+    std::unordered_map<std::string, RoleTrack> roles;
+    std::set<std::string> proved;
+    const auto place = [](const ProbeSpec& spec) {
+        return spec.target_text().append(" ").append(kind_name(spec.check->kind));
+    };
+    known.reserve(old.size());
+    for (MemberState& m : old) {
+        if (m.health.proved || m.health.address_proved) proved.insert(place(m.spec));
+        if (m.health.claim.known) roles.emplace(place(m.spec), grown_old(m.health.claim));
+        known.emplace(identities.of(m.spec), &m);
+    }
+    std::vector<MemberState> members;
+    members.reserve(probes.size());
+    for (const ProbeSpec& spec : probes) {
+        if (auto it = known.find(identities.of(spec)); it != known.end()) {
+            members.push_back(std::move(*it->second));
+            continue;
+        }
+        MemberState& m = members.emplace_back();
+        m.id = next_id(slot_of);
+        m.health.address_proved = proved.contains(place(spec));
+        const auto role = roles.find(place(spec));
+        if (role != roles.end() && reports_of(spec.check->kind).role) m.health.claim = role->second;
+    }
+    return members;
+}
+
 /// Replaces a record whose verdict is no longer kept current, so that no later restart takes it for recent.
 MemberRecord without_verdict(const MemberRecord& r) {
     return {.key = r.key, .decided = false, .named = r.named, .proved = r.proved};
@@ -97,55 +129,40 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
 std::string place_in(const std::string& key) { return key.substr(0, key.find("\" host=\"")); }
 
 void Engine::State::bind_members(Now now) {
-    std::vector<MemberState> old_members = std::exchange(members, {});
     auto bound = std::make_shared<Binding>(bind(*model));
     auto tells = std::make_shared<std::vector<Member>>();
-    std::unordered_map<std::string, MemberState*> known;
-    std::unordered_map<std::string, RoleTrack> roles;
-    std::set<std::string> proved;
     ProbeIdentities identities;
-    const auto place = [](const ProbeSpec& spec) {
-        return spec.target_text().append(" ").append(kind_name(spec.check->kind));
+    const auto same = [&](const MemberState& m, const ProbeSpec& spec) {
+        return identities.same(m.spec, spec);
     };
-    known.reserve(old_members.size());
-    for (MemberState& m : old_members) {
-        if (m.health.proved || m.health.address_proved) proved.insert(place(m.spec));
-        if (m.health.claim.known) roles.emplace(place(m.spec), grown_old(m.health.claim));
-        known.emplace(identities.of(m.spec), &m);
-    }
+    // Most reloads change no probe, and then no member has to be searched for or moved.
+    const bool stay = std::ranges::equal(members, bound->probes, same);
+    std::vector<MemberState> old_members;
+    if (!stay) old_members = std::exchange(members, successors(members, bound->probes, identities, slot_of));
     const auto gone = [&](MemberSlot& slot) { // else it gets its new slot
-        const std::int32_t next = slot_of[old_members[slot].id];
+        const std::int32_t next = slot_of[(stay ? members : old_members)[slot].id];
         slot = static_cast<MemberSlot>(next);
         return next < 0;
     };
 
-    members.reserve(bound->probes.size());
-    tells->reserve(bound->probes.size());
-    for (ProbeSpec& spec : bound->probes) {
-        MemberState& m = members.emplace_back();
-        if (auto it = known.find(identities.of(spec)); it != known.end()) {
-            m = std::move(*it->second);
-            m.services.clear(); // depend() lists them again
-        } else {
-            m.id = next_id(slot_of);
-            m.health.address_proved = proved.contains(place(spec));
-            const auto role = roles.find(place(spec));
-            if (role != roles.end() && reports_of(spec.check->kind).role) m.health.claim = role->second;
-        }
-        m.spec = spec;
-        m.datacenter = model->find_datacenter(spec.datacenter);
-        tells->push_back({m.id, std::move(spec)});
+    tells->reserve(members.size());
+    for (std::size_t i = 0; i < members.size(); ++i) {
+        MemberState& m = members[i];
+        m.services.clear(); // depend() lists them again
+        m.spec = bound->probes[i];
+        m.datacenter = model->find_datacenter(m.spec.datacenter);
+        tells->push_back({m.id, std::move(bound->probes[i])});
     }
     bound->probes = std::vector<ProbeSpec>(); // each member has its own by now
     binding = std::move(bound);
     told = std::move(tells);
     std::ranges::fill(slot_of, -1);
     for (std::size_t i = 0; i < members.size(); ++i) slot_of[members[i].id] = static_cast<std::int32_t>(i);
-    for (const auto& [identity, m] : known) {
-        if (slot_of[m->id] >= 0) continue;
-        absent_members.insert(m->spec.key());
-        if (m->health.works.verdict != Readiness::undecided)
-            outdated.push_back(without_verdict(record_of(*m, now)));
+    for (const MemberState& m : old_members) {
+        if (slot_of[m.id] >= 0) continue;
+        absent_members.insert(m.spec.key());
+        if (m.health.works.verdict != Readiness::undecided)
+            outdated.push_back(without_verdict(record_of(m, now)));
     }
     for (ServiceIndex s = 0; s < model->services.size(); ++s)
         for (const BoundEndpoint& e : binding->services[s]) depend(members, e, s);

@@ -148,6 +148,7 @@ TEST_CASE("an expression names each check once, in order") {
 
 TEST_CASE("probes have the same identity if and only if they have the same key") {
     std::vector<std::pair<std::string, std::string>> all;
+    std::vector<ProbeSpec> specs;
     ProbeIdentities identities;
     for (const CheckKind& kind : std::vector<CheckKind>{HttpCheck{}, TcpCheck{}, ExecCheck{}, PushCheck{}})
         for (unsigned bits = 0; bits < 64; ++bits) {
@@ -155,7 +156,13 @@ TEST_CASE("probes have the same identity if and only if they have the same key")
             const auto check = std::make_shared<const Check>(Check{.name = word(0), .kind = kind});
             const ProbeSpec spec{check, std::string(word(1)), 0, word(2), word(3), word(4), bits >= 32};
             all.emplace_back(spec.key(), identities.of(spec));
+            specs.push_back(spec);
         }
+    std::size_t wrong = 0;
+    for (std::size_t a = 0; a < specs.size(); ++a)
+        for (std::size_t b = 0; b < specs.size(); ++b)
+            wrong += identities.same(specs[a], specs[b]) != (all[a].first == all[b].first);
+    CHECK(wrong == 0);
     for (const auto& a : all)
         CHECK(std::ranges::all_of(all,
                                   [&](auto& b) { return (a.first == b.first) == (a.second == b.second); }));
