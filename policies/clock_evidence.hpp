@@ -3,9 +3,9 @@
 
 #include "policies/observation.hpp"
 
-#include <map>
 #include <optional>
 #include <span>
+#include <unordered_map>
 
 namespace fairway::policies {
 
@@ -25,7 +25,7 @@ class ClockEvidence {
         Duration ahead;
         Instant at;
     };
-    std::map<MemberId, Told> told_;
+    std::unordered_map<MemberId, Told> told_;
 };
 
 } // namespace fairway::policies

@@ -9,6 +9,7 @@
 namespace fairway::policies {
 
 template<class T> static void move_all(std::vector<T>& to, std::vector<T>& from) {
+    if (to.empty()) return to.swap(from);
     to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
 }
 

@@ -42,8 +42,7 @@ class Alarms {
         : out_(out), s_(s), c_(c) {}
 
     void collect() {
-        const Override* f = freezing_override(c_);
-        if (s_.frozen && f) {
+        if (const Override* f = s_.frozen ? freezing_override(c_) : nullptr) {
             const std::string outage = frozen_outage(s_, c_);
             std::string text = deed(*f, "it", c_.now.wall);
             if (!outage.empty()) text = as_sentence(text) + " " + outage;
@@ -226,6 +225,7 @@ class Alarms {
         return text;
     }
     bool under_maintenance(const std::string& datacenter) const {
+        if (std::ranges::count(c_.overrides, Override::Kind::maintenance, &Override::kind) == 0) return false;
         const std::string name = c_.service.title();
         return maintained(c_.overrides, place_of(c_.model, c_.service, name, datacenter), c_.now.wall);
     }

@@ -67,6 +67,7 @@ std::optional<Duration> shown_lag(const ServiceState& s, const ServiceContext& c
 
 /// Of the checks that a failover depends on, and of all others with `max_lag`.
 std::vector<CheckLag> check_lags(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (c.bound[e].stateful.empty()) return {};
     std::vector<const MemberState*> counted;
     site_data(s, c, e).each_counted(
         [&](const MemberState& m, const SiteDatabase&) { counted.push_back(&m); });
@@ -121,8 +122,15 @@ void role_of(EndpointReport& r, const BoundEndpoint& bound, std::span<const Memb
         }
 }
 
-EndpointReport report_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
-                         const Candidate& k) {
+double endpoint_share(const AnswerPlan& plan, std::span<const double> of_choices, EndpointIndex e) {
+    double share = 0;
+    for (std::size_t i = 0; i < of_choices.size(); ++i)
+        if (plan.choices[i].endpoint == e) share += of_choices[i];
+    return share;
+}
+
+EndpointReport report_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Candidate k,
+                         double share) {
     const EndpointState& state = s.endpoints[e];
     EndpointReport r{.datacenter = c.model.datacenter_of(c.service, e).name,
                      .application = state.assessment.application,
@@ -132,11 +140,11 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
                      .braked = state.braked,
                      .suppressed = state.damping.suppressed && state.readiness == Readiness::ready,
                      .degraded = state.degraded,
-                     .share = share_of(s.plan, e),
+                     .share = share,
                      .lag = shown_lag(s, c, e),
                      .capacity = c.service.load ? capacity_of(c, e) : std::nullopt,
                      .limit = k.limit,
-                     .addresses = k.addresses,
+                     .addresses = std::move(k.addresses),
                      .reason = as_sentence(unfit_reason(s, c, e)),
                      .since = state.since,
                      .source = c.service.endpoints[e].source()};
@@ -190,7 +198,9 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (c.service.group) r.group = c.model.groups[*c.service.group].name;
     auto list = candidates(s, c);
     r.endpoints.reserve(s.endpoints.size());
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) r.endpoints.push_back(report_of(s, c, e, list[e]));
+    const std::vector<double> of_choices = shares(s.plan);
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+        r.endpoints.push_back(report_of(s, c, e, std::move(list[e]), endpoint_share(s.plan, of_choices, e)));
     return r;
 }
 
@@ -255,13 +265,7 @@ std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     return status_of(s, c) == ServiceStatus::awaiting_failback ? return_text(s, c) : s.reason;
 }
 
-double share_of(const AnswerPlan& plan, EndpointIndex e) {
-    double share = 0;
-    const std::vector<double> of = shares(plan);
-    for (std::size_t i = 0; i < of.size(); ++i)
-        if (plan.choices[i].endpoint == e) share += of[i];
-    return share;
-}
+double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share(plan, shares(plan), e); }
 
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) {
     const Danger danger = danger_of(s, c, w, claims_of(s, c));

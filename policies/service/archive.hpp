@@ -67,9 +67,7 @@ class Writer {
     static constexpr bool reads = false, renumbers = false;
     explicit Writer(const ArchiveContext& at, std::size_t fields = 8) : at_(at) { fields_.reserve(fields); }
 
-    template<class T> void operator()(std::string_view name, const T& value) {
-        fields_.push_back({std::string(name), of(value)});
-    }
+    template<class T> void operator()(std::string_view name, const T& value) { add(name, of(value)); }
     template<class T, class Set> void operator()(std::string_view name, const T& current, const Set&) {
         (*this)(name, current);
     }
@@ -78,17 +76,23 @@ class Writer {
     void each(std::string_view name, const std::vector<E>& endpoints, const std::vector<EndpointIndex>& which,
               const Describe& fields) {
         Stored::List list;
+        list.reserve(which.size());
         for (const EndpointIndex e : which) {
             Writer one(at_);
             one("datacenter", Site{e});
             fields(one, endpoints[e]);
             list.push_back(std::move(one).all());
         }
-        fields_.push_back({std::string(name), Stored{std::move(list)}});
+        add(name, Stored{std::move(list)});
     }
     Stored all() && { return Stored{std::move(fields_)}; }
 
   private:
+    void add(std::string_view name, Stored&& value) {
+        Stored::Field& field = fields_.emplace_back();
+        field.name.append(name);
+        field.value = std::move(value);
+    }
     static Stored ms(Duration d) {
         return Stored{std::int64_t{std::chrono::floor<std::chrono::milliseconds>(d).count()}};
     }
@@ -108,6 +112,7 @@ class Writer {
         else if constexpr (IsOptional<T>::value) return v ? of(*v) : Stored{nullptr};
         else if constexpr (IsVector<T>::value) {
             Stored::List list;
+            list.reserve(v.size());
             for (const auto& one : v) list.push_back(of(one));
             return Stored{std::move(list)};
         } else {

@@ -425,15 +425,21 @@ void use_last_resorts(Turn& t, bool needed) {
     }
 }
 
+/// Empty if no override compares it with anything, because a turn would format it several times for each site.
+static std::string title_for_overrides(const ServiceContext& c) {
+    const auto names_service = [](const Override& o) { return !o.scope.service.empty(); };
+    return std::ranges::any_of(c.overrides, names_service) ? c.service.title() : "";
+}
+
 const Override* ruling_override(const ServiceContext& c, EndpointIndex e) {
     if (c.overrides.empty()) return nullptr;
-    const std::string name = c.service.title();
+    const std::string name = title_for_overrides(c);
     return ruling(c.overrides, place_of(c.model, c.service, name, c.datacenter(e)), c.now.wall);
 }
 
 const Override* freezing_override(const ServiceContext& c) {
     if (c.overrides.empty()) return nullptr;
-    return freezing(c.overrides, place_of(c.model, c.service, c.service.title()), c.now.wall);
+    return freezing(c.overrides, place_of(c.model, c.service, title_for_overrides(c)), c.now.wall);
 }
 
 static bool looks_at_something(std::span<const BoundCheck> tier) {

@@ -361,7 +361,7 @@ void resume(ServiceState& s, const Model& model, Now now, PlanCache* cache) {
 StoredService stored(const ServiceState& s, const Model& model, Now now) {
     const std::string title = model.services[s.index].title();
     const ArchiveContext at{&model, s.index, now};
-    Writer writer(at, 64);
+    Writer writer(at, 44); // room for all fields
     writer("service", title);
     describe(writer, s);
     Stored all = std::move(writer).all();

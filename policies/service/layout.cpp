@@ -18,15 +18,13 @@ namespace {
 constexpr std::size_t marks_kept = 8;
 
 /// An object has the same name in each Kubernetes cluster, so it tells no two datacenters apart.
-std::optional<std::uint64_t> mark_of(const Service& service, const Endpoint& e) {
+std::optional<std::uint64_t> mark_of(const std::string& title, const Endpoint& e) {
     if (e.object || (!e.alias && !e.cname && e.addresses.empty())) return std::nullopt;
     std::set<std::string> addresses;
     if (!e.alias)
         for (const IpAddress& a : e.addresses) addresses.insert(a.to_string());
     TextHash hash;
-    hash.add(service.title())
-        .add(e.cname ? e.cname->to_string() : "")
-        .add(e.alias ? e.alias->to_string() : "");
+    hash.add(title).add(e.cname ? e.cname->to_string() : "").add(e.alias ? e.alias->to_string() : "");
     for (const std::string& address : addresses) hash.add(address);
     return hash.value();
 }
@@ -45,18 +43,22 @@ const std::string& name_now(const Renamed& names, const std::string& before) {
 Layout layout_of(const Model& model) {
     Layout layout;
     for (const Datacenter& d : model.datacenters) layout.push_back({d.name, {}});
-    for (const Service& service : model.services)
+    for (const Service& service : model.services) {
+        const std::string title = service.title();
         for (const Endpoint& e : service.endpoints)
-            if (const auto mark = mark_of(service, e)) layout[e.datacenter].marks.push_back(*mark);
+            if (const auto mark = mark_of(title, e)) layout[e.datacenter].marks.push_back(*mark);
+    }
     for (DatacenterMarks& d : layout) std::ranges::sort(d.marks);
     return layout;
 }
 
 Layout layout_of(const Model& model, const Service& service) {
+    const std::string title = service.title();
     Layout layout;
+    layout.reserve(service.endpoints.size());
     for (const Endpoint& e : service.endpoints) {
         layout.push_back({model.datacenters[e.datacenter].name, {}});
-        if (const auto mark = mark_of(service, e)) layout.back().marks.push_back(*mark);
+        if (const auto mark = mark_of(title, e)) layout.back().marks.push_back(*mark);
     }
     return layout;
 }
