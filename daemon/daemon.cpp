@@ -399,7 +399,8 @@ struct Daemon::State {
         const Alerts::Trouble trouble = alerts.trouble(loop.now().mono);
         alarms.notifications(trouble.text, trouble.no_alertmanager);
         alarms.review(listeners.certificate_ends());
-        if (settled) controller.review_incidents();
+        // Alarms and incidents each visit all services. Decisions that wait are taken between them.
+        if (settled) loop.post([this] { controller.review_incidents(); });
         neighbours.review(loop.now().wall);
         kubernetes.review();
         reaper = loop.after(reap_every, [this] { reap(); });

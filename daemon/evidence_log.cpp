@@ -17,6 +17,8 @@ namespace {
 
 /// The entries and heartbeats of one start or stop lie within this time of each other.
 constexpr auto same_start_or_stop = 2s;
+/// This many services take about a millisecond. Decisions and their answers go before the rest.
+constexpr std::size_t reviewed_at_once = 128;
 
 std::optional<JournalEntry> newest_evidence(JournalReader& journal, const char* what) {
     auto lines = journal.read(
@@ -133,10 +135,11 @@ void EvidenceLog::published(std::span<const ServiceIndex> services) {
 
 void EvidenceLog::review() {
     const Now now = clock_now();
-    for (const std::string& name : std::exchange(changed_, {}))
-        if (const auto s = parts_.engine.model().find_titled(name))
+    for (std::size_t n = 0; n < reviewed_at_once && !changed_.empty(); ++n)
+        if (const auto s = parts_.engine.model().find_titled(changed_.extract(changed_.begin()).value()))
             store(tracker_.review(parts_.engine.client_view(*s, now), now));
-    watch();
+    if (!changed_.empty()) parts_.loop.post([this] { review(); });
+    else watch();
 }
 
 void EvidenceLog::watch() {
