@@ -73,6 +73,7 @@ def measure_daemon(shape: str, services: int) -> Figures:
                            database=lab.directory / "database").start()
         figures = {("start", "s"): deciding_cpu(fairway, lambda: time.sleep(3)), ("reload", "s"): deciding_cpu(fairway, fairway.reload)}
         if shape == "independent":
+            wait_until("all targets are healthy", lambda: all(m["verdict"] == "ready" for m in fairway.status()["members"]), 60, every=1)
             figures["a tenth drained one by one", "s"] = deciding_cpu(fairway, lambda: [
                 fairway.ctl("drain", "--service", f"s{n}.gtm.test", "--datacenter", "west", "--reason", "bench") for n in range(services // 10)])
         figures["east refuses", "s"] = deciding_cpu(fairway, lambda: (east.web.kill(), time.sleep(3)))
