@@ -134,9 +134,10 @@ struct Daemon::State {
                [this] { return zones.numbers(); },
                [this](const std::string& node, const ZoneNumbers& told) { zones.received(node, told); },
                [this](const ServiceOutage& outage) { evidence.heard(outage); }}),
-          zones(
-              {loop, log, controller, reports, front, neighbours, loader, [this] { return handover.done(); }},
-              configured),
+          zones({loop, log, controller, reports, front, neighbours, loader,
+                 [this] { return handover.done(); },
+                 [this](const ObjectSource& source) { return kubernetes.is_readable(source); }},
+                configured),
           handover(std::move(program),
                    {loop, control_thread, controller, front, listeners, neighbours, storage, learner, loader,
                     metrics, alerts, carried, recorder, log, settings.state.directory,

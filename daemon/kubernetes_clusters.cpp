@@ -300,6 +300,12 @@ bool KubernetesClusters::note_heard() {
     return std::exchange(heard_, heard) != heard;
 }
 
+bool KubernetesClusters::is_readable(const ObjectSource& source) const {
+    const auto watch = watches_.find(source.cluster);
+    if (watch == watches_.end() || !watch->second.trouble().empty()) return false;
+    return source.external_dns ? heard_.contains(source) : watch->second.is_read(false);
+}
+
 void KubernetesClusters::raise_alarm(const std::string& cluster) {
     const auto watch = watches_.find(cluster);
     OperatorMessage message = watch == watches_.end() ? "" : trouble_text(watch->second);

@@ -54,6 +54,9 @@ class KubernetesClusters {
     /// addresses of its deleted objects are to be released.
     policies::CommandResult accept(const std::string& cluster);
 
+    /// Whether this process has read the source, and has found no lasting fault since.
+    bool is_readable(const ObjectSource& source) const;
+
     std::shared_ptr<const load::JoinRules> joining() const { return rules_; }
     DnsRecords& records() { return records_; }
     std::vector<KubernetesVitals> vitals() const; ///< any thread

@@ -21,6 +21,8 @@ constexpr Duration unconfirmed_for = 1h;
 constexpr Duration lost_node_counts_for = 10s;
 /// After a freeze with --this-node, the other nodes send their decisions again within this time.
 constexpr Duration thaw_takes = Peers::differ_for + 5s;
+/// After a list of Kubernetes objects, their services are bound and their addresses probed within this time.
+constexpr Duration objects_apply_within = 5s;
 
 std::vector<std::string> zone_texts(const std::vector<Name>& zones) {
     std::vector<std::string> texts;
@@ -128,6 +130,7 @@ void ZoneVersions::review_cluster() {
         for (const Name& zone : engine.zones_frozen_here()) frozen_[zone] = now;
     std::erase_if(frozen_, [&](const auto& zone) { return now - zone.second >= thaw_takes; });
     for (const auto& [zone, seen] : frozen_) view.frozen.insert(zone);
+    if (newest_ && cluster) view.unread = review_sources();
     if (view == view_ && loader_has_view_) return;
     view_ = std::move(view);
     loader_has_view_ = true;
@@ -137,6 +140,24 @@ void ZoneVersions::review_cluster() {
         parts_.loader.hear([view = std::make_shared<const policies::ClusterView>(view_)](Serials& s) {
             return s.compare(view);
         });
+}
+
+/// Counts the unreadable sources of each zone. One that has recovered counts until the zone has its objects.
+std::map<Name, unsigned> ZoneVersions::review_sources() {
+    const Model& model = parts_.controller.engine().model();
+    const Instant now = parts_.loop.now().mono;
+    for (const UnheardSource& source : model.object_sources) {
+        if (parts_.is_readable(source.source)) continue;
+        for (const Zone& zone : model.zones)
+            if (zone.transfer.on() && policies::is_source_of_zone(model, source, zone))
+                unread_[{zone.name, source.source}] = now;
+    }
+    std::erase_if(unread_, [&](const auto& entry) {
+        return now - entry.second >= objects_apply_within && !outdated_.contains(entry.first.first);
+    });
+    std::map<Name, unsigned> counts;
+    for (const auto& [key, seen] : unread_) ++counts[key.first];
+    return counts;
 }
 
 void ZoneVersions::follow_decisions() {
@@ -294,6 +315,8 @@ ZoneNumbers ZoneVersions::numbers() const {
         if (newest_) status = newest_->status(zone);
         status.digest = digest;
         status.frozen = view_.frozen.contains(zone);
+        if (const auto unread = view_.unread.find(zone); unread != view_.unread.end())
+            status.unread = unread->second;
     }
     return numbers;
 }

@@ -32,6 +32,7 @@ class ZoneVersions {
         Neighbours& neighbours;
         Loader& loader;
         std::function<bool()> replaced; ///< a new process has taken over
+        std::function<bool(const ObjectSource&)> is_readable;
     };
     /// `first`: the configuration that is served first.
     ZoneVersions(Parts parts, const Loaded& first);
@@ -50,6 +51,7 @@ class ZoneVersions {
     void tick();
     void tell_nodes();
     void review_cluster();
+    std::map<Name, unsigned> review_sources();
     void review_alarms();
     void follow_decisions();
     void join_cluster();
@@ -84,6 +86,8 @@ class ZoneVersions {
     };
     std::map<std::string, PeerZones> peer_zones_; ///< by node
     std::map<Name, Instant> frozen_;              ///< when each zone was last seen frozen on this node only
+    /// When each source of a zone was last seen unreadable.
+    std::map<std::pair<Name, ObjectSource>, Instant> unread_;
     policies::ClusterView view_;
     bool loader_has_view_ = false;
     ZoneNumbers told_; ///< what the other nodes have of this one

@@ -199,7 +199,9 @@ template<class A> void transfer(A& a, Is<ZoneStatus> auto& s) {
     ZoneDigest digest = s.digest.value_or(ZoneDigest());
     a.fixed(digest.records), a.fixed(digest.keys);
     a.list(digest.published, 8, [&](auto& key) { a.fixed(key); });
-    a.flags(s.transfers, s.offers, s.frozen), a.fixed(s.last.digest), a.fixed(s.last.serial);
+    bool unread = s.unread != 0;
+    a.flags(s.transfers, s.offers, s.frozen, unread), a.fixed(s.last.digest), a.fixed(s.last.serial);
+    if (unread) a(s.unread);
     if constexpr (A::reads) s.digest = std::move(digest);
 }
 

@@ -513,9 +513,11 @@ void Peers::review_lists() {
     if (named && now - *lists_differ_since_ < lists_differ_for) named.reset();
     if (differing_ && differing_ != named) callbacks_.alarm(id_of(*differing_), "");
     differing_ = named;
-    if (named)
-        callbacks_.alarm(id_of(*named),
-                         text + "They do not vote on these together. Compare their configurations");
+    if (!named) return;
+    text += "They do not vote on these together. Compare their configurations";
+    if (!callbacks_.controller.engine().model().kubernetes.empty())
+        text += ", and verify that each can watch all Kubernetes clusters";
+    callbacks_.alarm(id_of(*named), text);
 }
 
 /// Against the middle one of all clocks, this node's included.

@@ -126,7 +126,7 @@ void Serials::take_candidates(const Model& model, const policies::ZoneDigests& d
 }
 
 policies::OfferVerdict Serials::verdict_on(const Name& zone, std::uint64_t digest) const {
-    return policies::judge_offer(zone, digest, status(zone).last, *view_);
+    return policies::judge_offer(zone, digest, status(zone).last, !withheld_.contains(zone), *view_);
 }
 
 policies::ZoneStatus Serials::status(const Name& zone) const {

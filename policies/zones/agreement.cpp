@@ -15,6 +15,7 @@ struct ZoneVoter {
     std::uint64_t digest = 0;
     ZoneOffer last{};
     bool offers = false, frozen = false;
+    unsigned unread = 0;
 };
 
 /// This node comes first.
@@ -24,7 +25,8 @@ std::vector<ZoneVoter> zone_voters(const Name& zone, const ZoneVoter& own, const
         const auto found = its->zones.find(zone);
         if (found == its->zones.end() || !found->second.transfers) continue;
         const ZoneStatus& s = found->second;
-        voters.push_back({node, s.digest ? s.digest->value() : own.digest, s.last, s.offers, s.frozen});
+        voters.push_back(
+            {node, s.digest ? s.digest->value() : own.digest, s.last, s.offers, s.frozen, s.unread});
     }
     return voters;
 }
@@ -44,6 +46,12 @@ std::uint64_t winning_digest(const std::vector<ZoneVoter>& voters, const ZoneVot
         if (2 * votes(v.digest) > std::ssize(voters)) return v.digest;
     if (latest.last.digest == 0) return voters.front().digest;
     return votes(latest.last.digest) > 0 ? latest.last.digest : latest.digest;
+}
+
+/// If neither reads all sources, the node that still offers the zone has read them more recently.
+bool has_newer_objects(const ZoneVoter& other, const ZoneVoter& own, bool own_offers) {
+    if (other.unread != own.unread) return other.unread < own.unread;
+    return own.unread > 0 && other.offers && !own_offers;
 }
 
 } // namespace
@@ -70,9 +78,11 @@ std::vector<std::string> ClusterView::offering(const Name& zone) const {
     return names;
 }
 
-OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last, const ClusterView& view) {
+OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last, bool offers,
+                         const ClusterView& view) {
     if (view.isolated) return {"this node is isolated from its cluster"};
-    const ZoneVoter own{.node = {}, .digest = digest, .last = last, .frozen = view.frozen.contains(zone)};
+    ZoneVoter own{.node = {}, .digest = digest, .last = last, .frozen = view.frozen.contains(zone)};
+    if (const auto unread = view.unread.find(zone); unread != view.unread.end()) own.unread = unread->second;
     const std::vector<ZoneVoter> voters = zone_voters(zone, own, view);
     const ZoneVoter& latest = *std::ranges::max_element(voters, offered_earlier);
     const std::uint64_t winner = winning_digest(voters, latest);
@@ -85,8 +95,11 @@ OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last,
     }
     if (winner != digest) return {"its records or keys here differ from those of " + listed(winners)};
     if (own.frozen && unfrozen) return {"an override with --this-node holds one of its answers"};
-    const bool outvoted = latest.last.digest != 0 && latest.last.digest != digest && !latest.offers;
-    return {.superseded = outvoted ? latest.last.serial : 0};
+    for (const ZoneVoter& v : voters)
+        if (v.digest == winner && v.frozen == own.frozen && has_newer_objects(v, own, offers))
+            return {"this node cannot read its Kubernetes objects"};
+    const bool outdated = latest.last.digest != digest || (latest.unread > 0 && &latest != &voters.front());
+    return {.superseded = latest.last.digest != 0 && outdated && !latest.offers ? latest.last.serial : 0};
 }
 
 ZoneOffer with_offer(ZoneOffer last, ZoneOffer next, const ClusterView& view) {

@@ -26,6 +26,7 @@ struct ZoneStatus {
     bool offers = false;
     bool frozen = false; ///< an override with --this-node holds one of its answers
     ZoneOffer last{};
+    unsigned unread = 0; ///< how many of the zone's sources of Kubernetes objects the node cannot read
     bool operator==(const ZoneStatus&) const = default;
 };
 
@@ -50,7 +51,8 @@ struct ClusterView {
     bool isolated = false;
     /// It has recently lost or not yet found a majority, so it cannot know whether its files are current.
     bool unconfirmed = false;
-    std::set<Name> frozen{}; ///< the zones that are ZoneStatus::frozen here
+    std::set<Name> frozen{};           ///< the zones that are ZoneStatus::frozen here
+    std::map<Name, unsigned> unread{}; ///< ZoneStatus::unread here, unless it is 0
     bool operator==(const ClusterView&) const = default;
 
     std::vector<std::string> offering(const Name& zone) const;
@@ -58,15 +60,18 @@ struct ClusterView {
 
 struct OfferVerdict {
     std::string withheld{}; ///< why; empty: the zone is offered
-    /// A node that is outvoted has offered other content under this serial, and secondaries may have it. 0:
-    /// none.
+    /// A node that is outvoted, or has outdated Kubernetes objects, has offered its content under this
+    /// serial, and secondaries may have it. 0: none.
     std::uint32_t superseded = 0;
     bool operator==(const OfferVerdict&) const = default;
 };
 
 /// The content of a majority of the reachable nodes that transfer the zone is offered. In a tie it is the
 /// content that was offered last, and if no node has that any more, the present one of the node that did.
-OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last, const ClusterView& view);
+/// Of the nodes with that content, those offer it that read the most sources of Kubernetes objects. `offers`:
+/// this node has offered the zone until now.
+OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last, bool offers,
+                         const ClusterView& view);
 
 /// The last offer of a node once it has made `next`. Content does not become newer by being offered again
 /// while no other node could object, so a survivor with old files loses the tie when the other node returns.

@@ -142,6 +142,12 @@ class StandingService {
     bool may_alias_;
 };
 
+bool may_add_names(const UnheardSource& source, const Zone& zone) {
+    const auto inside = [&](const Name& name) { return name.is_under(zone.name); };
+    const auto overlaps = [&](const Name& domain) { return inside(domain) || zone.name.is_under(domain); };
+    return std::ranges::any_of(source.names, inside) || std::ranges::any_of(source.domains, overlaps);
+}
+
 } // namespace
 
 StandingAnswers standing_answers(const Model& model, const Zone& zone, const StandingDecisions& decisions,
@@ -208,14 +214,22 @@ void freeze_standing(StandingDecision& decision, const Model& model, Service ser
 }
 
 std::string unheard_in_zone(const Model& model, const Zone& zone) {
-    const auto inside = [&](const Name& name) { return name.is_under(zone.name); };
-    const auto overlaps = [&](const Name& domain) { return inside(domain) || zone.name.is_under(domain); };
     for (const UnheardSource& u : model.unheard)
-        if (std::ranges::any_of(u.names, inside) || std::ranges::any_of(u.domains, overlaps))
+        if (may_add_names(u, zone))
             return (u.source.external_dns ? "ExternalDNS of the Kubernetes cluster "
                                           : "the Kubernetes cluster ") +
                    u.source.cluster + " has not reported its objects yet";
     return {};
+}
+
+bool is_source_of_zone(const Model& model, const UnheardSource& source, const Zone& zone) {
+    const auto supplies = [&](const Endpoint& e) {
+        return e.object && e.object->cluster == source.source.cluster &&
+               (e.object->kind == KubernetesObject::Kind::record) == source.source.external_dns;
+    };
+    return may_add_names(source, zone) || std::ranges::any_of(model.services, [&](const Service& s) {
+               return s.name.is_under(zone.name) && std::ranges::any_of(s.endpoints, supplies);
+           });
 }
 
 } // namespace fairway::policies

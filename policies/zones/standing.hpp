@@ -64,4 +64,7 @@ void freeze_standing(StandingDecision& decision, const Model& model, Service ser
 /// Why the zone may lack services that Kubernetes objects request; empty: it has them all.
 std::string unheard_in_zone(const Model& model, const Zone& zone);
 
+/// Whether objects of `source` supply addresses to the zone, or may add names to it.
+bool is_source_of_zone(const Model& model, const UnheardSource& source, const Zone& zone);
+
 } // namespace fairway::policies

@@ -168,6 +168,11 @@ TEST_CASE("the other node messages have their released bytes") {
     check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{{"gtm", zone}}}},
                 "09010367746d0300000004000000010367746d05000000000000000600000000000000"
                 "01070000000000000005080000000000000009000000");
+    policies::ZoneStatus outdated = zone;
+    outdated.unread = 2;
+    check_bytes(ZoneNumbers{{{"gtm", {3, 4}}}, {{{"gtm", outdated}}}},
+                "09010367746d0300000004000000010367746d05000000000000000600000000000000"
+                "0107000000000000000d08000000000000000900000002");
     check_bytes(OrderEnd{7, {true, "ok", {"a", "b"}}}, "080701026f6b0201610162");
     const auto order = [](decltype(Command::what) what, bool while_frozen = false) {
         return Order{7, {std::move(what), "ana", while_frozen}};

@@ -60,11 +60,14 @@ ClusterView view_of(const std::vector<ZoneStatus>& others) {
 }
 
 OfferVerdict verdict(const ZoneStatus& own, const ClusterView& view) {
-    return judge_offer(apex(), own.digest.value_or(ZoneDigest()).value(), own.last, view);
+    return judge_offer(apex(), own.digest.value_or(ZoneDigest()).value(), own.last, own.offers, view);
 }
 
 bool offers(const ZoneStatus& own, const std::vector<ZoneStatus>& others) {
-    return verdict(own, view_of(others)).withheld.empty();
+    ClusterView view = view_of(others);
+    if (own.frozen) view.frozen = {apex()};
+    if (own.unread > 0) view.unread[apex()] = own.unread;
+    return verdict(own, view).withheld.empty();
 }
 
 } // namespace
@@ -128,6 +131,10 @@ TEST_CASE("nodes that reach each other always offer exactly one content") {
         std::vector<ZoneStatus> nodes(2 + random() % 4);
         for (ZoneStatus& n : nodes)
             n = having(1 + random() % 3, 1 + random() % 3, static_cast<std::uint32_t>(1 + random() % 3));
+        for (ZoneStatus& n : nodes) {
+            n.frozen = random() % 4 == 0;
+            n.unread = static_cast<unsigned>(random() % 3);
+        }
         std::set<std::uint64_t> offered;
         for (std::size_t n = 0; n < nodes.size(); ++n) {
             std::ranges::rotate(nodes, nodes.begin() + 1);
@@ -153,6 +160,24 @@ TEST_CASE("a node with a freeze of its own leaves the zone to one without") {
         view.frozen = {apex()};
         CHECK(verdict(having(1, 1, 100), view).withheld.empty() == both);
     }
+}
+
+TEST_CASE("a node that cannot read a Kubernetes cluster leaves the zone to one that reads more") {
+    const auto node = [](unsigned unread, bool offering, std::uint32_t serial = 100) {
+        ZoneStatus status = having(1, 1, serial);
+        status.unread = unread;
+        status.offers = offering;
+        return status;
+    };
+    CHECK_FALSE(offers(node(1, true), {node(0, false)}));
+    CHECK_FALSE(offers(node(2, true), {node(1, true)}));
+    CHECK(offers(node(1, false), {}));
+    // The cluster fails for the others, too. Their objects are still the newer ones.
+    CHECK_FALSE(offers(node(1, false), {node(1, true)}));
+    CHECK(offers(node(1, true), {node(1, true), node(1, false)}));
+    CHECK(offers(node(1, false), {node(1, false)}));
+    // What it has sent before it noticed the fault is replaced.
+    CHECK(verdict(node(0, true), view_of({node(1, false, 900)})).superseded == 900);
 }
 
 TEST_CASE("an isolated node withholds its zones, unless it is half of the cluster or is told to act") {
