@@ -2,6 +2,7 @@
 
 #include "config/load/load.hpp"
 #include "config/load/programs.hpp"
+#include "config/load/source.hpp"
 #include "config/load/text_file.hpp"
 #include "config/sentence.hpp"
 #include "daemon/base/clock.hpp"
@@ -85,6 +86,17 @@ Loaded load_copy(const fs::path& file, const std::vector<fs::path>& copies, cons
         return older;
     }
     return {};
+}
+
+/// The newest copy, if a faulty template of `loaded` would drop names that it serves.
+Loaded copy_with_template(const fs::path& file, const std::vector<fs::path>& copies, const Loaded& loaded) {
+    const std::string& fault = loaded.source->template_fault();
+    if (fault.empty() || copies.empty() || same(copies.front(), *loaded.files)) return {};
+    Loaded older = load_copy(file, {copies.front()}, "the configuration is refused: " + fault);
+    const auto is_dropped = [&](const Service& s) {
+        return s.revision != 0 && !loaded.model->find_service(s.name);
+    };
+    return older.model && std::ranges::any_of(older.model->services, is_dropped) ? older : Loaded();
 }
 
 /// What is served although parts of it are at fault says so: those that were left out, and programs that
@@ -200,6 +212,8 @@ Loaded file_or_copy(const fs::path& file, Loaded loaded, const Diagnostics& prob
         Loaded older = load_copy(file, copies, "the configuration is refused: " + refused);
         return older.model ? older : loaded;
     }
+    if (Loaded older = back == 0 ? copy_with_template(file, copies, loaded) : Loaded(); older.model)
+        return older;
     served.release();
     loaded.shrunk = warn_of_loss(copies, loaded);
     std::erase_if(copies, [&](const fs::path& copy) { return same(copy, *loaded.files); });

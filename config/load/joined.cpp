@@ -191,7 +191,8 @@ std::string JoinRules::refusal(const Join& j) const {
     if (j.service.find_first_not_of(name_letters) != j.service.npos) return "it must be a single host name";
     if (!rule_for(j)) return "no rule of `kubernetes.services` allows it";
     const auto own = own_.find(j.service);
-    if (own == own_.end()) return {};
+    if (own == own_.end())
+        return j.service.starts_with("_acme-challenge.") ? "the name is reserved for ACME challenges" : "";
     if (!own->second.open) return "the configuration has this service, but without `kubernetes: join`";
     const auto endpoint = own->second.endpoints.find(j.object.cluster);
     return endpoint == own->second.endpoints.end() ? "" : taken(j.object.cluster, endpoint->second);

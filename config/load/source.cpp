@@ -109,6 +109,7 @@ std::shared_ptr<Model> Source::bind(const std::vector<Join>& joins, Diagnostics&
             if (const auto open = configured_.find(name); open != configured_.end())
                 open->second.service.join_order = join_order_of(document_, member.value, rules_.clusters());
         index_records();
+        if (found_.ok()) review_joinable_services();
         admit(found_.ok() ? joins : std::vector<Join>());
     }
     review(b_);
@@ -179,6 +180,70 @@ std::string Source::collision(const Service& s) const {
     }
 }
 
+/// Makes it the only service of the model.
+Diagnostics Source::read_alone(const Name& name, const Node::Member& member, bool& usable) {
+    b_.model.services.clear();
+    b_.services.clear();
+    b_.model.groups.clear(); // they have the numbers of the previous services
+    return apart(Diagnostics::Faults::refuse, [&] { usable = read_service(name, member, b_); });
+}
+
+/// No real request takes part in this review, so an annotation cannot have a configuration refused.
+void Source::review_joinable_services() {
+    const auto clusters_of = [&](const JoinRules::Rule& rule) {
+        std::set<std::string> clusters(rules_.clusters().begin(), rules_.clusters().end());
+        if (!rule.clusters.empty())
+            std::erase_if(clusters, [&](const auto& c) { return std::ranges::count(rule.clusters, c) == 0; });
+        return clusters;
+    };
+    for (const JoinRules::Rule& rule : rules_.all()) {
+        const Node* templates = document_.find("templates");
+        const Node* used = templates ? templates->find(rule.use) : nullptr;
+        const auto name = rule.names.empty() ? std::nullopt : Name::parse(rule.names.front());
+        if (used && name)
+            review_joinable(*name, {*used, service_from(rule.use, any_object(""))}, clusters_of(rule));
+    }
+    for (const auto& [name, member] : open_) {
+        std::set<std::string> clusters;
+        for (const JoinRules::Rule& rule : rules_.all())
+            if (rule.covers(name.to_string())) clusters.merge(clusters_of(rule));
+        if (const Node* endpoints = service_key(document_, member.value, "endpoints"))
+            for (const Node::Member& e : endpoints->members)
+                if (has_source(e.value)) clusters.erase(e.key.text);
+        review_joinable(name, member, clusters);
+    }
+}
+
+/// Binds the service as if all `clusters` had joined. An error that only the objects of some clusters have is
+/// left to their requests, because the service may not be meant for them.
+void Source::review_joinable(const Name& name, Node::Member member, const std::set<std::string>& clusters) {
+    Party party;
+    for (const std::string& cluster : clusters) party.push_back(any_object(cluster));
+    if (party.empty()) return;
+    add_party(document_, member.value, party);
+    bool usable = false;
+    Diagnostics problems = read_alone(name, member, usable);
+    if (problems.ok())
+        problems = apart(Diagnostics::Faults::refuse, [&] { review_services(b_), split_families(b_); });
+    const auto fault = [&](const Place& place, const std::string& message) {
+        found_.fault(place, message);
+        if (template_fault_.empty()) template_fault_ = place.to_string() + ": " + message;
+    };
+    std::map<std::string, std::string> of_objects;
+    for (const Diagnostic& d : problems.all()) {
+        if (d.severity != Diagnostic::Severity::error) continue;
+        if (d.place.line != 0) fault(d.place, d.message);
+        else of_objects.try_emplace(d.place.file, d.message);
+    }
+    const auto fails = [&](const Join& j) { return of_objects.contains(j.object.to_string()); };
+    if (!std::ranges::all_of(party, fails)) return;
+    const std::string object = party[0].object.to_string();
+    std::string message = of_objects.at(object);
+    if (const std::size_t at = message.find(object); at != std::string::npos)
+        message.replace(at, object.size(), "the objects that join");
+    fault(member.key.place(), message);
+}
+
 std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& party) {
     const auto open = open_.find(name);
     Node::Member member = open != open_.end()
@@ -187,12 +252,8 @@ std::optional<Source::Bound> Source::bind_party(const Name& name, const Party& p
     if (open == open_.end()) member.key.file = member.value.file;
     auto join_order = join_order_of(document_, member.value, rules_.clusters());
     add_party(document_, member.value, party);
-    b_.model.services.clear();
-    b_.services.clear();
-    b_.model.groups.clear(); // they have the numbers of the previous services
     bool usable = false;
-    const Diagnostics read =
-        apart(Diagnostics::Faults::refuse, [&] { usable = read_service(name, member, b_); });
+    const Diagnostics read = read_alone(name, member, usable);
     Bound bound{b_.model.services.back(), b_.services.back()};
     const Diagnostics reviewed = apart(Diagnostics::Faults::refuse, [&] {
         if (const std::string why = collision(bound.service); !why.empty()) found_.error({}, why);

@@ -33,6 +33,8 @@ class Source {
     const std::set<std::string>& data_files() const { return b_.data_files; }
 
     const JoinRules& rules() const { return rules_; }
+    /// The first fault of a template or an open service for which objects cannot join; empty: there is none.
+    const std::string& template_fault() const { return template_fault_; }
 
   private:
     /// A service before groups and `families` are applied.
@@ -47,6 +49,9 @@ class Source {
 
     void set_open_services_aside();
     void add_pattern(const Name& name, Node service);
+    void review_joinable_services();
+    void review_joinable(const Name& name, Node::Member member, const std::set<std::string>& clusters);
+    Diagnostics read_alone(const Name& name, const Node::Member& member, bool& usable);
     void index_records();
     std::string collision(const Service& s) const;
     std::optional<Bound> bind_party(const Name& name, const Party& party);
@@ -63,6 +68,7 @@ class Source {
     std::map<Name, Bound> configured_;  ///< all services of the files, before any object joins
     std::map<Name, Joined> joined_;
     std::vector<std::vector<std::uint32_t>> by_owner_; ///< for each zone, its records sorted by owner
+    std::string template_fault_;
     unsigned revision_ = 0;
 };
 

@@ -93,6 +93,31 @@ def _(lab: Lab) -> None:
     check(any("warning" in line and "3 of 4 services" in line for line in fairway.log().splitlines()), "the warning")
 
 
+@story("an error in the template of a Kubernetes rule drops no joined name, at a reload or at a start")
+def _(lab: Lab) -> None:
+    config = HEAD + services(NAMES) + """
+kubernetes:
+  east: {external_dns_token_file: token}
+  services: [{names: ["*.gtm.example.com"], template: web}]
+templates: {web: {policy: $policy, unchecked: true}}
+"""
+    fairway = Fairwayd(lab, config, name="fairwayd-template", policy="weighted")
+    (fairway.home / "token").touch(0o600)
+    (fairway.home / "token").write_text("a" * 32)
+    last_good = fairway.state / "served" / "1" / str(fairway.config).lstrip("/")
+    last_good.parent.mkdir(parents=True)
+    shutil.copy(fairway.config, last_good)
+    (fairway.state / "kubernetes.yaml").write_text(f"- {{cluster: east, object: external-dns/new.{ZONE}, service: new.{ZONE}, weight: 1}}")
+    fairway.configure(config, policy="wieghted").start()
+    check("wieghted" in alarm(fairway), alarm(fairway))
+    fairway.reload(expect=1)
+    check(f"new.{ZONE}" in [service["name"] for service in fairway.status()["services"]], "the joined name is dropped")
+    fairway.stop()
+    shutil.copy(fairway.config, last_good)  # as if an earlier version had served it
+    fairway.start()
+    equal((served(fairway), "left out" in alarm(fairway)), (NAMES, True), "services and alarm")
+
+
 @story("STATE_DIRECTORY finds the last good configuration of a file that is empty or missing")
 def _(lab: Lab) -> None:
     fairway = Fairwayd(lab, HEAD + services(NAMES), name="fairwayd-empty").start()

@@ -172,6 +172,7 @@ TEST_CASE("an annotation that no rule allows does nothing but a notice, and a wr
          {Row{asks("new.gtm.example.com", "west"), "no rule"},
           Row{asks("new.gtm.example.com", "east", "mail"), "no rule"},
           Row{asks("new.example.org"), "no rule"}, Row{asks("own.gtm.example.com"), "kubernetes: join"},
+          Row{asks("_acme-challenge.own.gtm.example.com"), "ACME"},
           Row{asks("ns1.gtm.example.com"), "ns1.gtm.example.com"}}) {
         CAPTURE(row.join.service);
         Join good = asks("good.gtm.example.com");
@@ -288,6 +289,35 @@ TEST_CASE("a service outlives a cluster that leaves or is drained, whatever its 
         CAPTURE(j.problems.to_string());
         CHECK(j.endpoints("new") == row.endpoints);
     }
+}
+
+TEST_CASE("an error in what objects would join refuses the file, whoever has joined, but not a start") {
+    using Change = std::pair<std::string, std::string>;
+    const std::string web = "web: {policy: weighted, application: web}";
+    for (const Change& change :
+         {Change{web, "web: {policy: weighted, application: wbe}"},
+          Change{web, "web: {policy: {type: weighted, bogus: 1}, application: web}"},
+          Change{web, "web: {policy: {type: active_passive, order: [west]}, application: web}"},
+          Change{web, "web: {policy: weighted}"}, Change{web, "web: {application: web}"},
+          Change{"web, kubernetes: join, endpoints: {west: {addresses: [192.0.2.1]}}",
+                 "wbe, kubernetes: join"}}) {
+        CAPTURE(change.second);
+        CHECK_FALSE(Joined({}, {change}).model);
+        const Joined j({asks("new.gtm.example.com")}, {change});
+        CHECK_FALSE(j.model);
+        CHECK(j.source->template_fault().find("fairway.yaml:") != std::string::npos);
+        Diagnostics start(Diagnostics::Faults::leave_out);
+        CHECK(load::load(j.files.path("fairway.yaml"), start));
+        CHECK(start.to_string().find("left out: ") != std::string::npos);
+    }
+}
+
+TEST_CASE("a request that a valid template cannot serve refuses no file") {
+    const Joined j({asks("new.gtm.example.com"), asks("good.gtm.example.com", "west")},
+                   {{"clusters: [east], ", ""},
+                    {"web: {policy: weighted", "web: {policy: {type: active_passive, order: [west]}"}});
+    CHECK(j.endpoints("new") == "");
+    CHECK(j.endpoints("good") == "west=3 ");
 }
 
 TEST_CASE("a service of the file may name a datacenter that has not joined") {
