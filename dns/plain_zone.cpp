@@ -13,6 +13,8 @@
 namespace fairway::dns {
 namespace {
 
+bool is_wildcard_name(std::span<const std::uint8_t> name) { return name[0] == 1 && name[1] == '*'; }
+
 class Converted {
   public:
     explicit Converted(const Zone& zone) : given_(zone.records), out_(zone) {}
@@ -45,6 +47,36 @@ class Converted {
             if (const Name owner = *Name::from_wire(r.owner); hosts.contains(owner))
                 out_.records.append(owner, r.type, r.ttl, r.rdata);
         }
+    }
+
+    /// The CNAME for the ACME challenge of a service makes the service's name exist. While the service waits
+    /// for addresses, that would hide a wildcard from its clients, so the CNAME waits, too.
+    void uncover_wildcards(const std::vector<Service>& services) {
+        if (!out_.acme_zone) return;
+        std::set<Name> waiting;
+        for (const Service& s : services)
+            if (std::ranges::any_of(s.endpoints, &Endpoint::borrows))
+                waiting.insert(is_wildcard_name(s.name.wire()) ? s.name.parent() : s.name);
+        std::set<Name> wildcards; // by their parents
+        for (std::size_t i = 0; i < out_.records.size() && !waiting.empty(); ++i) {
+            const Name owner = *Name::from_wire(out_.records[i].owner);
+            const bool wildcard = is_wildcard_name(owner.wire());
+            if (wildcard) wildcards.insert(owner.parent());
+            waiting.erase(wildcard ? owner.parent() : owner);
+        }
+        std::erase_if(waiting, [&](const Name& name) {
+            return std::ranges::none_of(wildcards, [&](const Name& parent) { return name.is_under(parent); });
+        });
+        if (waiting.empty()) return;
+        Records kept;
+        for (std::size_t i = 0; i < out_.records.size(); ++i) {
+            const RecordView r = out_.records[i];
+            const Name owner = *Name::from_wire(r.owner), name = owner.parent();
+            const bool waits = r.type == rrtype::cname && waiting.contains(name) &&
+                               Name::from_wire(r.rdata) == Name::parse(name.to_string(), *out_.acme_zone);
+            if (!waits) kept.append(owner, r.type, r.ttl, r.rdata);
+        }
+        out_.records = std::move(kept);
     }
 
     Zone take() {
@@ -103,6 +135,7 @@ Zone plain_zone(const Model& model, std::size_t zone) {
     for (const StandingAnswer& s : own.transfer.services) out.add(s);
     for (const Zone& inner : model.zones)
         if (inner.name != own.name && holds(inner.name.parent())) out.delegate(inner);
+    out.uncover_wildcards(model.services);
     return out.take();
 }
 

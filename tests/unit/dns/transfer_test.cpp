@@ -209,3 +209,25 @@ TEST_CASE("only an answer to the question that was asked counts, whatever else a
         read_reply(asked, copy, signature, now);
     }
 }
+
+TEST_CASE("the ACME challenge of a name that waits for its object hides no wildcard from a secondary") {
+    const auto name = [](const std::string& text) { return *Name::parse(text); };
+    Model m;
+    Zone& zone = m.zones.emplace_back();
+    zone.name = name("test");
+    zone.acme_zone = name("acme.example");
+    for (const std::string host : {"blog.apps.test", "shop.apps.test", "other.test"}) {
+        Service& s = m.services.emplace_back();
+        s.name = name(host);
+        s.endpoints.emplace_back().object.emplace();
+        zone.records.append(name("_acme-challenge." + host), rrtype::cname, 300,
+                            name(host + ".acme.example").wire());
+    }
+    const std::vector address{*IpAddress::parse("192.0.2.1")};
+    zone.transfer.services = {{name("*.apps.test"), 5, {}, address},
+                              {name("shop.apps.test"), 5, {}, address}};
+    const Zone plain = plain_zone(m, 0);
+    CHECK(addresses_of(plain, "_acme-challenge.blog.apps.test").empty());
+    CHECK(addresses_of(plain, "_acme-challenge.shop.apps.test").size() == 1);
+    CHECK(addresses_of(plain, "_acme-challenge.other.test").size() == 1);
+}
