@@ -80,17 +80,6 @@ Transition about(const AliasKey& key, Change change, Severity severity, std::str
             .decided = now.mono};
 }
 
-/// Does a look at `address` pass, as the last turn saw it? Where nothing looks, all do.
-bool passes(const IpAddress& address, const Endpoint& e, const EndpointState& state,
-            const BoundEndpoint& bound) {
-    const bool looked_at =
-        std::ranges::any_of(bound.application, [](const BoundCheck& b) { return b.per_address; });
-    if (!looked_at) return true;
-    const auto found = std::ranges::find(e.addresses, address);
-    const auto i = static_cast<std::size_t>(found - e.addresses.begin());
-    return i < state.assessment.healthy.size() && state.assessment.healthy[i];
-}
-
 using Aliases = std::map<AliasKey, AliasState>;
 
 /// The state of this endpoint before a reload. An object that takes the place of another one inherits its
@@ -354,14 +343,21 @@ void Engine::State::report_aliases(Report& r) const {
     }
 }
 
+bool Engine::State::address_passes(const AliasState& a, const IpAddress& address) const {
+    const auto& checks = binding->services[a.service][a.endpoint].application;
+    if (std::ranges::none_of(checks, [](const BoundCheck& b) { return b.per_address; })) return true;
+    const auto& addresses = model->services[a.service].endpoints[a.endpoint].addresses;
+    const auto& healthy = services[a.service].endpoints[a.endpoint].assessment.healthy;
+    const auto i = static_cast<std::size_t>(std::ranges::find(addresses, address) - addresses.begin());
+    return i < healthy.size() && healthy[i];
+}
+
 bool Engine::State::review_aliases(Effects& out, Now now) {
     for (auto& [key, a] : aliases) {
-        const Endpoint& e = model->services[a.service].endpoints[a.endpoint];
         const auto family = model->services[a.service].family;
         const auto passing = [&](const IpAddress& address) {
             if (family && address.family != *family) return true; // the other half looks at it
-            return passes(address, e, services[a.service].endpoints[a.endpoint],
-                          binding->services[a.service][a.endpoint]);
+            return address_passes(a, address);
         };
         if (let_go(a.alias, passing) || let_go_of_deleted(a)) realiased.push_back(a.service);
         if (a.recreated && has_settled(a, services[a.service], context(a.service, now))) {

@@ -81,6 +81,24 @@ void keep_resolved(StandingDecision::Site& site, const StandingDecision* before,
     site.resolved = known->second.resolved;
 }
 
+bool was_transferred(const IpAddress& address, const StandingDecision* before,
+                     const std::string& datacenter) {
+    if (!before) return false;
+    const auto site = before->sites.find(datacenter);
+    return site != before->sites.end() && std::ranges::count(site->second.resolved, address) > 0;
+}
+
+/// Whether the service is served from other endpoints, and not from this one.
+bool is_served_without(const ServiceState& s, EndpointIndex e) {
+    const auto serves = [&](EndpointIndex i) {
+        const bool remembered = !s.served && std::ranges::count(s.last_good, i) > 0;
+        return !s.endpoints[i].excluded && (usable_here(s.endpoints[i]) || remembered);
+    };
+    for (EndpointIndex other = 0; other < s.endpoints.size(); ++other)
+        if (serves(other)) return !serves(e);
+    return false;
+}
+
 const StandingDecision* decision_of(const StandingDecisions& all, const std::string& title) {
     const auto found = all.find(title);
     return found == all.end() ? nullptr : &found->second;
@@ -137,6 +155,16 @@ StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, N
             site.resolved = a.alias.addresses();
             if (const auto family = in_force.services[a.service].family)
                 std::erase_if(site.resolved, [&](const IpAddress& one) { return one.family != *family; });
+            // A secondary cannot withdraw an address, so a new one has to pass first, if there is an
+            // alternative.
+            const StandingDecision* before = decision_of(earlier, key.service);
+            std::vector<IpAddress> proven;
+            for (const IpAddress& one : site.resolved)
+                if (state_->address_passes(a, one) || was_transferred(one, before, key.datacenter))
+                    proven.push_back(one);
+            if (!proven.empty() || (decision->second.place != key.datacenter &&
+                                    is_served_without(state_->services[a.service], a.endpoint)))
+                site.resolved = std::move(proven);
         } else {
             keep_resolved(site, decision_of(earlier, key.service), key);
         }

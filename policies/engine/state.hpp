@@ -185,6 +185,8 @@ struct Engine::State {
     void adopt_aliases(const Restored& restored, Now now); ///< those of `configured`; makes `model`
     void note(std::span<const NameObservation> seen, Effects& out, Now now);
     void note(const AliasKey& key, AliasState& a, const NameObservation& seen, Effects& out, Now now);
+    /// Whether the address passed its checks in the last turn. Without checks of addresses, all pass.
+    bool address_passes(const AliasState& a, const IpAddress& address) const;
     bool let_go_of_deleted(AliasState& a); ///< once nobody is answered it, or its checks fail
     OperatorMessage trouble_text(const AliasKey& key, const AliasState& a) const;
     void report_aliases(Report& r) const;

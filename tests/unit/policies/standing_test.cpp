@@ -140,6 +140,41 @@ TEST_CASE("a secondary follows drains, and no health check of a weighted service
     CHECK(copied(d) == "10.1.0.1 10.2.0.1 10.3.0.1");
 }
 
+TEST_CASE("a secondary gets a new address of an object once it has passed, and then keeps it") {
+    Model m = transferred(2);
+    Endpoint& east = serve(m, "www", Weighted{}).endpoints[0];
+    east.addresses.clear();
+    east.object = {KubernetesObject::Kind::ingress, "shop", "web", "east"};
+    Desk d(m);
+    d.everywhere(Sight::pass);
+    StandingDecisions decisions;
+    const auto after = [&](std::vector<IpAddress> addresses, const char* failing) {
+        const NameObservation seen{
+            .name = east.source(), .addresses = std::move(addresses), .v4 = true, .v6 = true};
+        d.engine.resolved(std::span(&seen, 1), d.now);
+        for (int i = 0; i < 60; ++i) {
+            decisions = d.engine.standing_decisions(decisions, d.now);
+            d.pass_time(1s);
+            for (const Member& member : std::vector(d.engine.members().begin(), d.engine.members().end())) {
+                const bool fails = member.spec.target_text().starts_with(failing);
+                Observation o = fails ? refused(d.now.mono) : passed(d.now.mono);
+                o.member = member.id;
+                d.observe(o);
+            }
+        }
+        return copied(m, decisions);
+    };
+    const IpAddress one = ip("192.0.2.1"), two = ip("192.0.2.2"), three = ip("192.0.2.3");
+    CHECK(after({}, "none") == "10.2.0.1");
+    CHECK(after({one}, "192.0.2.1") == "10.2.0.1");
+    CHECK(after({one}, "none") == "192.0.2.1 10.2.0.1");
+    CHECK(after({two}, "192.0.2.2") == "192.0.2.1 10.2.0.1");
+    CHECK(after({two}, "none") == "192.0.2.2 10.2.0.1");
+    CHECK(after({two, three}, "192.0.2.3") == "192.0.2.2 10.2.0.1");
+    CHECK(after({two, three}, "none") == "192.0.2.2 192.0.2.3 10.2.0.1");
+    CHECK(after({two, three}, "192.0.2.3") == "192.0.2.2 192.0.2.3 10.2.0.1");
+}
+
 TEST_CASE("a freeze holds the answer of secondaries over a reload") {
     Model m = transferred(2);
     serve(m, "www", in_order(2));
