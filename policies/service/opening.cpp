@@ -294,6 +294,11 @@ void tell_never_passed(Turn& t) {
     Opening& o = t.s.opening;
     const bool late = t.c.now.mono - t.s.born >= provisional_for;
     if (!t.s.keeps_plan || o.passed || o.never_passed || t.c.doubt || !(late || all_judged(t))) return;
+    // An object may get its address at any time, and its checks say nothing until they have probed it.
+    const auto& endpoints = t.c.service.endpoints;
+    if (std::ranges::all_of(endpoints, [](const Endpoint& e) { return e.object || e.vacant; }) &&
+        !(std::ranges::any_of(endpoints, has_answer) && all_judged(t)))
+        return;
     o.never_passed = t.c.now.mono;
     t.say(Change::checks_never_passed, Severity::critical, never_passed_text(t.s, t.c));
 }

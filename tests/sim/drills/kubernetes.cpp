@@ -85,6 +85,21 @@ TEST_CASE("an object that loses its address keeps it in the answers, with an ala
     CHECK_FALSE(s.alarm("kubernetes"));
 }
 
+TEST_CASE("objects without an address raise their own alarm, and none about the checks") {
+    ClusterDrill s;
+    s.runs(1min);
+    const std::string both = "east: {kubernetes: ingress/shop/web}\nwest: {kubernetes: ingress/shop/web}\n";
+    s.reload(sites_with(2, {"www", weighted}, both, clusters));
+    s.has({});
+    s.has({}, "ingress shop/web in east");
+    s.runs(2min);
+    CHECK(s.alarm("kubernetes"));
+    s.has({"10.2.0.1"});
+    s.runs(1min);
+    CHECK(s.answers("www") == "west");
+    CHECK(s.count(Change::checks_never_passed) == 0);
+}
+
 TEST_CASE("a deleted object's site is left for the others, and returns with it") {
     ClusterDrill s;
     s.has({"10.2.0.1"});
