@@ -3,15 +3,17 @@
 
     tests/bench/health.py [--build DIR] [--phases 5] [--no-cpu] [--no-times]
 
-DIR is a release build. Needs root, and gdnsd, haproxy, pdns-server, pdns-backend-bind and nftables beside what the tests need. It works in a
+DIR is a release build. Needs root, and the packages of `packaging/install-packages run bench`. It works in a
 network namespace of its own. Targets are nginx (HTTP, and TLS 1.3 with ECDSA P-256 and X25519) and PostgreSQL; a name has 4 addresses.
 
-CPU is the process' own clock over ten seconds; the rows of a group run at the same time. Failures are three: nginx stopped (refused), nginx
-stopped by a signal (frozen: connects and never answers), packets to it dropped. Each phase, at any moment of everybody's interval,
+CPU is the process' own clock over twenty seconds, divided by its requests in the log of nginx, because no server keeps its interval exactly.
+The rows of a group run at the same time. Failures are three: nginx stopped (refused), nginx stopped by a signal (frozen: connects and never
+answers), packets to it dropped. Each phase, at any moment of everybody's interval,
 has targets of its own that fail: one that came back too often would be damped by some.
 """
 
 import argparse
+import collections
 import os
 import pathlib
 import random
@@ -67,7 +69,8 @@ class Web:
         listen = "\n".join(f"listen {a}:{PORT};" for a in addresses)
         (self.home / "nginx.conf").write_text(
             f"daemon off; master_process off; pid {self.home}/pid; error_log {self.home}/error.log;\n"
-            f"events {{ worker_connections 16384; }}\nhttp {{ access_log off; {paths} keepalive_requests 1000000; keepalive_timeout 1h;\n"
+            f"events {{ worker_connections 16384; }}\nhttp {{ {paths} keepalive_requests 1000000; keepalive_timeout 1h;\n"
+            f"log_format path $uri; access_log {lab.directory}/requests path buffer=64k flush=100ms;\n"
             f"server {{ {listen} {more}\nlocation / {{ return 200 ok; }} }} }}\n")
         self.process = Process(lab, f"nginx-{name}", ["nginx", "-e", self.home / "error.log", "-c", self.home / "nginx.conf"])
         wait_until(f"nginx {name} answers\n{self.process.tail()}", lambda: all(map(self.answers, (addresses[0], addresses[-1]))), 60)
@@ -84,12 +87,15 @@ class Web:
 
 # ---------------------------------------------------------------- the servers
 
-def fairway(lab, name, names, check, ttl="5s", kind=f"type: http, port: {PORT}, path: /"):
+def fairway(lab, name, names, check, ttl="5s", kind=f"type: http, port: {PORT}, path: /NAME"):
+    kind = kind.replace("NAME", name)
     services = "".join(
         f"  {name_of(i)}:\n    policy: all\n    application: web\n    ttl: {ttl}\n    endpoints:\n" + "".join(
             f"      dc{k}: {{addresses: [{a}]}}\n" for k, a in enumerate(pool(i))) for i in range(names))
     f = Fairwayd(lab, NODE + f"checks: {{web: {{{kind}, {check}}}}}\nservices:\n" + services, name=name)
-    return f.start(), f.dns
+    f.start(wait=False)  # a request for /readyz would make it keep a status report
+    wait_until(f"{name} answers", lambda: addresses(f.dns, 0) is not None, 60, every=0.1)
+    return f, f.dns
 
 
 def gdnsd(lab, name, names, settings):
@@ -99,7 +105,7 @@ def gdnsd(lab, name, names, settings):
     resources = "\n".join(f"m{i} => {{ " + ", ".join(f"h{k} => {a}" for k, a in enumerate(pool(i))) + " }" for i in range(names))
     (home / "config").write_text(
         f"options => {{ listen => {{ 127.0.0.1:{server[1]} => {{ udp_threads => 1, tcp_threads => 1 }} }}, run_dir => {home}/run,\n"
-        f"  state_dir => {home}/state }}\nservice_types => {{ web => {{ plugin => http_status, port => {PORT}, {settings} }} }}\n"
+        f"  state_dir => {home}/state }}\nservice_types => {{ web => {{ plugin => http_status, port => {PORT}, url_path => /{name}, {settings} }} }}\n"
         f"plugins => {{ multifo => {{ service_types => web, up_thresh => 0.1,\n{resources}\n}} }}\n")
     (home / "zones" / "gtm.test").write_text(SOA + "".join(f"h{i:06d} 5 DYNA multifo!m{i}\n" for i in range(names)))
     return started(lab, name, ["gdnsd", "-c", home, "start"], server)
@@ -110,7 +116,8 @@ def haproxy(lab, name, names, interval, tls=False):
     config = lab.directory / f"{name}.cfg"
     config.write_text(
         f"global\n nbthread 1\n maxconn 100\n stats socket {lab.directory}/{name}.sock\n"
-        f"defaults\n mode http\n timeout connect 2s\n timeout server 2s\n option httpchk\n default-server check inter {interval} {secure}\n"
+        f"defaults\n mode http\n timeout connect 2s\n timeout server 2s\n option httpchk GET /{name}\n"
+        f" default-server check inter {interval} {secure}\n"
         + "".join(f"backend b{i}\n" + "".join(f" server s{a} {a}:{TLS_PORT if tls else PORT}\n" for a in pool(i)) for i in range(names)))
     process = Process(lab, name, ["haproxy", "-db", "-f", config])
     process.process = process  # as Fairwayd has it
@@ -140,7 +147,7 @@ def powerdns(lab, name, names, function, interval="", options=""):
         a = ",".join(f"'{x}'" for x in pool(i))
         if function == "ifportup":
             return f"ifportup({PORT}, {{{a}}}, {{selector='all'{options}}})"
-        return f"ifurlup('http://health.test:{PORT}/', {{{{{a}}}}}, {{selector='all'{options}}})"
+        return f"ifurlup('http://health.test:{PORT}/{name}', {{{{{a}}}}}, {{selector='all'{options}}})"
     (home / "zone").write_text("$ORIGIN gtm.test.\n$TTL 5\n" + SOA + "".join(f'h{i:06d} LUA A "{record(i)}"\n' for i in range(names)))
     (home / "named.conf").write_text(f'zone "gtm.test" {{ type master; file "{home}/zone"; }};\n')
     (home / "pdns.conf").write_text(
@@ -182,13 +189,21 @@ def memory(pid):
     return 0
 
 
-def cost(targets, interval, servers, seconds=10):
+def requests(lab: Lab) -> collections.Counter[str]:
+    """By path, which is the name of the server that sent them."""
+    return collections.Counter((lab.directory / "requests").read_text().replace("/", "").split())
+
+
+def cost(lab, targets, interval, servers, seconds=20):
     time.sleep(10 + 2 * interval)  # until every verdict is reached and stored
     before, begun = {what: clock(server.process.pid) for what, (server, _) in servers.items()}, time.monotonic()
+    earlier = requests(lab)
     time.sleep(seconds)
+    used = {what: clock(server.process.pid) - before[what] for what, (server, _) in servers.items()}
+    nominal, sent = targets * (time.monotonic() - begun) / interval, requests(lab) - earlier
     for what, (server, _) in servers.items():
-        used = (clock(server.process.pid) - before[what]) / (time.monotonic() - begun)
-        print(f"| {what} | {targets:,} | {interval} s | {used * interval / targets * 1e6:,.0f} | {memory(server.process.pid):.0f} |", flush=True)
+        probes = nominal if "PostgreSQL" in what else sent[server.name]
+        print(f"| {what} | {targets:,} | {interval} s | {used[what] / probes * 1e6:,.0f} | {memory(server.process.pid):.0f} |", flush=True)
     for what, (server, _) in servers.items():
         if isinstance(server, Fairwayd) and any(m["verdict"] != "ready" for m in server.status()["members"]):
             sys.exit(f"{what}: not all probes pass")
@@ -200,20 +215,22 @@ def costs(lab):
     issue(lab.directory, "web", f"subjectAltName=DNS:{HOST}")
     Web(lab, "tls", ["127.0.0.1"], f"listen {TLS_PORT} ssl backlog=4096; ssl_protocols TLSv1.3; ssl_ecdh_curve X25519; "
         f"ssl_certificate {lab.directory}/web.pem; ssl_certificate_key {lab.directory}/web.key;")
-    https = f"type: https, port: {TLS_PORT}, path: /, host: {HOST}, tls: {{ca: {lab.directory}/ca.pem}}"
+    https = f"type: https, port: {TLS_PORT}, path: /NAME, host: {HOST}, tls: {{ca: {lab.directory}/ca.pem}}"
     print("\n| server and check | targets | interval | µs of CPU time per probe | MiB |\n|---|---|---|---|---|")
     quiet = "timeout: 2s, hold_down: 0s"
-    cost(1000, 2, {"Fairway, HTTP": fairway(lab, "c-new", 250, quiet),
-                   "Fairway, HTTP with `reuse`": fairway(lab, "c-kept", 250, f"reuse: true, {quiet}"),
-                   "gdnsd, HTTP": gdnsd(lab, "c-gdnsd", 250, "interval => 2"),
-                   "HAProxy, HTTP": haproxy(lab, "c-haproxy", 250, "2s"),
-                   "PowerDNS `ifurlup`, HTTP": powerdns(lab, "c-pdns", 250, "ifurlup", "lua-health-checks-interval=2")})
-    cost(200, 2, {"Fairway, HTTPS": fairway(lab, "c-tls", 50, quiet, kind=https),
-                  "Fairway, HTTPS with `reuse`": fairway(lab, "c-tls-kept", 50, f"reuse: true, {quiet}", kind=https),
-                  "HAProxy, HTTPS": haproxy(lab, "c-haproxy-tls", 50, "2s", tls=True)})
-    cost(40, 2, {"Fairway, PostgreSQL with TLS and SCRAM": fairway(lab, "c-database", 10, quiet, kind=database(lab))})
-    cost(10000, 10, {"Fairway, HTTP": fairway(lab, "c-many", 2500, f"interval: 10s, {quiet}"),
-                     "HAProxy, HTTP": haproxy(lab, "c-haproxy-many", 2500, "10s")})
+    cost(lab, 1000, 2, {"Fairway, HTTP": fairway(lab, "c-new", 250, quiet),
+                        "Fairway, HTTP with `reuse`": fairway(lab, "c-kept", 250, f"reuse: true, {quiet}"),
+                        "gdnsd, HTTP": gdnsd(lab, "c-gdnsd", 250, "interval => 2"),
+                        "HAProxy, HTTP": haproxy(lab, "c-haproxy", 250, "2s"),
+                        "PowerDNS `ifurlup`, HTTP": powerdns(lab, "c-pdns", 250, "ifurlup", "lua-health-checks-interval=2")})
+    cost(lab, 200, 2, {"Fairway, HTTPS": fairway(lab, "c-tls", 50, quiet, kind=https),
+                       "Fairway, HTTPS with `reuse`": fairway(lab, "c-tls-kept", 50, f"reuse: true, {quiet}", kind=https),
+                       "HAProxy, HTTPS": haproxy(lab, "c-haproxy-tls", 50, "2s", tls=True)})
+    cost(lab, 1000, 10, {"Fairway, HTTPS": fairway(lab, "c-many-tls", 250, f"interval: 10s, {quiet}", kind=https),
+                         "HAProxy, HTTPS": haproxy(lab, "c-haproxy-many-tls", 250, "10s", tls=True)})
+    cost(lab, 40, 2, {"Fairway, PostgreSQL with TLS and SCRAM": fairway(lab, "c-database", 10, quiet, kind=database(lab))})
+    cost(lab, 10000, 10, {"Fairway, HTTP": fairway(lab, "c-many", 2500, f"interval: 10s, {quiet}"),
+                          "HAProxy, HTTP": haproxy(lab, "c-haproxy-many", 2500, "10s")})
 
 
 # ---------------------------------------------------------------- how soon a failure is seen
