@@ -82,6 +82,13 @@ class ZoneReader {
         if (!enter(path, named_by)) return false;
         const auto content = text_at(path, named_by, zone_.problems());
         if (!content) return false;
+        if (open_.empty() &&
+            std::string_view(*content).find_first_not_of(" \t\r\n") == std::string_view::npos) {
+            zone_.problems().error(named_by, "`" + path +
+                                                 "` is empty, as after a failed copy. If that is intended, "
+                                                 "write a comment into it");
+            return false;
+        }
         const auto outer = std::exchange(file_, std::make_shared<const std::string>(path));
         const unsigned errors_before = std::exchange(errors_, 0);
         open_.push_back(path);

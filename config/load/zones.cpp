@@ -9,6 +9,7 @@
 #include "config/load/transfer.hpp"
 #include "config/load/zone_builder.hpp"
 #include "config/load/zone_file.hpp"
+#include "config/sentence.hpp"
 #include "config/witness.hpp"
 
 #include <sys/stat.h>
@@ -98,7 +99,9 @@ class ZoneBinder {
         records();
         if (const Node* n = m_.get("file")) {
             std::string path;
+            const std::size_t own = zone_.records().size();
             whole_ = m_.read("file", path) && read_zone_file(path, n->place(), zone_) && whole_;
+            warn_of_other_servers(own, n->place());
         }
         soa(smallest_ttl);
         if (whole_ && !zone_.has(rrtype::ns))
@@ -135,6 +138,23 @@ class ZoneBinder {
                                 (released ? "To finish unsigning the zone, remove `dnssec`. To sign it "
                                             "again, replace the key with `fairwayctl key new`"
                                           : "Continue with that command until it is complete"));
+    }
+
+    /// The export of a zone names the former provider, from which resolvers would keep getting old answers.
+    void warn_of_other_servers(std::size_t first_of_file, const Place& place) {
+        if (!first_) return;
+        std::set<Name> own;
+        std::vector<std::string> others;
+        for (std::size_t i = 0; i < zone_.records().size(); ++i) {
+            const RecordView r = zone_.records()[i];
+            if (r.type != rrtype::ns || !std::ranges::equal(r.owner, zone_.name().wire())) continue;
+            const auto host = Name::from_wire(r.rdata);
+            if (host && own.insert(*host).second && i >= first_of_file) others.push_back(host->to_string());
+        }
+        if (others.empty()) return;
+        b_.problems.warning(place, "the zone file adds name servers to `nameservers`: " + listed(others) +
+                                       ". Resolvers query them too. Remove their NS records, or list them in "
+                                       "`nameservers` if they are secondaries of Fairway");
     }
 
     void name_servers() {

@@ -460,3 +460,18 @@ TEST_CASE("what was served yesterday starts today, without the smallest part at 
     for (const Diagnostic& d : lenient.all()) CHECK(d.severity == Diagnostic::Severity::left_out);
     CHECK(lenient.all()[1].place.line == 5);
 }
+
+TEST_CASE("an empty zone file is refused, and one that adds name servers is reported") {
+    const auto loaded = [](const std::string& file) {
+        return Loaded("zones: {a.example: {nameservers: {ns1: [192.0.2.1]}, file: a.zone}}\n",
+                      {{"a.zone", file}});
+    };
+    for (const char* empty : {"", "\n"}) {
+        CHECK_FALSE(loaded(empty).model);
+        CHECK(loaded(empty).told().find("is empty") != std::string::npos);
+    }
+    CHECK(loaded("; no records yet\n").model);
+    CHECK(loaded("@ 1h NS ns.old.example.\n").told().find("adds name servers") != std::string::npos);
+    CHECK(loaded("@ 1h NS ns1\nsub 1h NS ns.old.example.\n").told().find("adds name servers") ==
+          std::string::npos);
+}
