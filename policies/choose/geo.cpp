@@ -49,7 +49,8 @@ Pool in_written_order(const Selecting& g, ClientClassIndex k) {
     return pick(written, g, k);
 }
 
-/// Without a fit endpoint the branch answers its own as if they were fit, whatever `on_all_down` says.
+/// Without a fit endpoint the branch answers those that only their group holds back, or else all of its own
+/// as if they were fit, whatever `on_all_down` says.
 Pool within_strict(const Branch& branch, const Selecting& g, ClientClassIndex k) {
     std::vector<Candidate> own(g.candidates.begin(), g.candidates.end());
     for (Candidate& c : own)
@@ -59,6 +60,8 @@ Pool within_strict(const Branch& branch, const Selecting& g, ClientClassIndex k)
     const auto has_address = [](const Candidate& c) { return !c.set_aside && c.answers(); };
     if (g.service.family && first != own.end() && std::ranges::none_of(own, has_address))
         return {.members = {{first->endpoint}}};
+    if (std::ranges::none_of(own, &Candidate::fit))
+        for (Candidate& c : own) c.fit = c.usable = !c.set_aside && c.held_by_group;
     if (std::ranges::none_of(own, &Candidate::fit))
         for (Candidate& c : own) c.fit = c.usable = !c.set_aside && !c.excluded && c.answers();
     const Pool pool = pick(branch.policy, {g.model, g.service, own, g.cache}, k);

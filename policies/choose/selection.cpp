@@ -137,7 +137,7 @@ std::string state_key(const Selecting& g) {
     for (const Candidate& c : g.candidates)
         put(s.endpoints[c.endpoint].datacenter, s.endpoints[c.endpoint].backup, c.kept, c.excluded, c.fit,
             c.usable, c.degraded, c.weight, c.part, c.share, c.limit, c.cname.has_value(), c.has(Family::v4),
-            c.has(Family::v6));
+            c.has(Family::v6), c.held_by_group);
     return key;
 }
 

@@ -28,6 +28,7 @@ struct Candidate {
     double kept = 1;             ///< of its traffic, under a partial drain; `part` includes it
     bool excluded = false;       ///< not even a strict branch without any other may answer it
     bool set_aside = false;      ///< by its tier or a strict branch: it has no share to lose
+    bool held_by_group = false;  ///< it would be fit, but another service of its group fails there
     /// Less is better.
     int rank() const { return fit ? int{degraded} : 2; }
     bool answers() const { return !addresses.empty() || cname; }

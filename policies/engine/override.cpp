@@ -337,6 +337,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
     if (end.kind == weight && !in_scope(scope).empty()) {
         result = judge_weights(scope, {}, end.force, now);
         if (!result.accepted) return result;
+        if (const auto early = end.force ? std::nullopt : awaited_reload(*it)) return refused(*early);
         result.message = scope.service + (end.dry_run ? " would get" : " gets") +
                          " its configured weights: " + result.message;
     }

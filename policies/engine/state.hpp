@@ -289,6 +289,7 @@ struct Engine::State {
     CommandResult judge_weights(const Scope& scope, const Override::Weights& weights, bool force,
                                 Now now) const;
     CommandResult plan_partial_drain(const SetOverride& set, Override& o, Now now) const;
+    std::optional<std::string> awaited_reload(const Override& o) const; ///< why it may not be reset yet
     bool must_stay(const Override& weights, Now now) const; ///< their end would be refused, or cannot be judged yet
     void report_weights(Report& r, Now now) const;
     std::string hidden_weights(Now now) const; ///< a sentence; empty: no override hides configured weights

@@ -15,8 +15,8 @@ namespace fairway::policies {
 namespace {
 
 /// "ams 90%, fra 10%"
-std::string division_text(const ServiceContext& c, const std::vector<unsigned>& weights) {
-    const std::vector<double> shares = shares_by(c.service, weights);
+std::string shares_text(const ServiceContext& c, const std::vector<unsigned>& weights,
+                        const std::vector<double>& shares) {
     std::string text;
     for (EndpointIndex e = 0; e < shares.size(); ++e) {
         const bool stands_by = c.service.endpoints[e].backup && weights[e] > 0 && shares[e] == 0;
@@ -25,19 +25,50 @@ std::string division_text(const ServiceContext& c, const std::vector<unsigned>& 
     return text;
 }
 
+std::string division_text(const ServiceContext& c, const std::vector<unsigned>& weights) {
+    return shares_text(c, weights, shares_by(c.service, weights));
+}
+
+/// The endpoints as they would be with these weights, if all were healthy and nothing else held them back.
+std::vector<Candidate> all_healthy(const ServiceContext& c, const std::vector<unsigned>& weights) {
+    std::vector<Candidate> list;
+    for (EndpointIndex e = 0; e < weights.size(); ++e) {
+        const Endpoint& endpoint = c.service.endpoints[e];
+        const bool in = named(c.service, e, weights[e]);
+        list.push_back({e, in, in, endpoint.addresses, weights[e], endpoint.cname});
+        list.back().excluded = !in;
+    }
+    return list;
+}
+
+/// The share of the answers that each endpoint gets among these candidates.
+std::vector<double> shares_among(const ServiceContext& c, const std::vector<Candidate>& list) {
+    const AnswerPlan plan = select({c.model, c.service, list, c.plans}, std::nullopt);
+    const std::vector<double> parts = shares(plan);
+    std::vector<double> by_endpoint(list.size(), 0);
+    for (std::size_t i = 0; i < parts.size(); ++i)
+        if (const EndpointIndex e = plan.choices[i].endpoint; e != no_endpoint) by_endpoint[e] += parts[i];
+    return by_endpoint;
+}
+
 /// Where the answers will not be divided as the weights are, a sentence each.
 std::vector<std::string> other_shares(const ServiceState& s, const ServiceContext& c,
                                       const std::vector<unsigned>& weights) {
     std::vector<std::string> lines;
     std::vector<unsigned> of_family = weights;
+    std::vector<Candidate> drained = all_healthy(c, weights);
     for (EndpointIndex e = 0; e < weights.size(); ++e) {
         if (c.service.family && !named(c.service, e, 1)) of_family[e] = 0;
+        drained[e].part = drained[e].kept = s.endpoints[e].kept;
         if (of_family[e] > 0 && s.endpoints[e].kept < 1)
             lines.push_back("A partial drain moves " + percent(1 - s.endpoints[e].kept) +
                             " of the share of " + c.datacenter(e) + " in " + c.service.title() +
                             " to the others.");
     }
-    if (of_family != weights)
+    if (!lines.empty() && !topological(c.service.policy))
+        lines.push_back("A partial drain applies to " + c.service.title() + ", so it gets these weights: " +
+                        shares_text(c, of_family, shares_among(c, drained)) + ".");
+    else if (of_family != weights)
         lines.push_back("Not all datacenters have addresses for " + c.service.title() +
                         ", so it gets these weights: " + division_text(c, of_family) + ".");
     return lines;
@@ -69,21 +100,35 @@ bool awaits_configured_site(const ServiceState& s, const ServiceContext& c, cons
         return m.health.ready() == Readiness::ready && (unprobed || m.health.failing());
     };
     const auto awaits = [&](const Policy& policy) {
-        bool further = false, serves = false;
+        bool further = false, further_serves = false, recovers = false, serves = false;
         for (EndpointIndex e = 0; e < given.size(); ++e) {
             if (!includes(policy, e)) continue;
-            further |= given[e] > 0 && configured[e] == 0;
+            const bool is_further = given[e] > 0 && configured[e] == 0;
+            further |= is_further;
+            further_serves |= is_further && usable_here(s.endpoints[e]);
             const Assessment a =
                 assess(c.service, c.service.endpoints[e], c.bound[e], c.members, Measure::risen);
-            serves |= configured[e] > 0 && a.application == Readiness::ready &&
-                      a.stateful == Readiness::ready && could_serve(s, c, e) &&
-                      !c.any_needed_member(e, is_in_doubt);
+            const bool passes = configured[e] > 0 && a.application == Readiness::ready &&
+                                a.stateful == Readiness::ready && could_serve(s, c, e) &&
+                                !c.any_needed_member(e, is_in_doubt);
+            recovers |= passes;
+            serves |= passes && s.endpoints[e].readiness == Readiness::ready;
         }
-        return further && !serves;
+        // The hold-down is cut short only if clients have nothing else (L10).
+        return further && !(further_serves ? serves : recovers);
     };
     bool waits = awaits(c.service.policy);
     each_strict_branch(c.service.policy, [&](const Branch& branch) { waits |= awaits(branch.policy); });
     return waits;
+}
+
+/// A reload has removed every datacenter to which the override gave traffic.
+bool is_void(const Model& model, const Service& service, const Override& o) {
+    const std::vector<unsigned> weights = weights_with(model, service, o.weights);
+    return std::ranges::count(weights, 0U) == std::ssize(weights) &&
+           std::ranges::any_of(o.weights, [&](const auto& one) {
+               return one.second > 0 && !model.endpoint_in(service, one.first);
+           });
 }
 
 std::optional<std::string> invalid_weights(const SetOverride& set, const ServiceContext& c) {
@@ -101,30 +146,11 @@ std::optional<std::string> invalid_weights(const SetOverride& set, const Service
     return std::nullopt;
 }
 
-/// The endpoints as they would be with these weights, if all were healthy and nothing else held them back.
-std::vector<Candidate> all_healthy(const ServiceContext& c, const std::vector<unsigned>& weights) {
-    std::vector<Candidate> list;
-    for (EndpointIndex e = 0; e < weights.size(); ++e) {
-        const Endpoint& endpoint = c.service.endpoints[e];
-        const bool in = named(c.service, e, weights[e]);
-        list.push_back({e, in, in, endpoint.addresses, weights[e], endpoint.cname});
-        list.back().excluded = !in;
-    }
-    return list;
-}
-
 /// Whether any endpoint gets another share of the answers from `a` than from `b`.
 bool divides_otherwise(const ServiceContext& c, const std::vector<Candidate>& a,
                        const std::vector<Candidate>& b) {
-    std::vector<double> difference(a.size(), 0);
-    for (const auto* list : {&a, &b}) {
-        const AnswerPlan plan = select({c.model, c.service, *list, c.plans}, std::nullopt);
-        const std::vector<double> parts = shares(plan);
-        for (std::size_t i = 0; i < parts.size(); ++i)
-            if (const EndpointIndex e = plan.choices[i].endpoint; e != no_endpoint)
-                difference[e] += list == &a ? parts[i] : -parts[i];
-    }
-    return std::ranges::any_of(difference, [](double d) { return std::abs(d) > 1e-12; });
+    return !std::ranges::equal(shares_among(c, a), shares_among(c, b),
+                               [](double x, double y) { return std::abs(x - y) <= 1e-12; });
 }
 
 /// Whether a partial drain of `e` moves any traffic, now or while all endpoints are healthy.
@@ -179,12 +205,35 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
         result.message = division_text(c, weights);
         for (EndpointIndex e = 0; e < weights.size(); ++e)
             if (weights[e] > 0 && services[s].served && named(c.service, e, 1) &&
-                !could_serve(services[s], c, e))
+                (!could_serve(services[s], c, e) || services[s].endpoints[e].damping.suppressed))
                 result.details.push_back(c.datacenter(e) +
                                          " is unhealthy or drained, and gets its share when it returns.");
         std::ranges::move(other_shares(services[s], c, weights), std::back_inserter(result.details));
     }
     return result;
+}
+
+/// An override that repeats the configured weights is reset after they were written into the configuration.
+/// A node that has not read it yet would return to the former ones.
+std::optional<std::string> Engine::State::awaited_reload(const Override& o) const {
+    const auto index = model->find_service(Title::parse(o.scope.service)->name);
+    if (!votes || !index) return std::nullopt;
+    const Service& service = model->services[*index];
+    if (shares_by(service, weights_with(*model, service, o.weights)) !=
+        shares_by(service, weights_with(*model, service, {})))
+        return std::nullopt;
+    const auto hash = [](const std::map<std::string, std::uint64_t>& sections, const char* name) {
+        return sections.contains(name) ? sections.at(name) : 0;
+    };
+    NodeSet others = 0;
+    for (NodeIndex n = 0; n < votes.peers.size(); ++n)
+        if (const auto& announced = votes.peers[n].announced;
+            announced && n != votes.self() && votes.hears(n) && !votes.cluster.nodes[n].witness)
+            for (const char* name : {"services", "templates"})
+                if (hash(announced->sections, name) != hash(model->sections, name)) others |= only(n);
+    if (others == 0) return std::nullopt;
+    return "Nothing was changed (--force does it anyway). The services are configured differently on " +
+           votes.names(others) + ", where other weights may apply. Reload all name servers first";
 }
 
 CommandResult Engine::State::plan_weights(const SetOverride& set, Override& o, Now now) const {
@@ -270,6 +319,22 @@ void Engine::State::report_weights(Report& r, Now now) const {
                                           ". They stay until a site with a configured weight is healthy",
                                       now.at(o.expires), o.scope.service));
     }
+    for (const Override& o : overrides) {
+        const auto s = o.kind == Override::Kind::weight ? in_scope(o.scope) : std::vector<ServiceIndex>();
+        const auto own = std::ranges::find_if(s, [&](ServiceIndex i) {
+            return means(o.scope.service, model->services[i].title()) &&
+                   is_void(*model, model->services[i], o);
+        });
+        if (own != s.end())
+            r.alarms.push_back(make_alarm(
+                AlarmId::weights_conflict,
+                "the weights " + weights_text(o.weights) +
+                    " give traffic only to datacenters that the service no longer has. The configured "
+                    "weights "
+                    "apply: " +
+                    division_text(context(*own, now), weights_with(*model, model->services[*own], {})),
+                now.at(o.since), o.scope.service));
+    }
     for (const auto& [id, lost] : discarded_weights)
         if (now.mono - lost.when.mono < discarded_shown_for)
             r.alarms.push_back(make_alarm(
@@ -283,7 +348,7 @@ std::string Engine::State::hidden_weights(Now now) const {
     std::vector<const Override*> hiding;
     for (const Service& service : model->services) {
         const Override* o = weighing(*model, service, overrides, now.wall);
-        if (o && std::ranges::count(hiding, o) == 0 &&
+        if (o && std::ranges::count(hiding, o) == 0 && !is_void(*model, service, *o) &&
             weights_with(*model, service, o->weights) != weights_with(*model, service, {}))
             hiding.push_back(o);
     }

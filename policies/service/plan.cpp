@@ -165,6 +165,7 @@ std::vector<Candidate> candidates(const ServiceState& s, const ServiceContext& c
         // Where the brake keeps those it moves with, a service that is fit stays with them.
         const bool with_all = state.group_verdict != Readiness::unready || state.group_only_braked;
         k.fit = (state.fit || state.last_resort) && with_all;
+        k.held_by_group = (state.fit || state.last_resort) && !with_all;
         k.usable = k.fit || (state.braked && with_all);
         if (auto step = s.endpoints[k.endpoint].ramp_step; step && *step < c.service.ramp.steps.size())
             k.part = c.service.ramp.steps[*step];

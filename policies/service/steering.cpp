@@ -82,9 +82,13 @@ std::vector<unsigned> weights_of(const Model& model, const Service& service,
     const auto from = shares_by(service, weights_with(model, service, o->earlier_weights));
     const auto to = shares_by(service, weights);
     const double done = static_cast<double>(o->step) / static_cast<double>(steps_of(*o));
-    for (std::size_t e = 0; e < weights.size(); ++e)
-        if (!service.endpoints[e].backup)
-            weights[e] = static_cast<unsigned>(std::lround(largest_weight * std::lerp(from[e], to[e], done)));
+    for (std::size_t e = 0; e < weights.size(); ++e) {
+        if (service.endpoints[e].backup) continue;
+        // A receiver is in rotation from the first step on, so that it can take over from a site that fails.
+        const long least = to[e] > 0 ? 1 : 0;
+        weights[e] = static_cast<unsigned>(
+            std::max(least, std::lround(largest_weight * std::lerp(from[e], to[e], done))));
+    }
     return weights;
 }
 

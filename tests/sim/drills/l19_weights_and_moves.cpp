@@ -174,3 +174,66 @@ TEST_CASE("L27: a drill ends on a node that learns of a real failure from the vo
         for (const Stands& n : node_in_each) CHECK_FALSE(s.report(n.node).drill->running);
     }
 }
+
+TEST_CASE("L19: the receiver of a shift takes over in its first step if the other site fails") {
+    Drill s{sites_with(2, {"www", weighted}, west_is_idle)};
+    s.runs(1min);
+    SetOverride shift = set_weights(0, 100);
+    shift.over = 1h;
+    REQUIRE(s.command(shift).accepted);
+    s.application("east", saying::refused());
+    s.runs(10s);
+    CHECK(s.answers("www") == "west");
+}
+
+TEST_CASE("L19: weights whose datacenter a reload has removed raise an alarm") {
+    Drill s{sites_with(3, {"www", weighted}, west_is_idle)};
+    s.runs(1min);
+    REQUIRE(s.command(set_weights(0, 100)).accepted);
+    s.reload(
+        sites_with(3, {"www", weighted},
+                   "east: {addresses: [10.1.0.1], weight: 100}\neu: {addresses: [10.3.0.1], weight: 0}\n"));
+    s.runs(10s);
+    CHECK(alarm_text(s, "weights_conflict").find("east 100%, eu 0%") != std::string::npos);
+    REQUIRE(s.command(EndOverride{{.service = www_name}, Override::Kind::weight}).accepted);
+    s.runs(1s);
+    CHECK_FALSE(s.alarm("weights_conflict"));
+}
+
+TEST_CASE("L19, L27: weights that were made permanent are reset only after every node has reloaded") {
+    ClusterStory s{sites_with(3, {"www", weighted}, west_is_idle), node_in_each};
+    s.runs(1min);
+    REQUIRE(s.command("ns1", set_weights(0, 100)).accepted);
+    const std::string released = sites_with(
+        3, {"www", weighted}, "east: {addresses: [10.1.0.1], weight: 0}\nwest: {addresses: [10.2.0.1]}\n");
+    const EndOverride reset{{.service = www_name}, Override::Kind::weight};
+    for (const Stands& n : node_in_each) {
+        s.reload(n.node, released);
+        s.runs(5s);
+        const CommandResult result = s.command("ns1", reset);
+        CHECK(result.accepted == (n.node == "ns3"));
+        CHECK(mentions(result, "ns3") == (n.node != "ns3"));
+    }
+}
+
+TEST_CASE("L19: expired weights stay until the configured site has completed its hold-down") {
+    Drill s{sites_with(2, {"www", weighted}, west_is_idle)};
+    s.runs(1min);
+    REQUIRE(s.command(set_weights(0, 100, 1min)).accepted);
+    const Moment failed = s.application("east", saying::refused());
+    s.runs(2min);
+    s.application_works("east");
+    s.runs(20s);
+    s.application("east", saying::refused());
+    s.runs(1min);
+    CHECK_FALSE(s.named("www", "east", failed + 1s));
+    CHECK(s.alarm("weights_overdue"));
+}
+
+TEST_CASE("L19: weights beside a partial drain are announced with its effect") {
+    Drill s{sites(2, {{"www", weighted}})};
+    s.runs(1min);
+    REQUIRE(s.command(SetOverride{.scope = {www_name, "east"}, .reason = "cooling", .share = 0.5}).accepted);
+    s.runs(1s);
+    CHECK(mentions(s.command(set_weights(80, 20)), "these weights: east 40%, west 60%"));
+}
