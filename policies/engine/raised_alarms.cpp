@@ -289,13 +289,14 @@ template<class ContextOf>
 void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Now now,
                     ContextOf context_of) {
     for (const MemberState& m : members) {
-        const auto& since = m.health.claim.unreadable;
-        const Observation& last = m.health.last;
-        if (!since || now.mono - *since < unreadable_patience || last.begun == Instant{}) continue;
-        if (last.about_us() && !rests(m, context_of))
+        if (!m.health.rejected_since) continue;
+        // The role may be known from other nodes, or unreadable since before a restart.
+        const Instant since =
+            std::min(*m.health.rejected_since, m.health.claim.unreadable.value_or(now.mono));
+        if (now.mono - since >= unreadable_patience && !rests(m, context_of))
             alarms.push_back(make_alarm(AlarmId::unreadable,
-                                        m.spec.target_text() + " responds, but " + refusal_text(m), *since,
-                                        "", m.spec.datacenter));
+                                        m.spec.target_text() + " responds, but " + refusal_text(m), since, "",
+                                        m.spec.datacenter));
     }
     const auto awake = [&](const MemberState& m) { return !rests(m, context_of); };
     const auto add_own_fault = [&](const std::string& text, const Affected& affected) {
@@ -358,6 +359,7 @@ std::vector<Alarm> Engine::alarms(Now now) const {
     report_members(st.members, r.alarms, now, [&](ServiceIndex s) { return st.context(s, now); });
     std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, now.mono),
                       std::back_inserter(r.alarms));
+    std::ranges::move(certificate_alarms(st.members, st.started, now), std::back_inserter(r.alarms));
     if (st.votes) {
         st.report_nodes(r, now);
         st.report_runbook(r);

@@ -104,6 +104,14 @@ void sample_primary(PrimaryTracks& tracks, MemberState& m, const Observation& se
     if (!m.fallen) track.sample(seen.ended, *f.position, f.epoch, f.log);
 }
 
+/// The standby receives nothing, and had its position before a sample that found the primary behind it. The
+/// primary has been restored to an earlier state, and its writes since then are not on this standby (L16).
+bool is_ahead(const PrimaryTrack& track, const MemberState& m, const Facts& f) {
+    if (f.receives != false || !m.replication.cut || m.position != f.position) return false;
+    const Instant reached = std::max(*m.replication.cut, m.advanced.value_or(Instant{}));
+    return track.newest() > reached + m.spec.check->timing.timeout && track.is_below(*f.position);
+}
+
 void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m, const Observation& seen) {
     const Facts& f = seen.facts;
     Replication& r = m.replication;
@@ -115,6 +123,8 @@ void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m,
     // It has followed another primary, so its position says nothing about the writes of this one (L16).
     if (track.epoch() && m.follows_epoch > track.epoch()) return;
     const bool same_epoch = !f.epoch || !track.epoch() || f.epoch == track.epoch();
+    r.ahead = same_epoch && is_ahead(track, m, f);
+    if (r.ahead) return;
     const bool grew = r.read && m.position < f.position;
     if (same_epoch && track.note_received(*f.position) && grew) r.testimony = Testimony{*r.read, seen.ended};
     if (same_epoch && (grew || track.is_at(*f.position))) r.moved = seen.ended;
@@ -177,7 +187,7 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     const bool outdated_epoch = further && track && m.follows_epoch && m.follows_epoch < track->epoch();
     if (track && track->log() == f.log && !outdated_epoch)
         compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
-    if (!m.lag) m.lag = hearsay(tracks, m, seen);
+    if (!m.lag && !m.replication.ahead) m.lag = hearsay(tracks, m, seen);
 }
 
 MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
@@ -188,6 +198,7 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
         m.follows_epoch = f.receives == false ? std::max(m.follows_epoch, f.epoch) : f.epoch;
     if (primary && positions) sample_primary(tracks, m, seen);
     m.replication.unapplied.reset();
+    m.replication.ahead = false;
     if (primary) m.lag.reset();
     else measure_lag(m, seen, now);
     if (m.lag) m.lags.note(seen.ended, m.lag->time);

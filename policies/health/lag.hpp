@@ -73,6 +73,10 @@ class PrimaryTrack {
         return !samples_.empty() && samples_.back().position == position;
     }
 
+    bool is_below(std::uint64_t position) const {
+        return !samples_.empty() && samples_.back().position < position;
+    }
+
     /// Where the primary of this epoch was a minute before its last sample; nullopt: that is not known.
     std::optional<std::uint64_t> minute_before(std::optional<std::uint64_t> epoch) const;
 

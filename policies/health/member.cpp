@@ -151,6 +151,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
         since = goes_on ? std::optional(since.value_or(seen.ended)) : std::nullopt;
     };
     note_row(unknown_since, seen.outcome == Outcome::unknown && !seen.about_us());
+    note_row(rejected_since, seen.about_us());
     note_row(delayed_since, seen.delayed);
     if (seen.about_us()) hear_of_us(seen, step);
     if (seen.outcome == Outcome::unknown) return step;

@@ -83,7 +83,8 @@ struct MemberHealth {
     RoleTrack claim;
     Observation last;                     ///< latest result of any outcome; begun is zero before the first
     std::optional<Instant> unknown_since; ///< the first of the present row of faults of this name server (L3)
-    std::optional<Instant> delayed_since; ///< the first of the present row of delayed probes
+    std::optional<Instant> rejected_since; ///< likewise of probe errors, whatever other nodes see (L1a)
+    std::optional<Instant> delayed_since;  ///< the first of the present row of delayed probes
     std::optional<Instant> last_pass;
     bool proved = false; ///< it has passed once: before that a failure may be a mistyped address (L15)
     bool address_proved = false;         ///< an earlier check of this kind has passed at its address

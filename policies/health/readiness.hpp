@@ -24,6 +24,7 @@ struct Replication {
     std::optional<Lag> unapplied;       ///< of a standby: its lag by what it has applied
     std::optional<ReplayLimits> limits; ///< as it reported them last
     std::string cannot_apply;           ///< likewise
+    bool ahead = false;                 ///< of its primary, which has lost writes that this standby has
     /// The end of the latest probe that timed out or was not admitted. A primary may have written unseen until then.
     Instant unsampled{};
     Instant stopping{}; ///< the same of the probes that found it stopping

@@ -46,6 +46,9 @@ std::span<const AlarmKind> alarm_kinds() {
      "A target has failed a third of its probes for 5 minutes, but never `fall` in a row. It stays in rotation. It pages"
      " after 10 minutes, but not during a drain or maintenance.",
      "Fix the target that the alarm names, or the network to it."},
+    {A::target_certificate, "target_certificate", warning,
+     "The certificate of an application's target expires within `tls.expiry_warning`. It pages in the last 7 days.",
+     "Renew the certificate. Once it has expired, the check fails."},
     {A::alias, "alias", warning,
      "The `alias` of an endpoint cannot be resolved. Its last addresses stay.",
      "Check the name and the resolvers of this machine.", {{C::alias_failing}}, {{C::alias_resolves}}},
@@ -122,8 +125,9 @@ std::span<const AlarmKind> alarm_kinds() {
      "it is served while the primary is in another datacenter.",
      "Add `follow: primary`, or promote the standby. If the service works beside a standby, set `role: any` in the check."},
     {A::not_promotable, "not_promotable", warning,
-     "A standby receives, but could not become the primary: its applier has failed, or a setting is lower than on the primary.",
-     "Fix the error or raise the setting that the alarm quotes. Until then, a failover there needs approval."},
+     "A standby could not become the primary: its applier has failed, a setting is lower than on the primary, or"
+     " it is ahead of a restored primary.",
+     "Fix what the alarm quotes. Until then, a failover there needs approval."},
     {A::diverging, "diverging", critical,
      "Two datacenters accept writes while replication between them is down.",
      "Restore replication, or drain one of them.", {{C::diverging}}, {{C::diverging_over}}},
@@ -163,8 +167,9 @@ std::span<const AlarmKind> alarm_kinds() {
      "Weights have expired, and stay because no site with a configured weight is healthy.",
      "Restore such a site. The weights then end."},
     {A::weights_conflict, "weights_conflict", warning,
-     "Different weights were set on both sides of a network partition, and one side's were discarded. The alarm"
-     " ends after an hour, or with the next weights.",
+     "An operator's weights do not apply. Either a reload has removed the datacenters that they gave traffic, or"
+     " others were set on the other side of a network partition, which is reported for an hour. The next weights"
+     " end the alarm.",
      "Check the weights in `fairwayctl status SERVICE`."},
     {A::self_doubt, "self_doubt", critical,
      "Nearly all probes time out, so this name server may be isolated. Timeouts cause no failover.",

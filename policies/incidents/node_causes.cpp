@@ -75,6 +75,7 @@ Incident& Grouping::open_beside_services(const Alarm& a, bool with_node) {
     if (a.datacenter.empty() || a.id == AlarmId::etcd_member)
         return open_as(node, a.id, a.id == AlarmId::hold_window);
     if (a.id == AlarmId::flaky_target) return open_as(check, a.id + "-" + a.datacenter);
+    if (a.id == AlarmId::target_certificate) return open_as(check, a.id + "-" + a.datacenter);
     if (a.id == AlarmId::kubernetes) return open_as(kubernetes, a.datacenter);
     if (is_pooler_of_fenced(a)) return open_as(database, a.datacenter + "-fenced", true);
     return open_as(database, a.datacenter + "-" + a.id);

@@ -3,6 +3,7 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/incidents/alarms.hpp"
+#include "policies/service/when.hpp"
 
 #include <algorithm>
 #include <map>
@@ -13,6 +14,9 @@ namespace {
 
 /// A restart or a deployment of one server takes less time, and pages nobody.
 constexpr Duration weak_target_pages_after = 10min;
+
+/// Automatic renewal has usually succeeded by then.
+constexpr Duration certificate_pages_within = 7 * 24h;
 
 /// Unset if the address passes, is recovering, or has no verdict.
 std::optional<Instant> address_down_since(const ServiceContext& c, EndpointIndex e, std::size_t address) {
@@ -86,6 +90,31 @@ std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const Membe
         alarms.back().quiet = std::ranges::none_of(flaky, [&](const MemberState* m) {
             return now - since(m) >= weak_target_pages_after && is_in_regular_use(*m, model, services);
         });
+    }
+    return alarms;
+}
+
+std::vector<Alarm> certificate_alarms(std::span<const MemberState> members, Instant started, Now now) {
+    const auto ends = [](const MemberState* m) { return *m->health.last.facts.certificate_ends; };
+    std::map<std::string_view, std::vector<const MemberState*>> by_datacenter;
+    for (const MemberState& m : members)
+        if (m.health.last.reason == Reason::expiring_certificate && m.health.last.facts.certificate_ends &&
+            m.datacenter && !m.spec.stateful)
+            by_datacenter[m.spec.datacenter].push_back(&m);
+    std::vector<Alarm> alarms;
+    for (const auto& [datacenter, expiring] : by_datacenter) {
+        const MemberState* first = std::ranges::min(expiring, {}, ends);
+        std::string text = "the certificate of " + first->spec.target_text() + " in " +
+                           first->spec.datacenter + " expires at " + when(ends(first), now.wall) +
+                           ". Renew it";
+        if (expiring.size() > 1)
+            text +=
+                ". The certificates of " + counted(expiring.size() - 1, "other target") + " expire soon too";
+        const Instant urgent = now.at(ends(first)) - certificate_pages_within;
+        const bool quiet = now.mono < urgent;
+        alarms.push_back(make_alarm(AlarmId::target_certificate, text,
+                                    quiet ? started : std::max(started, urgent), "", first->spec.datacenter));
+        alarms.back().quiet = quiet;
     }
     return alarms;
 }

@@ -12,4 +12,7 @@ std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceCont
 std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
                                        std::span<const ServiceState> services, Instant now);
 
+/// One alarm for each datacenter in which a certificate of an application is about to expire.
+std::vector<Alarm> certificate_alarms(std::span<const MemberState> members, Instant started, Now now);
+
 } // namespace fairway::policies

@@ -388,7 +388,9 @@ groups:
   - name: fairway-certificates
     rules:
       - alert: FairwayCertificateEnds
-        expr: fairway_member_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        expr: |
+          fairway_member_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+          unless on (job, instance, datacenter) fairway_alarm{id="target_certificate"}
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.target }} in {{ $labels.datacenter }} expires in {{ $value | humanizeDuration }}."

@@ -167,6 +167,9 @@ SiteData site_data(const ServiceState& s, const ServiceContext& c, EndpointIndex
 std::string promotion_obstacle(const MemberState& standby, const ServiceState& s, const ServiceContext& c) {
     const auto from = seat(s, c);
     if (standby.health.claim.known != Role::standby) return {};
+    if (standby.replication.ahead)
+        return "it is ahead of the primary and receives nothing, as after a restore of the primary. Rebuild "
+               "it";
     if (!standby.replication.cannot_apply.empty())
         return "its applier has stopped: " + standby.replication.cannot_apply;
     std::string why;

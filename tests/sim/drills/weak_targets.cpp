@@ -59,3 +59,20 @@ TEST_CASE("a target that fails every third probe is a warning after five minutes
     s.runs(4min);
     CHECK(s.report().alarms.empty());
 }
+
+TEST_CASE("a certificate that is about to expire is a warning, and pages in its last week") {
+    Drill s{four_addresses()};
+    s.runs(30s);
+    Sight expiring{.reason = fairway::Reason::expiring_certificate};
+    expiring.facts.certificate_ends = s.clock().wall + 7 * 24h + 10min;
+    s.target("10.2.0.1:8080", expiring);
+    s.runs(1min);
+    CHECK(
+        alarm_text(s, "target_certificate").starts_with("The certificate of 10.2.0.1:8080 in west expires"));
+    CHECK_FALSE(would_page(s));
+    s.runs(10min);
+    CHECK(would_page(s));
+    s.target_works("10.2.0.1:8080");
+    s.runs(10s);
+    CHECK(s.report().alarms.empty());
+}
