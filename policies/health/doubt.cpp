@@ -9,6 +9,8 @@ namespace {
 struct WitnessCount {
     std::size_t heard = 0, silent = 0;
     std::vector<std::uint32_t> unheard;
+    bool incomplete =
+        false;             ///< some have not been probed since the start, and responses come before timeouts
     bool presumed = false; ///< some may have been dead all along, so one response is enough
     bool dark(bool settle) const {
         return heard == 0 ? settle : presumed ? silent == heard : silent * 2 > heard;
@@ -17,6 +19,7 @@ struct WitnessCount {
 
 void count(WitnessCount& tally, const Witness& w, Instant since) {
     if (w.begun < since) {
+        tally.incomplete |= w.begun == Instant{};
         if (tally.unheard.size() < looks_per_datacenter) tally.unheard.push_back(w.index);
         return;
     }
@@ -42,7 +45,8 @@ World judge(std::span<const Witness> witnesses, std::optional<DatacenterIndex> h
 
     World world{.counting = foreign.size()};
     auto ask = [&](const WitnessCount& t) {
-        if (t.heard == 0 && !settle) world.look.insert(world.look.end(), t.unheard.begin(), t.unheard.end());
+        if ((t.heard == 0 || t.incomplete) && !settle)
+            world.look.insert(world.look.end(), t.unheard.begin(), t.unheard.end());
     };
     for (auto& [_, tally] : foreign) {
         ask(tally);

@@ -36,8 +36,10 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
     if (r && lost.contains(r->from) && r->step != SwitchStep::awaiting_approval) {
         line.fate = runbook;
         line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->reason);
-        // With `lost_share: spread` the answer has left already.
-        if (still || after.followed || line.after.size() < 2) line.after = {{r->to, 1.0}};
+        // With `lost_share: spread` the answer has left already, and stays so unless the service returns
+        // home.
+        if (still || after.followed || line.after.size() < 2 || r->to == after.preferred)
+            line.after = {{r->to, 1.0}};
     } else if (after.state == ServiceStatus::all_down || line.after.empty()) line.fate = nowhere;
     else if (still) {
         line.fate = held;

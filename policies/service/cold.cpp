@@ -185,7 +185,10 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     const Switch* w = switch_of_database(t.s, t.c);
     const bool unfenced = w && (w->insisted || !w->fence_failure.empty());
     const SiteClaim& site = t.claims[old];
-    return unfenced || (!site.ended() && !site.read_only) ? std::nullopt : std::optional(old);
+    const bool may_write = t.c.any_member(old, [](const MemberState& m) {
+        return m.health.claim.known == Role::primary || (m.spec.stateful && !m.health.claim.known);
+    });
+    return unfenced || (may_write && !site.ended() && !site.read_only) ? std::nullopt : std::optional(old);
 }
 
 bool is_stopped_by_switch(const ServiceState& s, const ServiceContext& c) {

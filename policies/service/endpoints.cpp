@@ -127,10 +127,20 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     said.fault = t.fault;
 }
 
+/// The latch of the service is there, or that of its group's leader, which it is about to follow.
+bool is_latched(const Turn& t, EndpointIndex e) {
+    if (!std::holds_alternative<ActivePassive>(t.c.service.policy)) return false;
+    const auto& group = t.c.service.group;
+    if (t.s.active == e || !group || !t.c.model.groups[*group].ordered || t.c.all.empty()) return t.s.active == e;
+    const ServiceIndex leader = t.c.model.groups[*group].services.front();
+    const auto place = t.c.all[leader].active;
+    return place && t.c.model.services[leader].endpoints[*place].datacenter == t.c.service.endpoints[e].datacenter;
+}
+
 /// Out by automation, ready again, and held because it flaps (L5). Under `follow` fitness moves no traffic.
 bool damped(Turn& t, EndpointIndex e, EndpointState& state) {
     // A site that never was left does not return: the latch holds it, whatever its health was meanwhile.
-    bool seat = t.s.active == e && std::holds_alternative<ActivePassive>(t.c.service.policy);
+    const bool seat = is_latched(t, e);
     if (seat || t.c.service.follows_primary()) t.noted |= std::exchange(state.damping.suppressed, false);
     if (state.held_until && t.c.now.mono >= *state.held_until) state.held_until.reset();
     if (state.held_until && !seat && !t.c.service.follows_primary() && state.readiness == Readiness::ready) {
@@ -389,7 +399,7 @@ static bool keeps_clients(const Turn& t, EndpointIndex e) {
     const bool latched = t.s.active && std::holds_alternative<ActivePassive>(t.c.service.policy);
     // The nodes of a cluster agree on a latch, but not on which last resort each of them has used first.
     const bool pressed = !t.c.votes && state.last_resort_told && std::ranges::count(t.s.last_good, e) > 0;
-    const bool has_clients = latched ? t.s.active == e : pressed;
+    const bool has_clients = latched ? is_latched(t, e) : pressed;
     if (!has_clients || state.fit || state.excluded || state.share == 0 || t.c.service.follows_primary())
         return false;
     const auto unprobed = [](const MemberState& m) { return m.health.last.begun == Instant{}; };
@@ -401,11 +411,23 @@ static bool keeps_clients(const Turn& t, EndpointIndex e) {
     return both(without_drained(latest, endpoint, state)) == Readiness::ready && !catches_up(t.s, t.c, e);
 }
 
+/// It belongs to a strict branch without a fit endpoint, whose clients have nowhere else to go.
+static bool is_needed_by_branch(const Turn& t, EndpointIndex e) {
+    bool needed = false;
+    each_strict_branch(t.c.service.policy, [&](const Branch& branch) {
+        bool served = !includes(branch.policy, e);
+        for (EndpointIndex other = 0; other < t.s.endpoints.size(); ++other)
+            served |= t.s.endpoints[other].fit && includes(branch.policy, other);
+        needed |= !served;
+    });
+    return needed;
+}
+
 void use_last_resorts(Turn& t, bool needed) {
     bool any_usable = false;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         EndpointState& state = t.s.endpoints[e];
-        state.last_resort = needed && may_be_last_resort(t, e);
+        state.last_resort = (needed || is_needed_by_branch(t, e)) && may_be_last_resort(t, e);
         any_usable |= state.fit || state.last_resort;
         if (!state.last_resort) continue;
         state.assessment = risen(t.c, e);

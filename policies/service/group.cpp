@@ -26,10 +26,24 @@ Readiness verdict(const Turn& t, EndpointIndex e) {
 }
 
 /// Of those not fit nowhere: these have a say in where the group is.
-bool binds(const Turn& t) {
+bool binds_without(const Turn& t, std::optional<EndpointIndex> lost) {
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
-        if (!t.s.endpoints[e].excluded && verdict(t, e) != Readiness::unready) return true;
+        if (e != lost && !t.s.endpoints[e].excluded && verdict(t, e) != Readiness::unready) return true;
     return false;
+}
+bool binds(const Turn& t) { return binds_without(t, std::nullopt); }
+
+/// The endpoint of `t` in the datacenter whose primary the leader follows.
+std::optional<EndpointIndex> beside_primary(const Turn& t, const Turn& leader) {
+    if (!leader.s.followed) return std::nullopt;
+    return t.c.service.endpoint_in(leader.c.service.endpoints[leader.s.followed->endpoint].datacenter);
+}
+
+/// An endpoint that is out of rotation has no say, except that a group does not move to drained addresses.
+bool has_say(const Turn& t, EndpointIndex e) {
+    const EndpointState& state = t.s.endpoints[e];
+    return !state.excluded || (t.s.active && t.s.active != e && !t.c.service.follows_primary() &&
+                               are_last_addresses(state.drained, t.c.service.endpoints[e], nullptr));
 }
 
 /// What the services that bind say of one datacenter. Each service hears this sum without its own part.
@@ -38,7 +52,7 @@ struct Voices {
         const Turn* by;
         std::string reason;
     };
-    std::size_t unready = 0, undecided = 0, unbraked = 0, excused = 0;
+    std::size_t ready = 0, unready = 0, undecided = 0, unbraked = 0, excused = 0, unready_after_loss = 0;
     std::vector<Objection> objections; ///< the first two
     const Turn* latest = nullptr;      ///< began to pass last
     Instant latest_since{}, second_since{};
@@ -46,16 +60,19 @@ struct Voices {
 
 /// The part of one endpoint in Voices.
 struct Voice {
-    bool unready = false, undecided = false, unbraked = false;
+    bool ready = false, unready = false, undecided = false, unbraked = false, unready_after_loss = false;
     Voice() = default;
-    Voice(const Turn& t, EndpointIndex e)
-        : unready(verdict(t, e) == Readiness::unready),
+    Voice(const Turn& t, EndpointIndex e, const Turn& leader)
+        : ready(verdict(t, e) == Readiness::ready),
+          unready(verdict(t, e) == Readiness::unready),
           undecided(verdict(t, e) == Readiness::undecided),
-          unbraked((unready || undecided) && !t.s.endpoints[e].braked) {}
+          unbraked(!ready && !t.s.endpoints[e].braked),
+          unready_after_loss(unready && binds_without(t, beside_primary(t, leader))) {}
 };
 
-void speak(const Turn& t, EndpointIndex e, Voices& sum) {
-    const Voice voice(t, e);
+void speak(const Turn& t, EndpointIndex e, const Voice& voice, Voices& sum) {
+    sum.ready += voice.ready;
+    sum.unready_after_loss += voice.unready_after_loss;
     sum.unready += voice.unready;
     sum.undecided += voice.undecided;
     sum.unbraked += voice.unbraked;
@@ -73,6 +90,8 @@ void hear(Turn& t, EndpointIndex e, const Voices& sum, const Voice& own) {
     state.group_verdict = sum.unready > own.unready       ? Readiness::unready
                           : sum.undecided > own.undecided ? Readiness::undecided
                                                           : Readiness::ready;
+    state.group_fails_after_loss = sum.unready_after_loss > own.unready_after_loss;
+    state.group_served = sum.ready > own.ready;
     state.group_only_braked = sum.unbraked == own.unbraked;
     state.group_excused = sum.excused > 0;
     state.group_ready_since = sum.latest == &t ? sum.second_since : sum.latest_since;
@@ -88,14 +107,14 @@ void hear_all(std::span<Turn> turns) {
         for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
             Voices& sum = by_datacenter[t.c.service.endpoints[e].datacenter];
             t.c.each_stateful(e, [&](const MemberState& m) { sum.excused += m.health.excused; });
-            if (bound && !t.s.endpoints[e].excluded) speak(t, e, sum);
+            if (bound && has_say(t, e)) speak(t, e, Voice(t, e, turns.front()), sum);
         }
     }
     for (Turn& t : turns) {
         const bool bound = binds(t);
         for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
             hear(t, e, by_datacenter[t.c.service.endpoints[e].datacenter],
-                 bound && !t.s.endpoints[e].excluded ? Voice(t, e) : Voice());
+                 bound && has_say(t, e) ? Voice(t, e, turns.front()) : Voice());
     }
 }
 
@@ -127,7 +146,8 @@ void stand_in(std::span<Turn> turns) {
     const bool needed = !binds(leader) && std::ranges::any_of(turns.subspan(1), binds);
     for (Turn& t : turns)
         for (EndpointState& e : t.s.endpoints)
-            e.serves_group = needed && &t == &leader && !e.excluded && e.group_verdict == Readiness::ready;
+            e.serves_group =
+                needed && &t == &leader && !e.excluded && e.group_served && e.group_verdict == Readiness::ready;
 }
 
 /// What keeps the group from being where all of it is fit.

@@ -182,6 +182,13 @@ std::optional<EndpointIndex> best_place(const ServiceState& s, const ServiceCont
     auto list = candidates(s, c);
     for (Candidate& k : list)
         if (s.endpoints[k.endpoint].serves_group) k.fit = k.usable = true;
+    // The brake keeps traffic at a failed site, but no group moves there while it has another.
+    const auto objects = [&](const Candidate& k) {
+        return s.endpoints[k.endpoint].group_verdict == Readiness::unready;
+    };
+    if (std::ranges::any_of(list, [&](const Candidate& k) { return k.fit && !objects(k); }))
+        for (Candidate& k : list)
+            if (objects(k)) k.fit = k.usable = false;
     return best_in_order(std::get<ActivePassive>(c.service.policy), list);
 }
 

@@ -142,12 +142,16 @@ bool keeps_its_place(const Turn& t, EndpointIndex e) {
 }
 
 /// Data live in one place, and services that move together are in one place: neither goes anywhere for a
-/// while.
-bool may_choose_for_a_while(const Service& s) { return !s.stateful && !s.group && !s.follows_primary(); }
+/// while. Nor does a service leave its place without the approval or the hooks that it needs.
+bool may_choose_for_a_while(const Turn& t) {
+    const Service& s = t.c.service;
+    const bool guarded = t.s.active && (s.failover == Service::Failover::approval || !s.hooks.empty());
+    return !s.stateful && !s.group && !s.follows_primary() && !guarded;
+}
 
 /// From when on what has passed is answered although something better may still come.
 std::optional<Instant> chooses_from(const Turn& t) {
-    if (!may_choose_for_a_while(t.c.service) || !t.s.opening.passed) return std::nullopt;
+    if (!may_choose_for_a_while(t) || !t.s.opening.passed) return std::nullopt;
     return goes_on(t.s) ? *t.s.opening.passed + waits_for
                         : std::max(*t.s.opening.passed, t.s.born + waits_for);
 }
@@ -226,7 +230,7 @@ Chosen remembered(const Turn& t) {
         return last(e) && (usable_here(t.s.endpoints[e]) || !is_judged(t, e));
     };
     if (Chosen in = those(t, last_and_well); !in.empty()) return in;
-    if (!may_choose_for_a_while(t.c.service))
+    if (!may_choose_for_a_while(t))
         if (Chosen in = those(t, last); !in.empty()) return in;
     if (const auto in = beside_database(t)) return *in;
     if (Chosen in = passed_or_open(t); !in.empty()) return in;

@@ -45,6 +45,8 @@ struct EndpointState : LastingEndpoint {
 
     // What the services it moves with say of this datacenter; `ready` where there is no such service.
     Readiness group_verdict = Readiness::ready;
+    bool group_fails_after_loss = false; ///< one of them would object even without the followed datacenter
+    bool group_served = false;           ///< one of them is healthy there
     bool group_only_braked = true; ///< those that are not fit there are all kept by the brake
     bool group_excused = false;    ///< one of them has an inconclusive failure there (L1a)
     bool serves_group = false;      ///< the leader of a group that is fit nowhere itself: all others are here

@@ -66,6 +66,7 @@ void Runbook::start(const Hook& hook, const Service& service, const policies::Ho
                      .superseded = request.superseded,
                      .node = origin.node});
     auto program = programs[request.step];
+    if (!program.fails_on.empty() && program.fails_on != origin.node) program.failure.clear();
     auto which = runs_.size() - 1;
     bool late = program.hangs || program.takes > hook.timeout;
     if (request.step == Hook::Step::failback && !verifies && !late && program.failure.empty())

@@ -21,6 +21,7 @@ struct Program {
     std::string warning;         ///< printed when it succeeds
     std::string cannot_fence;    ///< likewise, by a preflight
     std::string cannot_fence_on; ///< the only node that prints it; empty: all
+    std::string fails_on{};      ///< `failure` applies to this node alone; empty: to all
     bool hangs = false;          ///< until it is killed at its timeout
     bool lies = false;           ///< it reports success and does nothing
 };

@@ -74,6 +74,8 @@ class Gate {
                 "the name server that runs the hooks, " + c_.model.node.name +
                     ", would be lost with the primary in " + w_.from);
         if (c_.votes) check_runners_reach();
+        if (to_ && lacks_address(c_, *to_))
+            add(not_ready, waits, c_.service.endpoints[*to_].source() + " in " + w_.to + " has no address");
         const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to);
         if (preflight.cannot_fence && requires_fence(c_.service))
             add(not_ready, waits,
@@ -583,49 +585,6 @@ std::string needs_operator(const Blockers& at_start) {
     return first == at_start.end() ? "" : first->text;
 }
 
-static Switch assumed_failover(const ServiceState& s, const ServiceContext& c) {
-    Switch draft{.cause = SwitchCause::primary_gone};
-    if (s.followed) draft.from = c.datacenter(s.followed->endpoint);
-    if (const auto to = best_standby(s, c)) draft.to = c.datacenter(*to);
-    return draft;
-}
-
-bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
-    return c.service.hooks.contains(Hook::Step::promote) &&
-           blockers(GateStep::start, assumed_failover(s, c),
-                    {.s = s, .c = c, .claims = claims, .assumed = true})
-               .empty();
-}
-
-/// Another service would move the database to a site from which this one cannot be served. Empty: none would.
-static std::string left_behind_by_another(const ServiceState& s, const ServiceContext& c) {
-    std::vector<EndpointIndex> unusable;
-    for (EndpointIndex e = 0; s.followed && e < s.endpoints.size(); ++e)
-        if (e != s.followed->endpoint && !can_take_over(s, c, e)) unusable.push_back(e);
-    if (unusable.empty()) return {};
-    for (const ServiceIndex index : sharing_database(s, c)) {
-        const ServiceState& other = c.all[index];
-        const ServiceContext its = context_of(c, index);
-        const auto to = its.service.follows_primary() ? best_standby(other, its) : std::nullopt;
-        const auto there = to ? c.endpoint_in(its.datacenter(*to)) : std::nullopt;
-        if (there && std::ranges::count(unusable, *there) > 0 &&
-            would_start(other, its, claims_of(other, its)))
-            return its.service.title() + " would move the database to " + c.datacenter(*there) +
-                   ", which cannot take this service over";
-    }
-    return {};
-}
-
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
-                             std::span<const SiteClaim> claims) {
-    if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
-    if (const auto* other = switch_elsewhere(s, c); other && other->is.waits())
-        return "switch " + other->is.id + " needs approval";
-    const Switch draft = assumed_failover(s, c);
-    const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};
-    Blockers all = blockers(GateStep::start, draft, e);
-    if (all.empty()) all = Gate(draft, e).after_loss();
-    return all.empty() ? left_behind_by_another(s, c) : all.front().text;
-}
+Blockers blockers_after_loss(const Switch& w, const Evidence& e) { return Gate(w, e).after_loss(); }
 
 } // namespace fairway::policies

@@ -22,6 +22,9 @@ struct Evidence {
 /// `w` is the switch, or the draft of one.
 Blockers blockers(GateStep step, const Switch& w, const Evidence& e);
 
+/// What would keep a failover that has started from completing, if the datacenter `w.from` were lost.
+Blockers blockers_after_loss(const Switch& w, const Evidence& e);
+
 /// What an operator has to know of all steps that the switch has still to take.
 Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w,
                  std::span<const SiteClaim> claims);

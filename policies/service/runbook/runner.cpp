@@ -1,6 +1,7 @@
 #include "policies/service/runbook/runner.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -69,6 +70,39 @@ std::map<std::string, bool> own_preflights(const ServiceState& s, const ServiceC
     return all;
 }
 
+/// The nodes that this one reaches could not confirm the loss of the primary's datacenter (L28).
+bool lacks_majority(const ServiceState& s, const ServiceContext& c) {
+    return s.followed && !c.votes->acts() &&
+           !c.votes->are_majority(c.votes->present(), c.datacenter(s.followed->endpoint));
+}
+
+/// This node's preflight fails, a standby rejects its probes, or it lacks a majority, and none of that holds
+/// for another node that could run a failover. It then announces a lower ability, so that nodes of all
+/// versions choose the other one.
+bool yields_hooks(const ServiceState& s, const ServiceContext& c, const Announcement::Hooks& own) {
+    const auto from = seat(s, c);
+    if (!from) return false;
+    const auto fails = [](const Announcement::Hooks& hooks) {
+        return std::ranges::any_of(hooks.preflights, [](const auto& target) { return target.second; });
+    };
+    bool impaired = fails(own) || (lacks_majority(s, c) && c.service.failover != Service::Failover::approval);
+    NodeSet others = c.votes->present() & ~only(c.votes->self()) & ~c.votes->nodes_in(c.datacenter(*from));
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+        c.each_stateful(e, [&](const MemberState& m) {
+            if (e == from || !m.health.rejected_since) return;
+            impaired = true;
+            others &= passing_nodes(c, m);
+        });
+    for (NodeIndex n = 0; impaired && n < c.votes->peers.size(); ++n) {
+        if ((others & only(n)) == 0) continue;
+        const Announcement::Hooks its = hooks_of(n, s, c);
+        if (its.ability >= Ability::unsure &&
+            its.automatic == (c.service.failover != Service::Failover::approval) && !fails(its))
+            return true;
+    }
+    return false;
+}
+
 NodeSet absent_nodes(const Assembly& votes, bool witnesses) {
     NodeSet away = 0;
     for (NodeIndex n = 0; n < votes.peers.size(); ++n)
@@ -83,15 +117,15 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
     if (cluster.nodes[cluster.self].witness) return {Ability::witness};
     if (c.service.hooks.empty()) return {Ability::able, true};
     if (!c.model.node.runbook) return {};
-    const bool automatic = c.service.failover != Service::Failover::approval;
+    const bool automatic = c.service.failover != Service::Failover::approval && !lacks_majority(s, c);
     const Override* freeze = s.frozen ? freezing_override(c) : nullptr;
     if ((freeze && freeze->this_node) || c.doubt || (!s.served && !s.keeps_plan))
         return {Ability::paused, automatic};
     const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
-    return {!writes                  ? Ability::asks
-            : has_seen_primary(s, c) ? Ability::able
-                                     : Ability::unsure,
-            automatic, own_preflights(s, c)};
+    Announcement::Hooks own{Ability::asks, automatic, own_preflights(s, c)};
+    if (writes)
+        own.ability = has_seen_primary(s, c) && !yields_hooks(s, c, own) ? Ability::able : Ability::unsure;
+    return own;
 }
 
 RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
@@ -154,7 +188,9 @@ Successor runs_hooks_after_loss(const ServiceState& s, const ServiceContext& c, 
         return {.why = name + " would run the hooks, and cannot write to " +
                        (votes.cluster.etcd ? "etcd or to its disk" : "its disk")};
     if (!hooks.automatic && own_hooks(s, c).automatic)
-        return {.why = name + " would run the hooks, and its configuration requires approval"};
+        return {.why =
+                    name +
+                    " would run the hooks, and cannot reach enough nodes or is configured to need approval"};
     return {.node = first};
 }
 

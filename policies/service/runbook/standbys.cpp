@@ -50,19 +50,26 @@ std::size_t stranded_services(const ServiceState& s, const ServiceContext& c, En
         const auto there = c.model.services[other].endpoint_in(c.service.endpoints[e].datacenter);
         if (!there) return true;
         const EndpointState& state = c.all[other].endpoints[*there];
-        return state.excluded || state.assessment.application != Readiness::ready;
+        const Service& its = c.model.services[other];
+        if (!its.has_cold_standbys())
+            return state.excluded || state.assessment.application != Readiness::ready;
+        return state.excluded || (its.endpoints[*there].borrows() && its.endpoints[*there].addresses.empty());
     }));
+}
+
+bool stands_by(const ServiceState& s, const ServiceContext& c, EndpointIndex e, bool group_objects) {
+    const EndpointState& state = s.endpoints[e];
+    if (state.excluded) return false;
+    if (c.service.has_cold_standbys())
+        return is_cold(s, c, e) && copy_verdict(c, e) == Readiness::ready && !claims_primary(c, e);
+    return state.assessment.application == Readiness::ready && !group_objects &&
+           has_standby_database(s, c, e);
 }
 
 } // namespace
 
 bool has_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const EndpointState& state = s.endpoints[e];
-    if (state.excluded) return false;
-    if (c.service.has_cold_standbys())
-        return is_cold(s, c, e) && copy_verdict(c, e) == Readiness::ready && !claims_primary(c, e);
-    return state.assessment.application == Readiness::ready && !group_fails(state) &&
-           has_standby_database(s, c, e);
+    return stands_by(s, c, e, group_fails(s.endpoints[e]));
 }
 
 bool has_standby_database(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -74,9 +81,9 @@ bool has_standby_database(const ServiceState& s, const ServiceContext& c, Endpoi
             claim.ended != Instant{} && c.now.mono - claim.ended <= believed_for(m.spec.check->timing);
         // An interrupted promotion may leave a server that is neither: it is read-only, and replicates from
         // nowhere.
-        const bool stands_by =
+        const bool is_standby =
             claim.role == Role::standby || (state.promoted && !claim.role && claim.known == Role::standby);
-        standby |= m.health.verdict() == Readiness::ready && stands_by && young;
+        standby |= m.health.verdict() == Readiness::ready && is_standby && young;
     });
     return standby;
 }
@@ -109,19 +116,34 @@ bool awaited_standby(const ServiceContext& c, EndpointIndex e) {
     return c.any_member(e, [](const MemberState& m) { return m.replication.awaits_standby; });
 }
 
-std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceContext& c) {
+bool lacks_address(const ServiceContext& c, EndpointIndex e) {
+    return c.service.endpoints[e].borrows() && c.service.endpoints[e].addresses.empty();
+}
+
+template<class F>
+static std::optional<EndpointIndex> best_of(const ServiceState& s, const ServiceContext& c, F is_candidate) {
     const auto from = seat(s, c);
     const bool by_position =
         from && awaited_standby(c, *from) && primary_lost(c, *from) && !witness_of(c, *from).lapses;
     const auto rank = [&](EndpointIndex e) {
         return std::tuple(!cannot_be_promoted(s, c, e).empty(), by_position ? ~total_position(s, c, e) : 0,
-                          rpo_guard(s, c, e).has_value(), stranded_services(s, c, e),
+                          rpo_guard(s, c, e).has_value(), lacks_address(c, e), stranded_services(s, c, e),
                           lag_of(s, c, e).value_or(Duration::max()));
     };
     std::optional<EndpointIndex> best;
     for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order)
-        if (e != from && can_take_over(s, c, e) && (!best || rank(e) < rank(*best))) best = e;
+        if (e != from && is_candidate(e) && (!best || rank(e) < rank(*best))) best = e;
     return best;
+}
+
+std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceContext& c) {
+    return best_of(s, c, [&](EndpointIndex e) { return can_take_over(s, c, e); });
+}
+
+std::optional<EndpointIndex> best_standby_after_loss(const ServiceState& s, const ServiceContext& c) {
+    return best_of(s, c, [&](EndpointIndex e) {
+        return stands_by(s, c, e, s.endpoints[e].group_fails_after_loss) && !is_replaced(s, c, e);
+    });
 }
 
 bool have_positions(const ServiceContext& c, EndpointIndex from, EndpointIndex to) {

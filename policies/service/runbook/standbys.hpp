@@ -10,6 +10,13 @@ namespace fairway::policies {
 /// the one with the least lag; then by order.
 std::optional<EndpointIndex> best_standby(const ServiceState& s, const ServiceContext& c);
 
+/// The same if the followed datacenter were lost. A service that is healthy only there then holds its group
+/// no longer.
+std::optional<EndpointIndex> best_standby_after_loss(const ServiceState& s, const ServiceContext& c);
+
+/// The name or the object of `e` has no address, as may be the case in a cold standby.
+bool lacks_address(const ServiceContext& c, EndpointIndex e);
+
 /// If no standby can take over: one that could with an operator's `--accept-unhealthy`, or a cold one whose
 /// copy cannot be verified.
 std::optional<EndpointIndex> doubtful_standby(const ServiceState& s, const ServiceContext& c);

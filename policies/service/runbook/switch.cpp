@@ -287,7 +287,7 @@ class Stage {
         if (active.excluded || awaits_first_address(s_, c_)) return;
         const bool fails =
             active.readiness == Readiness::unready && !active.serves_group && !active.last_resort;
-        if (!fails && !group_fails(active)) return;
+        if (!fails && !group_fails(active) && !withdrawal_needs_approval(s_, c_)) return;
         const auto to = best_place(s_, c_);
         if (!to || *to == *s_.active || !movable_here(s_.endpoints[*to]) ||
             s_.endpoints[*to].group_verdict != Readiness::ready)
@@ -302,7 +302,9 @@ class Stage {
         if (c_.votes && free && asks && c_.now.mono < o.asks) return due(o.asks); // The others may catch up.
         if (o.kind != Outage::Kind::none && !asks && c_.now.mono < o.starts) return due(o.starts);
         begin(SwitchCause::site_down, *to,
-              c_.datacenter(*s_.active) + " is down: " + unfit_reason(s_, c_, *s_.active),
+              c_.datacenter(*s_.active) +
+                  (fails || group_fails(active) ? " is down: " : " asks to be left: ") +
+                  unfit_reason(s_, c_, *s_.active),
               needs_operator(at_start(SwitchCause::site_down, *to, o.person)));
     }
 

@@ -160,6 +160,11 @@ std::optional<bool> site_stays_down(const ServiceState& s) {
 
 } // namespace
 
+bool withdrawal_needs_approval(const ServiceState& s, const ServiceContext& c) {
+    return s.active && s.endpoints[*s.active].share == 0 && !c.service.endpoints[*s.active].deleted &&
+           c.service.failover == Service::Failover::approval;
+}
+
 std::optional<bool> cause_holds(const Switch& running, const ServiceState& s, const ServiceContext& c,
                                 std::span<const SiteClaim> claims) {
     switch (running.cause) {
@@ -172,7 +177,7 @@ std::optional<bool> cause_holds(const Switch& running, const ServiceState& s, co
     }
     if (c.votes && s.active && by_itself(running) && outage_of_active(c, *s.active, c.now.mono).disputed)
         return false;
-    return site_stays_down(s);
+    return withdrawal_needs_approval(s, c) ? std::optional(true) : site_stays_down(s);
 }
 
 std::optional<bool> source_claims(const Switch& running, const ServiceContext& c, const SiteClaim& site) {

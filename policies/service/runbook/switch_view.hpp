@@ -61,4 +61,7 @@ std::optional<bool> source_claims(const Switch& running, const ServiceContext& c
 RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceContext& c,
                     std::span<const SiteClaim> claims);
 
+/// An agent of the latched site requests no traffic. That is no operator's decision (L12).
+bool withdrawal_needs_approval(const ServiceState& s, const ServiceContext& c);
+
 } // namespace fairway::policies

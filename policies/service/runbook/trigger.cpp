@@ -4,6 +4,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/standbys.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -72,12 +73,9 @@ bool may_be_ours(const ServiceContext& c, EndpointIndex e) {
     return false;
 }
 
-/// No database of the site serves as primary, and none speaks about us or cannot be looked at. Its silence
-/// counts only while the application there fails as well: a firewall that drops our packets looks the same,
-/// and so does one that turns our requests to the application away.
-bool database_fails(const ServiceContext& c, EndpointIndex e) {
+/// No database of the site serves as primary, and none speaks about us or cannot be looked at.
+bool no_database_serves(const ServiceContext& c, EndpointIndex e, bool silence_counts) {
     bool any = false, fails = true;
-    const bool silence_counts = application_fails(c, e) && !may_be_ours(c, e);
     each_database(c, e, [&](const MemberState& m) {
         any = true;
         const Observation& last = m.health.last;
@@ -89,6 +87,12 @@ bool database_fails(const ServiceContext& c, EndpointIndex e) {
         fails &= !unknown && !serves_as_primary(m) && (!silent || silence_counts);
     });
     return any && fails;
+}
+
+/// Its silence counts only while the application there fails as well: a firewall that drops our packets looks
+/// the same, and so does one that turns our requests to the application away.
+bool database_fails(const ServiceContext& c, EndpointIndex e) {
+    return no_database_serves(c, e, application_fails(c, e) && !may_be_ours(c, e));
 }
 
 /// A check of the database that is down by inconclusive failures; null: there is none.
@@ -180,6 +184,19 @@ Outage unconfirmed_by_others(const ServiceContext& c, EndpointIndex e, Instant s
         .kind = Outage::Kind::application_down, .person = std::move(why), .asks = since + others_catch_up};
 }
 
+/// The remaining nodes would not believe the timeouts of a lost site (L25).
+bool would_be_isolated(const ServiceContext& c, EndpointIndex e) {
+    const Assembly& votes = *c.votes;
+    NodeSet reached = votes.present();
+    if (votes.are_majority(reached & ~votes.nodes_in(c.datacenter(e)))) return false;
+    for (const MemberState& m : c.members) {
+        if (!m.health.last.heard() || is_told(*m.spec.check)) continue;
+        if (!m.datacenter) return false;
+        reached |= votes.nodes_in(m.spec.datacenter);
+    }
+    return !votes.are_majority(reached & ~votes.nodes_in(c.datacenter(e)));
+}
+
 Outage gone(const ServiceContext& c, EndpointIndex e) {
     Outage o{.kind = Outage::Kind::site_gone, .starts = c.now.mono, .asks = c.now.mono};
     o.what = "nothing in " + c.datacenter(e) + " responds any more";
@@ -216,6 +233,16 @@ Outage database_down(const ServiceState& s, const ServiceContext& c, const SiteC
         o.starts = o.asks = c.now.mono;
     }
     return o;
+}
+
+/// The machine of the database may be dead behind a health page that does not use it. An operator can tell.
+Outage database_silent(const ServiceContext& c, EndpointIndex e) {
+    return {.kind = Outage::Kind::database_down,
+            .what = "the database in " + c.datacenter(e) + " is unreachable",
+            .person = "the application in " + c.datacenter(e) +
+                      " does not fail, so its database may be unreachable only for Fairway",
+            .starts = Instant::max(),
+            .asks = c.now.mono};
 }
 
 Outage application_down(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
@@ -281,8 +308,12 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
     const EndpointIndex e = s.followed->endpoint;
     if (site_gone(c, e)) return gone(c, e);
     if (s.site.database_down) return database_down(s, c, claims[e]);
-    if (claims[e].fresh && s.site.application_down && !s.endpoints[e].excluded && !is_starting(s, c))
+    // The site is watched before the services of a group are joined, so one of them may have recovered since.
+    const bool fails = s.endpoints[e].group_verdict == Readiness::unready || application_fails(c, e);
+    if (claims[e].fresh && s.site.application_down && fails && !s.endpoints[e].excluded && !is_starting(s, c))
         return application_down(s, c, claims[e]);
+    if (s.no_primary_critical && no_database_serves(c, e, true) && witness_of(c, e).text.empty())
+        return database_silent(c, e);
     return {};
 }
 
@@ -391,7 +422,10 @@ std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
         if (c.votes->places.names.size() - c.votes->places.find(site).has_value() < 2)
             return "only one datacenter besides " + site +
                    " has a name server, and a network partition would look like a dead site";
-        if (c.votes->are_majority(c.votes->present(), site)) return lacks_quorum(c, e, Loss::site);
+        if (c.votes->are_majority(c.votes->present(), site))
+            return would_be_isolated(c, e) ? "the name servers outside of " + site +
+                                                 " would reach only half of the locations, and no reference"
+                                           : lacks_quorum(c, e, Loss::site);
         const auto all = static_cast<NodeSet>((std::uint64_t{1} << c.votes->peers.size()) - 1);
         return "too few of the other name servers are reachable. Without " +
                c.votes->names(all & ~c.votes->present() & ~c.votes->nodes_in(site)) +

@@ -114,4 +114,59 @@ TEST_CASE("G6: no node reports readiness while the one that would run the hooks 
     s.mend("west", "eu");
     s.runs(15s);
     CHECK(s.report("ns1").services.front().automatic_off == "");
+    s.target_for("ns2", db_eu, saying::nothing());
+    s.runs(15s);
+    CHECK(s.report("ns1").services.front().automatic_off.ends_with("cannot reach " + db_eu));
+}
+
+TEST_CASE(
+    "L1a, L28: a node whose login the databases reject raises an alarm, and leaves the failover to another") {
+    ClusterStory s{sites(3, {{"shop", automatic}}, with_references), three_nodes, with_etcd};
+    s.runs(1min);
+    for (const std::string& db : {db_east, db_west, db_eu})
+        s.target_for("ns2", db, saying::about_us(fairway::Reason::auth_failure));
+    s.runs(1min);
+    CHECK(has_alarm(s, "unreadable"));
+    s.kill("east");
+    s.runs(30s);
+    REQUIRE(s.runbook().text() == "fence east, promote west");
+    CHECK(s.runbook().runs().back().node == "ns3");
+    CHECK(s.answers("ns2", "shop") == "west");
+}
+
+TEST_CASE("L28: a node whose preflight fails leaves the failover to one whose preflight passes") {
+    std::string service = automatic;
+    service.insert(service.find("fence:"), "preflight: {exec: [/srv/preflight]}, ");
+    ClusterStory s{sites(3, {{"shop", service}}, with_references), three_nodes, with_etcd};
+    for (const auto step : {fairway::Hook::Step::preflight, fairway::Hook::Step::promote})
+        s.runbook().programs[step] = {.failure = "Permission denied", .fails_on = "ns2"};
+    s.runs(3min);
+    REQUIRE(has_alarm(s, "preflight"));
+    CHECK(why_not_ready(s) == "");
+    s.kill("east");
+    s.runs(30s);
+    CHECK(s.answers("ns2", "shop") == "west");
+}
+
+TEST_CASE("G6: failover is not ready if the loss would leave half of the locations and no reference") {
+    std::vector<Stands> nodes = three_nodes;
+    nodes.push_back({"eye", "orbit", true});
+    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    s.runs(1min);
+    REQUIRE(why_not_ready(s) == "");
+    s.kill_node("eye");
+    s.runs(20s);
+    CHECK(why_not_ready(s).find("half of the locations") != std::string::npos);
+}
+
+TEST_CASE("G6, L28: every node knows that the one that would run the hooks lacks a majority") {
+    ClusterStory s{sites(3, {{"shop", automatic}}, with_references), three_nodes, with_etcd};
+    s.compare_answers(false);
+    s.runs(1min);
+    s.net().cut.insert({1, 2});
+    s.runs(20s);
+    CHECK(s.report("ns1").services.front().automatic_off.starts_with("ns2 would run the hooks"));
+    s.net().cut.clear();
+    s.runs(20s);
+    CHECK(s.report("ns1").services.front().automatic_off == "");
 }

@@ -224,3 +224,45 @@ TEST_CASE("L15: a witness forgets the waiting switch of a stopped node when the 
     s.runs(45s);
     CHECK_FALSE(s.report("ns3").services.front().running);
 }
+
+TEST_CASE("L10: a site that has served as a last resort is not damped afterwards") {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{sites(2, {{"www", weighted}}), outside, "", seed};
+        s.runs(1min);
+        const std::string both = s.answers("ns1", "www");
+        s.target(web_east, saying::refused());
+        s.runs(1min);
+        s.target_works(web_east);
+        s.runs(2min);
+        for (const std::string& web : {web_east, web_west}) s.target(web, saying::refused());
+        s.runs(1min);
+        s.target_works(web_east);
+        s.runs(1min);
+        s.target_works(web_west);
+        s.runs(1min);
+        for (const Stands& n : outside) CHECK(s.answers(n.node, "www") == both);
+    }
+}
+
+TEST_CASE("L20: a node that restarts while all sites are down moves no group to a drained site") {
+    const std::string keys = ordered("east, west") + "failback: manual\n";
+    const std::string group =
+        "  www.gtm.example.com: {policy: {type: active_passive, order: [east, west]}, failback: manual, "
+        "application: web, endpoints: {east: {addresses: [10.1.0.2]}, west: {addresses: [10.2.0.2]}}}\n"
+        "groups: {both: {services: [api.gtm.example.com, www.gtm.example.com], together: true}}\n";
+    ClusterStory s{sites(2, {{"api", keys}}) + group, outside};
+    s.runs(1min);
+    REQUIRE(s.failover("ns1", "api", "west").accepted);
+    s.runs(20s);
+    REQUIRE(s.drain("ns1", "www", "east").accepted);
+    for (const char* web : {"10.1.0.2:8080", "10.2.0.2:8080", "10.1.0.1:8080", "10.2.0.1:8080"})
+        s.target(web, saying::refused());
+    s.runs(1min);
+    s.kill_node("ns2");
+    s.runs(1s);
+    const Moment started = s.start_node("ns2");
+    s.runs(1min);
+    CHECK(s.count("ns2", Change::failover, started) == 0);
+    CHECK(s.equal("api"));
+}

@@ -131,3 +131,47 @@ TEST_CASE("L4: targets that were down before a start are no witnesses") {
     CHECK_FALSE(s.alarm("self_doubt"));
     CHECK(s.alarm("all_down"));
 }
+
+TEST_CASE("L10: neither damping nor a group keeps a strict branch from its last working site") {
+    const std::string strict =
+        "application: web\npolicy: {type: geo, branches: [{when: {networks: [192.0.2.0/24]}, "
+        "strict: true, policy: {type: active_passive, order: [west, east]}}, "
+        "{policy: weighted}]}\n";
+    std::string yaml = sites(3, {{"www", strict}});
+    bool grouped = false;
+    SUBCASE("damping") {}
+    SUBCASE("a group") { grouped = true; }
+    if (grouped)
+        yaml += "  api.gtm.example.com: {policy: weighted, application: web, endpoints: {east: {addresses: "
+                "[10.1.0.2]}, west: {addresses: [10.2.0.2]}, eu: {addresses: [10.3.0.2]}}}\n"
+                "groups: {both: {services: [api.gtm.example.com, www.gtm.example.com]}}\n";
+    Drill s{yaml};
+    s.runs(1min);
+    if (grouped) s.target("10.1.0.2:8080", saying::refused());
+    for (int i = 0; i < 2; ++i) {
+        if (!grouped) s.target(web_in_east, saying::refused());
+        s.runs(10s);
+        s.target_works(web_in_east);
+        s.runs(1min);
+    }
+    s.target(web_in_west, saying::refused());
+    s.runs(10s);
+    CHECK(s.answers("www", "192.0.2.1") == "east");
+}
+
+TEST_CASE("a group does not fail over to a site in which all addresses of one service are drained") {
+    const std::string keys = ordered("east, west, eu");
+    const std::string group =
+        "  www.gtm.example.com: {policy: {type: active_passive, order: [east, west, eu]}, application: web, "
+        "endpoints: {east: {addresses: [10.1.0.2]}, west: {addresses: [10.2.0.2]}, eu: {addresses: "
+        "[10.3.0.2]}}}\n"
+        "groups: {both: {services: [api.gtm.example.com, www.gtm.example.com], together: true}}\n";
+    Drill s{sites(3, {{"api", keys}}, with_references) + group};
+    s.runs(1min);
+    REQUIRE(s.command(fairway::policies::SetOverride{.scope = {.address = "10.2.0.2"}, .reason = "work"})
+                .accepted);
+    s.kill("east");
+    s.runs(20s);
+    CHECK(s.answers("api") == "eu");
+    CHECK(s.answers("www") == "eu");
+}

@@ -218,3 +218,35 @@ TEST_CASE("L12, L20: a service returns once, to the first site of its order, whe
         CHECK(s.count(Change::failback, mended) == 1);
     }
 }
+
+TEST_CASE("L12: an agent that requests no traffic needs approval like a failure") {
+    Drill s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}})};
+    s.runs(1min);
+    s.application("east", {.facts = {.weight = 0.0}});
+    s.runs(1min);
+    CHECK(s.answers("www") == "east");
+    SUBCASE("and moves with it") {
+        REQUIRE(s.approve(s.waiting_switch("www")).accepted);
+        s.runs(5s);
+        CHECK(s.answers("www") == "west");
+    }
+    SUBCASE("and withdraws the request") {
+        s.application("east", {.facts = {.weight = 1.0}});
+        s.runs(10s);
+        CHECK(s.waiting_switch("www").empty());
+    }
+}
+
+TEST_CASE("L12, L20: a reload does not move a service that needs approval while an endpoint has no address") {
+    const std::string yaml = sites_with(
+        3, {"www", ordered("east, eu, west") + "failover: approval\n"},
+        "east: {addresses: [10.1.0.1]}\nwest: {addresses: [10.2.0.1]}\neu: {alias: lb.example.net.}\n");
+    Drill s{yaml};
+    s.runs(1min);
+    const Moment failed = s.application("east", saying::refused());
+    s.runs(1min);
+    s.reload(yaml);
+    s.runs(1min);
+    CHECK_FALSE(s.named("www", "west", failed));
+    CHECK_FALSE(s.waiting_switch("www").empty());
+}

@@ -113,6 +113,50 @@ TEST_CASE("L15: a firewall that drops our packets to the database alone fences n
     CHECK(s.critical("shop", dropped));
 }
 
+TEST_CASE("L15: a dead database machine behind a passing application asks for approval") {
+    Drill s{sites(2, {{"shop", automatic}})};
+    s.runs(1min);
+    s.database("east").freeze();
+    s.runs(50s);
+    CHECK(s.waiting_switch("shop").empty());
+    s.runs(30s);
+    const std::string id = s.waiting_switch("shop");
+    REQUIRE_FALSE(id.empty());
+    CHECK_FALSE(s.report("shop").automatic_off.empty());
+    CHECK(s.runbook().runs().empty());
+    SUBCASE("and fails over with it") {
+        REQUIRE(s.approve(id).accepted);
+        s.runs(1min);
+        CHECK(s.answers("shop") == "west");
+    }
+    SUBCASE("and withdraws the request when the database returns") {
+        s.database("east").recover();
+        s.runs(1min);
+        CHECK(s.waiting_switch("shop").empty());
+        CHECK(s.runbook().runs().empty());
+    }
+}
+
+TEST_CASE("L16: a standby that is ahead of a restored primary is not promoted automatically") {
+    Drill s{sites(2, {{"shop", automatic}}, with_references)};
+    s.runs(20s);
+    Sight primary{.facts = s.database("east").facts(s.now())};
+    Sight standby{.facts = s.database("west").facts(s.now())};
+    *primary.facts.position = *standby.facts.position - 100;
+    standby.facts.receives = false;
+    standby.facts.upstream.clear();
+    standby.facts.told_position.reset();
+    s.world().target(db_east).script = [&] { return primary; };
+    s.world().target(db_west).script = [&] { return standby; };
+    s.runs(1min);
+    CHECK(alarm_text(s, "not_promotable").find("is ahead of the primary") != std::string::npos);
+    CHECK_FALSE(s.report("shop").automatic_off.empty());
+    s.kill("east");
+    s.runs(2min);
+    CHECK(s.runbook().runs().empty());
+    CHECK_FALSE(s.waiting_switch("shop").empty());
+}
+
 TEST_CASE("L15: an application that turns our request away moves nothing by the runbook") {
     for (int status : {401, 403, 407, 429}) {
         CAPTURE(status);

@@ -148,3 +148,48 @@ TEST_CASE("L17: a node with `runbook: false` offers no approval during another's
         CHECK(s.alarm("approval"));
     }
 }
+
+TEST_CASE(
+    "G6: a service that is healthy only beside the primary does not make its group's failover unready") {
+    const std::string group =
+        "  www.gtm.example.com: {policy: {type: active_passive, order: [east, west]}, application: web, "
+        "endpoints: {east: {addresses: [10.1.0.2]}, west: {addresses: [10.2.0.2]}}}\n"
+        "groups: {both: {services: [shop.gtm.example.com, www.gtm.example.com], together: true}}\n";
+    Drill s{sites(2, {{"shop", automatic}}, with_references) + group};
+    s.runs(1min);
+    s.target("10.2.0.2:8080", saying::refused());
+    s.runs(1min);
+    CHECK(s.report("shop").automatic_off.empty());
+    CHECK(predicted(s, "east").fate == policies::WhatIf::Fate::runbook);
+    s.kill("east");
+    s.runs(1min);
+    CHECK(s.answers("shop") == "west");
+}
+
+TEST_CASE("G6: a cold standby without an address is the last choice, and is not ready") {
+    const std::string endpoints = "east: {addresses: [10.1.0.1]}\n"
+                                  "west: {alias: lb.example.net., stateful: [10.2.0.1]}\n";
+    const Named shop{"shop", automatic + "standby: cold\n"};
+    Drill two{sites_with(2, shop, endpoints, with_references)};
+    two.runs(1min);
+    CHECK(two.report("shop").automatic_off == "lb.example.net in west has no address");
+
+    Drill three{sites_with(3, shop, endpoints + "eu: {addresses: [10.3.0.1]}\n", with_references)};
+    three.runs(1min);
+    CHECK(three.report("shop").automatic_off.empty());
+    three.kill("east");
+    three.runs(1min);
+    CHECK(three.answers("shop") == "eu");
+}
+
+TEST_CASE("what-if: a spread service that fails over to its preferred site is served there alone") {
+    const std::string keys = ordered("east, west, eu") + "failover: {lost_share: spread}\nfailback: manual\n"
+                                                         "hooks: {prepare: {exec: [/srv/prepare]}}\n";
+    Drill s{sites(3, {{"www", keys}}, with_references)};
+    s.runs(1min);
+    s.application("east", saying::refused());
+    s.runs(1min);
+    s.application_works("east");
+    s.runs(2min);
+    CHECK(predicted(s, "west").after == policies::WhatIf::Shares{{"east", 1.0}});
+}

@@ -154,3 +154,11 @@ TEST_CASE("any world: doubt means that every foreign datacenter is dark and noth
                         }
                     }
 }
+
+TEST_CASE("after a start, the first probes of a datacenter are awaited even if one of them has a response") {
+    std::vector<Witness> list = witnesses({{east, "sss"}, {west, "a.."}});
+    CHECK(judge(list, {}, since, false).look.empty());
+    list[4].begun = list[5].begun = Instant{};
+    CHECK(judge(list, {}, since, false).look == std::vector<std::uint32_t>{4, 5});
+    CHECK(judge(list, {}, since, true).look.empty());
+}

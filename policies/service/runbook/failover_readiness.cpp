@@ -1,0 +1,58 @@
+// Whether an automatic failover would complete if the followed datacenter were lost now (G6).
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/standbys.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+static Switch assumed_failover(const ServiceState& s, const ServiceContext& c,
+                               std::optional<EndpointIndex> to) {
+    Switch draft{.cause = SwitchCause::primary_gone};
+    if (s.followed) draft.from = c.datacenter(s.followed->endpoint);
+    if (to) draft.to = c.datacenter(*to);
+    return draft;
+}
+
+bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
+    return c.service.hooks.contains(Hook::Step::promote) &&
+           blockers(GateStep::start, assumed_failover(s, c, best_standby(s, c)),
+                    {.s = s, .c = c, .claims = claims, .assumed = true})
+               .empty();
+}
+
+/// Another service would move the database to a site from which this one cannot be served. Empty: none would.
+static std::string left_behind_by_another(const ServiceState& s, const ServiceContext& c) {
+    std::vector<EndpointIndex> unusable;
+    for (EndpointIndex e = 0; s.followed && e < s.endpoints.size(); ++e)
+        if (e != s.followed->endpoint && (!can_take_over(s, c, e) || lacks_address(c, e)))
+            unusable.push_back(e);
+    if (unusable.empty()) return {};
+    for (const ServiceIndex index : sharing_database(s, c)) {
+        const ServiceState& other = c.all[index];
+        const ServiceContext its = context_of(c, index);
+        const auto to = its.service.follows_primary() ? best_standby(other, its) : std::nullopt;
+        const auto there = to ? c.endpoint_in(its.datacenter(*to)) : std::nullopt;
+        if (there && std::ranges::count(unusable, *there) > 0 &&
+            would_start(other, its, claims_of(other, its)))
+            return its.service.title() + " would move the database to " + c.datacenter(*there) +
+                   ", which cannot take this service over";
+    }
+    return {};
+}
+
+std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
+                             std::span<const SiteClaim> claims) {
+    if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
+    if (const auto* other = switch_elsewhere(s, c); other && other->is.waits())
+        return "switch " + other->is.id + " needs approval";
+    const Switch draft = assumed_failover(s, c, best_standby_after_loss(s, c));
+    const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};
+    Blockers all = blockers(GateStep::start, draft, e);
+    if (all.empty()) all = blockers_after_loss(draft, e);
+    return all.empty() ? left_behind_by_another(s, c) : all.front().text;
+}
+
+} // namespace fairway::policies
