@@ -110,6 +110,7 @@ void ClusterInvariants::check(Nodes nodes) {
         if (past.lost_disks != node.lost_disks) past = {node.lost_disks, past.entries};
         for (std::size_t other = 0; other < nodes.size(); ++other)
             if (!node.hears[other]) past.not_heard[other] = time_.now();
+        if (node.hears.count() == 1) past.last_apart = time_.now();
         if (past.entries != node.journal.size()) check_terms(node, past);
         check_journal(node, past);
         check_overrides(node, past);
@@ -215,7 +216,15 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
             together < 3s + prepare->second.timeout)
             continue;
         // A node that was away does not know in which order the endpoints have failed (L9).
-        if (a.awake_since != b.awake_since && has_endpoint(a, title, &EndpointReport::braked)) continue;
+        const auto is_recent = [&](Moment at) {
+            return time_.now() - at < model.brake.within + news_arrive * 2;
+        };
+        const bool away = a.awake_since != b.awake_since || is_recent(pasts_[a.name].last_apart) ||
+                          is_recent(pasts_[b.name].last_apart);
+        const auto brakes = [&, &title = title](const NodeView& node) {
+            return has_endpoint(node, title, &EndpointReport::braked);
+        };
+        if (away && (brakes(a) || brakes(b))) continue;
         // Nor which steps of load shedding the others have taken.
         if (a.awake_since != b.awake_since && service.load) continue;
         const bool pressed = needs_last_resort(a, service);

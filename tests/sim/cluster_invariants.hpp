@@ -57,7 +57,8 @@ class ClusterInvariants {
         std::set<std::string> overrides{}, ended{};
         /// This is when it last did not hear each other node.
         std::map<std::size_t, Moment> not_heard{};
-        std::string taken_down{}; ///< a target, while it was cut off
+        Moment last_apart = std::chrono::hours(-1); ///< when it last heard no other node
+        std::string taken_down{};                   ///< a target, while it was cut off
     };
     struct Instance {
         std::string id;

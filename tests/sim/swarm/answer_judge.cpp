@@ -194,6 +194,8 @@ void AnswerJudge::judge_move(const Subject& s, std::size_t from, std::size_t to)
     if (stage_.history(s.drawn).risked || stage_.probe_errors.within(now, memory) || stage_.votes_failed)
         return;
     if (stage_.drills.within(now, memory) || stage_.freezes.within(now, memory)) return;
+    // Until it has seen a primary, `on_all_down` chooses (L13).
+    if (!report_of(s.engine.report(stage_.story.clock(s.server.name)), s.title()).followed) return;
     ++stage_.counts["L14: a move follows the primary"];
     if (!s.truth(to).primary.within(now, memory))
         stage_.violated("L14", s.answers() + ", where no primary is");

@@ -17,7 +17,6 @@ std::span<const Exception> exceptions() {
         {frozen_share, "Preview", "overrides.md", "The published answers stay as they are, through failures, reloads and restarts."},
         {kept_share, "Preview", "traffic.md", "If no other datacenter is healthy, it keeps all its traffic."},
         {least_lag, "Preview", "rules.md", "Without synchronous replication the least lag wins, and then the configured order."},
-        {not_ready, "Preview", "rules.md", "`what-if` predicts no failover that is not ready."},
 
         {ordered_move, "No needless move", "rules.md", "`switch` and `failback` are switchovers while the primary is healthy"},
         {override_move, "No needless move", "rules.md", "An endpoint is eligible if its application is healthy, its requirements are met, and no override excludes it."},

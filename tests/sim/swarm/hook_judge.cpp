@@ -31,6 +31,12 @@ bool has_left_elsewhere(Stage& stage, const Server& server, const std::string& t
     });
 }
 
+bool has_broken_application(Stage& stage, const DrawnService& s, std::size_t site) {
+    const auto is_broken = [&](const std::string& name) { return stage.target(name).says.has_value(); };
+    return std::ranges::any_of(s.places[site].targets, is_broken) ||
+           std::ranges::any_of(s.places[site].agents, is_broken);
+}
+
 } // namespace
 
 // ---- No needless move
@@ -292,8 +298,12 @@ void HookJudge::look() {
     std::erase_if(promises_, [&](const Promise& p) {
         if (stage_.disturbed > p.loss) return true;
         if (stage_.now() < p.deadline) return false;
-        ++stage_.counts["G6: writes resume in time"];
         const Database* primary = stage_.database_of(*p.service)->primary();
+        // No probe can show beforehand that the application of a cold standby will not start.
+        if (p.service->cold && primary && stage_.site_of(primary->site()) != p.site &&
+            has_broken_application(stage_, *p.service, stage_.site_of(primary->site())))
+            return true;
+        ++stage_.counts["G6: writes resume in time"];
         bool resumed = primary != nullptr;
         for (const Server* server : stage_.running())
             if (const auto served = server->served.find(p.service->name());
@@ -310,6 +320,9 @@ void HookJudge::audit(Server& server, const policies::Report& report) {
     if (!stage_.sees_clearly(server, known) || stage_.drills.within(stage_.now(), known) ||
         stage_.freezes.within(stage_.now(), known))
         return;
+    // The report also has the switch of another node, which ends it after its own next probes.
+    for (const auto& [name, other] : stage_.servers)
+        if (other.blind.within(stage_.now(), stage_.setup.detection()) && other.blind.open == 0) return;
     for (const policies::ServiceReport& r : report.services) {
         const DrawnService* s = stage_.setup.find(r.name);
         if (!s || !s->follows || !r.group.empty() || !r.running || r.running->fence_begun ||

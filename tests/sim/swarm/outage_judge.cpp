@@ -160,7 +160,8 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
                     healthy.reset(site), stage_.excused(group_held);
     }
     // Two primaries, or one that is not a continuation of the followed one (L13).
-    if (s.drawn.follows && (!r.followed || !healthy[stage_.site_of(r.followed->datacenter)]) &&
+    const auto serves = [&](std::size_t site) { return healthy[site] && !s.excluded(site); };
+    if (s.drawn.follows && (!r.followed || !serves(stage_.site_of(r.followed->datacenter))) &&
         (has_alarm(report, "stale_claim", s.title()) || has_alarm(report, "two_primaries", s.title())))
         return stage_.excused(follows_primary);
     const std::vector<unsigned> weights =
@@ -168,9 +169,6 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
     for (EndpointIndex e = 0; e < s.service.endpoints.size(); ++e) {
         const Endpoint& endpoint = s.service.endpoints[e];
         const std::size_t site = endpoint.datacenter;
-        bool confined = false;
-        each_strict_branch(s.service.policy, [&](const Branch& b) { confined |= includes(b.policy, e); });
-        if (confined && (dead[site] || s.served.servfail > 0)) return stage_.excused(strict_branch);
         const auto drop = [&](Sites& from, bool applies, Excuse why) {
             if (from[site] && applies && stage_.excused(why)) from.reset(site);
         };
@@ -181,7 +179,17 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
         const bool lacks_family = s.service.family && endpoint.addresses.empty();
         drop(healthy, weights[e] == 0 || !includes(s.service.policy, e) || lacks_family, weightless);
     }
-    return healthy.none() || (dead.none() && s.served.servfail + s.served.nodata + s.served.fallback == 0);
+    bool refuses = false;
+    each_strict_branch(s.service.policy, [&](const Branch& b) {
+        Sites own;
+        for (EndpointIndex e = 0; e < s.service.endpoints.size(); ++e)
+            own[s.service.endpoints[e].datacenter] = includes(b.policy, e);
+        if ((own & healthy).any() || !stage_.excused(strict_branch)) return;
+        dead &= ~own;
+        refuses |= s.served.servfail > 0;
+    });
+    return refuses || healthy.none() ||
+           (dead.none() && s.served.servfail + s.served.nodata + s.served.fallback == 0);
 }
 
 } // namespace fairway::sim::swarm

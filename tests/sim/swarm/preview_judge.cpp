@@ -15,16 +15,6 @@ namespace {
 /// Messages round to whole percents.
 constexpr double rounding = 0.0101;
 
-/// A service of its group has no site left, and has thereby ceased to hold the group.
-bool has_siteless_partner(const Subject& s) {
-    return s.service.group && std::ranges::any_of(subjects_of(s.stage, s.server), [&](const Subject& other) {
-               bool healthy = false;
-               for (std::size_t site = 0; site < s.stage.setup.sites; ++site)
-                   healthy |= other.truth(site).application.holds;
-               return other.service.group && !healthy;
-           });
-}
-
 } // namespace
 
 void PreviewJudge::compare(const Subject& s, Shares announced, const std::string& by, double tolerance) {
@@ -147,10 +137,8 @@ void PreviewJudge::commanded(Server& server, const Order& order, const policies:
             const Override* weights = s.under({Override::Kind::weight});
             if (s.drawn.name() != name || (weights && weights->step < steps_of(*weights))) return;
             std::string announced = result.message;
-            for (const std::string& line : result.details) {
-                if (line.find(s.title() + " to the others") != line.npos) return;
+            for (const std::string& line : result.details)
                 if (line.find(s.title() + ", so it gets") != line.npos) announced = line;
-            }
             judge_weights(s, announced);
         });
     } else if (set && set->share < 1 && set->lasts > 4s &&
@@ -188,9 +176,6 @@ void PreviewJudge::site_dies(std::size_t site, Duration quiet) {
         const auto line = std::ranges::find(answer.services, s.title(), &policies::WhatIf::ServiceLine::name);
         if (stage_.doubts.within(stage_.now(), 2min) && stage_.excused(Excuse::self_doubt)) return;
         if (s.service.load && stage_.excused(Excuse::adjusted_share)) return;
-        if (line->fate == policies::WhatIf::Fate::held && has_siteless_partner(s) &&
-            stage_.excused(Excuse::not_ready))
-            return;
         const auto site = s.served.only_site();
         if (line->fate == policies::WhatIf::Fate::runbook && site && s.truth(*site).healthy.holds &&
             stage_.setup.sites > 2 && (s.drawn.follows || s.service.group) &&

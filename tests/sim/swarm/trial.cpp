@@ -73,6 +73,8 @@ void Trial::look() {
     comparable &= !stage.drills.within(now, 5s); // Nobody votes on a simulated loss.
     // Each node resolves names by itself.
     comparable &= !stage.name_changes.within(now, 10s + stage.setup.detection() + stage.setup.rise());
+    for (auto& [name, s] : stage.servers) // It may have been added since the isolation began.
+        if (!stage.story.eye(name).home->reachable) s.impaired.ended = s.blind.ended = now + 1s;
     for (const auto& [name, s] : stage.servers) comparable &= !s.blind.within(now, 45s);
     stage.story.compare_answers(comparable && !stage.votes_failed);
     for (Server* server : stage.running()) {

@@ -136,6 +136,14 @@ void misinform(Happening& h, const Database& d) {
     } else if (h.random.chance(0.4))
         for (const Database& other : d.cluster().servers()) names.push_back(other.address);
     h.stage.hold(h.stage.probe_errors, h.event.lasts);
+    if (says.outcome == Outcome::unknown && h.stage.setup.cluster && h.trial.schedule.steps == 0 &&
+        h.random.chance(0.4)) {
+        const std::string node = h.server.name;
+        for (const std::string& name : names) h.stage.story.target_for(node, name, says);
+        return h.fault(d.address + " rejects " + node, [&story = h.stage.story, node, names] {
+            for (const std::string& name : names) story.target_works_for(node, name);
+        });
+    }
     fail_targets(h, names, says, names.size() > 1 ? "every server beside " + d.address : d.address);
 }
 
@@ -168,9 +176,10 @@ void fail_hook(Happening& h) {
     Program& program = h.stage.story.runbook().programs[step];
     const Program sound{.takes = h.stage.setup.hooks_take};
     program = {.takes = h.random.between(10ms, 10s), .failure = h.random.chance(0.5) ? "exit status 1" : ""};
+    if (h.trial.schedule.steps == 0 && h.random.chance(0.3)) program.fails_on = h.server.name;
     h.stage.hold(h.stage.hook_faults, h.event.lasts + 10s);
     h.fault(std::string(to_string(step)) + " takes " + fairway::to_string(program.takes) + " " +
-                program.failure,
+                program.failure + " " + program.fails_on,
             [&program, sound] { program = sound; });
 }
 
