@@ -135,6 +135,20 @@ bool has_left(const Service& service, const Endpoint& e, const NameObservation& 
            *seen.service != service.name.to_string();
 }
 
+bool is_joined_record(const Endpoint& e) {
+    return e.requested_weight && e.object && e.object->kind == KubernetesObject::Kind::record;
+}
+
+/// ExternalDNS also deletes the records of an object that has only lost its address, so the end of a name
+/// that has worked may be an outage. Its endpoint stays without addresses, and keeps the alarm raised.
+bool holds_lost_name(const AliasState& a, const Service& service, const ServiceState& s) {
+    if (!a.needs_confirmation || !a.alias.deleted || !a.alias.addresses().empty()) return false;
+    const auto is_left = [](const Endpoint& e) { return !e.deleted && (e.cname || !e.addresses.empty()); };
+    const bool has_worked = !s.last_good.empty() || std::ranges::any_of(s.endpoints, &EndpointState::was_fit);
+    return has_worked && std::ranges::none_of(service.endpoints, is_left) &&
+           std::ranges::none_of(s.endpoints, usable_here);
+}
+
 /// Its own addresses have taken over, and nothing has failed since the old ones could have gone.
 bool has_settled(const AliasState& a, const ServiceState& s, const ServiceContext& c) {
     return c.now.mono >= *a.recreated + recreation_settles && !a.missing && !a.alias.deleted &&
@@ -184,6 +198,8 @@ void Engine::State::adopt_aliases(const Restored& restored, Now now) {
             a->second.hosts = r.hosts;
             a->second.routed_host = r.routed_host;
             a->second.uid = r.uid;
+            a->second.needs_confirmation =
+                is_joined_record(configured->services[a->second.service].endpoints[a->second.endpoint]);
             if (r.recreated) a->second.recreated = now.mono;
             resolve(a->second.alias, known);
         }
@@ -224,10 +240,14 @@ void Engine::State::note(const AliasKey& key, AliasState& a, const NameObservati
                          Now now) {
     const Service& service = configured->services[a.service];
     if (seen.confirmed) {
-        if (a.alias.deleted && seen.service == service.name.to_string() && forget(a.alias))
-            realiased.push_back(a.service);
+        if (!a.alias.deleted || seen.service != service.name.to_string()) return;
+        const bool awaited = std::exchange(a.needs_confirmation, false);
+        if (forget(a.alias) || awaited) realiased.push_back(a.service);
         return;
     }
+    // An object that was missing is deleted only by an operator's confirmation.
+    if (seen.name == key.name && !seen.deleted)
+        a.needs_confirmation = is_joined_record(service.endpoints[a.endpoint]) && !seen.missing;
     const auto hosts = a.hosts.size();
     auto whole = has_left(service, service.endpoints[a.endpoint], seen)
                      ? a.all(key.name, {.name = seen.name, .at = seen.at, .deleted = true})
@@ -317,6 +337,11 @@ OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasStat
                     " any more. No other site can take over, so DNS answers its addresses as long as their "
                     "checks pass. They may soon be reassigned",
                 {confirm}};
+    if (holds_lost_name(a, service, services[a.service]))
+        return {"there is no " + key.name +
+                    " any more, and the service has no address left. ExternalDNS also deletes the record of "
+                    "an object that has lost its address",
+                {confirm}};
     if (a.alias.deleted)
         return "there is no " + key.name + " any more. " + key.datacenter +
                " gets no traffic until there is another one";
@@ -339,7 +364,8 @@ void Engine::State::report_aliases(Report& r) const {
         r.alarms.push_back(make_alarm(a.alias.object ? AlarmId::kubernetes : AlarmId::alias,
                                       trouble_text(key, a), a.alias.resolved, key.service, key.datacenter));
         const bool unanswered = s.plan.kind == AnswerPlan::Kind::servfail && a.alias.addresses().empty();
-        if (risky || unanswered) r.alarms.back().severity = Severity::critical;
+        const bool lost = holds_lost_name(a, model->services[a.service], s);
+        if (risky || unanswered || lost) r.alarms.back().severity = Severity::critical;
     }
 }
 
@@ -419,7 +445,9 @@ std::vector<std::string> Engine::sources() const {
 std::vector<AliasRecord> Engine::aliases() const {
     std::vector<AliasRecord> all = state_->cnames.records();
     for (const auto& [key, a] : state_->aliases)
-        if (auto addresses = a.alias.addresses(); !addresses.empty() || !a.hosts.empty())
+        if (auto addresses = a.alias.addresses();
+            !addresses.empty() || !a.hosts.empty() ||
+            holds_lost_name(a, state_->model->services[a.service], state_->services[a.service]))
             all.push_back({key.service, key.datacenter, key.name, std::move(addresses), a.alias.deleted,
                            a.hosts, a.hosts.empty() ? std::vector<IpAddress>() : a.own, a.routed_host,
                            a.recreated.has_value(), state_->model->services[a.service].outlives_objects(),
@@ -433,7 +461,9 @@ std::vector<Deletion> Engine::deletions(const std::string& datacenter) const {
     const State& st = *state_;
     std::map<ServiceIndex, std::vector<const AliasState*>> kept;
     for (const auto& [key, a] : st.aliases)
-        if (a.alias.deleted && !a.alias.addresses().empty()) kept[a.service].push_back(&a);
+        if ((a.alias.deleted && !a.alias.addresses().empty()) ||
+            holds_lost_name(a, st.model->services[a.service], st.services[a.service]))
+            kept[a.service].push_back(&a);
     std::vector<Deletion> all;
     for (const auto& [index, deleted] : kept) {
         const Service& service = st.configured->services[index];

@@ -54,14 +54,22 @@ bool is_source_known(const AliasState& a, const Model& model, const std::string&
     return a.missing || a.alias.failing || (a.hosts.empty() && !a.alias.error.empty());
 }
 
-/// Health plays no part: only overrides and what the endpoint's object requests.
+/// Health plays no part: only overrides and what the endpoint's object requests. A deleted object leaves
+/// with its addresses, which are released as soon as another endpoint takes over.
 StandingDecision::Site standing_site(const EndpointState& state, const Service& service, EndpointIndex e) {
     const Endpoint& endpoint = service.endpoints[e];
     StandingDecision::Site site{.drained = state.drained};
-    const bool in = !state.excluded && !(endpoint.deleted && !service.keeps_deleted());
+    const bool in = !state.excluded;
     if (endpoint.requested_weight || in != (endpoint.weight > 0 && includes(service.policy, e)))
         site.in_rotation = in;
     return site;
+}
+
+/// After a start, the drain that an object requests is in force until the other endpoints have a verdict,
+/// even if it was deferred before and will be again.
+bool is_drain_unsettled(const ServiceState& s, const Service& service, EndpointIndex e) {
+    return service.endpoints[e].requested_weight == 0U && s.endpoints[e].weight == 0 &&
+           std::ranges::none_of(s.endpoints, usable_here);
 }
 
 std::map<EndpointIndex, StandingAnswer> frozen_choices(const AnswerPlan& plan, const Service& service) {
@@ -89,13 +97,15 @@ bool was_transferred(const IpAddress& address, const StandingDecision* before,
 }
 
 /// Whether the service is served from other endpoints, and not from this one.
-bool is_served_without(const ServiceState& s, EndpointIndex e) {
+bool is_served_without(const ServiceState& s, const Service& service, EndpointIndex e) {
     const auto serves = [&](EndpointIndex i) {
         const bool remembered = !s.served && std::ranges::count(s.last_good, i) > 0;
         return !s.endpoints[i].excluded && (usable_here(s.endpoints[i]) || remembered);
     };
-    for (EndpointIndex other = 0; other < s.endpoints.size(); ++other)
+    for (EndpointIndex other = 0; other < s.endpoints.size(); ++other) {
         if (serves(other)) return !serves(e);
+        if (other != e && is_drain_unsettled(s, service, other)) return true;
+    }
     return false;
 }
 
@@ -125,6 +135,8 @@ std::optional<StandingDecision> standing_decision(const ServiceState& s, const M
                                                place_of(model, service, title, datacenter), shared, now.wall),
                                   service, e)
                   : standing_site(s.endpoints[e], service, e);
+        if (before && before->sites.contains(datacenter) && is_drain_unsettled(s, service, e))
+            site.in_rotation = before->sites.at(datacenter).in_rotation;
         if (site != StandingDecision::Site{}) decision.sites.emplace(datacenter, std::move(site));
     }
     if (s.frozen && (!local || freezing(shared, place_of(model, service, title), now.wall)))
@@ -162,8 +174,9 @@ StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, N
             for (const IpAddress& one : site.resolved)
                 if (state_->address_passes(a, one) || was_transferred(one, before, key.datacenter))
                     proven.push_back(one);
-            if (!proven.empty() || (decision->second.place != key.datacenter &&
-                                    is_served_without(state_->services[a.service], a.endpoint)))
+            if (!proven.empty() ||
+                (decision->second.place != key.datacenter &&
+                 is_served_without(state_->services[a.service], in_force.services[a.service], a.endpoint)))
                 site.resolved = std::move(proven);
         } else {
             keep_resolved(site, decision_of(earlier, key.service), key);

@@ -55,6 +55,7 @@ struct AliasState {
     std::optional<Instant> recreated{}; ///< when the object came back, until its application has proved to work
     std::string uid{};                  ///< of the object as it was last seen
     bool missing = false;               ///< as in NameObservation
+    bool needs_confirmation = false;    ///< a record of ExternalDNS whose deletion no operator has confirmed
 
     /// All that is known of an object, once this is seen of it or of one of its names; nothing: it is of neither.
     std::optional<NameObservation> all(const std::string& name, const NameObservation& seen);

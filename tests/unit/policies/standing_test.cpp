@@ -1,6 +1,8 @@
 // What secondary name servers answer for services, and which decisions they follow.
 #include "tests/unit/policies/builders.hpp"
 
+#include <algorithm>
+
 using namespace fairway;
 using namespace fairway::policies;
 using namespace fairway::policies::test;
@@ -27,6 +29,53 @@ std::string copied(const Model& m, const StandingDecisions& decisions = {},
 }
 
 std::string copied(const Desk& d) { return copied(*d.model, d.engine.standing_decisions({}, d.now)); }
+
+/// A weighted service that an object has joined in each of two datacenters.
+Model joined(KubernetesObject::Kind kind) {
+    Model m = transferred(2);
+    Service& s = serve(m, "www", Weighted{});
+    for (EndpointIndex e = 0; e < 2; ++e) {
+        s.endpoints[e].addresses.clear();
+        s.endpoints[e].object = {kind, "shop", "web", m.datacenters[e].name};
+        s.endpoints[e].requested_weight = 1;
+    }
+    return m;
+}
+
+struct JoinedDesk : Desk {
+    using Desk::Desk;
+
+    void tell(EndpointIndex e, NameObservation seen) {
+        seen.name = model->services[0].endpoints[e].source();
+        seen.at = now.mono;
+        seen.v4 = seen.v6 = true;
+        engine.resolved(std::span(&seen, 1), now);
+    }
+    void has(EndpointIndex e, const char* address) { tell(e, {.addresses = {ip(address)}}); }
+    void loses(EndpointIndex e) { tell(e, {.deleted = true}); }
+
+    void runs(int seconds) {
+        for (int i = 0; i < seconds; ++i) {
+            decisions = engine.standing_decisions(decisions, now);
+            pass_time(1s);
+            for (const Member& m : std::vector(engine.members().begin(), engine.members().end())) {
+                const bool fails = !failing.empty() && m.spec.target_text().starts_with(failing);
+                Observation o = fails ? refused(now.mono) : passed(now.mono);
+                o.member = m.id;
+                observe(o);
+            }
+        }
+    }
+
+    Restored kept() const {
+        Restored all = stored();
+        all.aliases = engine.aliases();
+        return all;
+    }
+
+    std::string failing; ///< the address whose checks fail
+    StandingDecisions decisions;
+};
 
 } // namespace
 
@@ -173,6 +222,75 @@ TEST_CASE("a secondary gets a new address of an object once it has passed, and t
     CHECK(after({two, three}, "192.0.2.3") == "192.0.2.2 10.2.0.1");
     CHECK(after({two, three}, "none") == "192.0.2.2 192.0.2.3 10.2.0.1");
     CHECK(after({two, three}, "192.0.2.3") == "192.0.2.2 192.0.2.3 10.2.0.1");
+}
+
+TEST_CASE("a secondary keeps the addresses of a deleted object as long as they are answered") {
+    Model m = joined(KubernetesObject::Kind::ingress);
+    SUBCASE("weighted") {}
+    SUBCASE("active/passive") { m.services[0].policy = in_order(2); }
+    JoinedDesk d(m);
+    d.has(0, "192.0.2.1");
+    d.has(1, "192.0.2.2");
+    d.runs(60);
+    d.failing = "192.0.2.2";
+    d.runs(20);
+    const std::string before = copied(m, d.decisions);
+    REQUIRE(before.starts_with("192.0.2.1"));
+    d.loses(0);
+    d.runs(20);
+    CHECK(copied(m, d.decisions) == before);
+    d.failing.clear();
+    d.runs(120);
+    CHECK(copied(m, d.decisions) == "192.0.2.2");
+}
+
+TEST_CASE("a restart during a deferred drain gives a secondary no address that has never passed") {
+    Model m = joined(KubernetesObject::Kind::ingress);
+    m.services[0].endpoints[1].requested_weight = 0;
+    m.services[0].weigh_joined(false);
+    JoinedDesk d(m);
+    d.failing = "192.0.2.1";
+    d.has(1, "192.0.2.2");
+    d.runs(20);
+    d.has(0, "192.0.2.1");
+    d.runs(20);
+    REQUIRE(copied(m, d.decisions) == "192.0.2.2");
+    JoinedDesk again(m, d.kept());
+    again.failing = d.failing;
+    again.decisions = d.decisions;
+    for (int i = 0; i < 20; ++i) {
+        again.runs(1);
+        CHECK(copied(m, again.decisions) == "192.0.2.2");
+    }
+}
+
+TEST_CASE("a name of ExternalDNS that loses its last address keeps a critical alarm") {
+    const Model m = joined(KubernetesObject::Kind::record);
+    JoinedDesk first(m);
+    first.has(0, "192.0.2.1");
+    first.runs(60);
+    first.failing = "192.0.2.1";
+    first.runs(20);
+    first.loses(0);
+    first.runs(20);
+    const auto is_held = [](const JoinedDesk& d) {
+        const auto records = d.engine.aliases();
+        return records.size() == 1 && records[0].deleted && records[0].addresses.empty() &&
+               d.engine.deletions("east").size() == 1 &&
+               std::ranges::any_of(d.engine.report(d.now).alarms, [](const auto& a) {
+                   return a.id == "kubernetes" && a.datacenter == "east" && a.severity == Severity::critical;
+               });
+    };
+    CHECK(is_held(first));
+    JoinedDesk d(m, first.kept());
+    d.runs(20);
+    CHECK(is_held(d));
+    SUBCASE("until it returns") { d.has(0, "192.0.2.1"); }
+    SUBCASE("until another datacenter provides it") { d.has(1, "192.0.2.2"); }
+    SUBCASE("until an operator confirms it") { d.tell(0, {.service = "www.test", .confirmed = true}); }
+    d.runs(20);
+    CHECK(d.engine.deletions("east").empty());
+    CHECK(std::ranges::none_of(d.engine.aliases(), &AliasRecord::deleted));
 }
 
 TEST_CASE("a freeze holds the answer of secondaries over a reload") {
