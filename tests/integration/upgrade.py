@@ -157,8 +157,12 @@ def refused(world, what, why):
     said = world.fairway.ctl("upgrade", expect=1)
     check(why in said, f"a new process that {what}: {said}")
     equal(world.fairway.pid(), pid, f"who serves after one that {what}")
-    entry = json.loads(world.fairway.ctl("history", "--kind", "upgrade", "--json"))["entries"][0]
-    check(not entry["result"]["accepted"] and why in entry["result"]["message"], f"history after one that {what}: {entry}")
+
+    def is_recorded():  # The journal is written after the response.
+        result = json.loads(world.fairway.ctl("history", "--kind", "upgrade", "--json"))["entries"][0]["result"]
+        return not result["accepted"] and why in result["message"]
+
+    wait_until(f"the history has the one that {what}", is_recorded, 5)
 
 
 @story("a new process that fails at whatever step leaves the old one serving, which says why")
