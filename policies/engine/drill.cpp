@@ -77,6 +77,7 @@ bool is_fenced_by_drill(const ServiceState& s, const DrillState& drill) {
 bool is_stranded_by_drill(const MemberState& m, const DrillState& drill, std::span<const ServiceState> services) {
     const auto truth = drill.truth.find(m.id);
     if (truth == drill.truth.end() || truth->second.works.fails < m.spec.check->timing.fall) return false;
+    if (!m.health.proved) return false; // It has always failed, as a check under `not` does.
     return std::ranges::any_of(m.services, [&](ServiceIndex i) {
         const ServiceState& s = services[i];
         if (s.running) return s.running->waits() && drill.switches.contains(s.running->id);

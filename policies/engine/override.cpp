@@ -391,7 +391,9 @@ void Engine::State::review_freezes(Effects& out, Now now) {
         const bool freeze = order != nullptr;
         if (freeze == s.frozen.has_value() || !s.served) continue;
         if (freeze) {
-            const bool in_time = !votes || now.wall - order->since < freeze_arrives_within;
+            // The command has ended a drill on its node, and here the answer may still be that of the drill.
+            const bool drilled = drilling() || (drill && drill->report.until == now.wall && dirty[s.index]);
+            const bool in_time = !votes || (now.wall - order->since < freeze_arrives_within && !drilled);
             s.frozen = s.plan;
             s.frozen_order = in_time ? 1 : 0;
         } else {

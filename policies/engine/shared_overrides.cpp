@@ -273,10 +273,53 @@ void RecordSync::take_overrides(std::span<const Override> theirs, bool whole) {
     engine_.review_freezes(out_, now_);
 }
 
+namespace {
+
+/// The overrides take every endpoint of the service out of rotation that has one of these weights.
+bool leaves_nothing(const Model& model, const Service& service, std::span<const Override> overrides,
+                    const Override::Weights& given) {
+    const std::string name = service.title();
+    const std::vector<unsigned> weights = weights_with(model, service, given);
+    for (EndpointIndex e = 0; e < weights.size(); ++e) {
+        const Place place = place_of(model, service, name, model.datacenter_of(service, e).name);
+        const auto removes = [&](const Override& o) { return takes_out(o) && covers(o.scope, place); };
+        if (weights[e] > 0 && std::ranges::none_of(overrides, removes)) return false;
+    }
+    return true;
+}
+
+/// The weights send all clients to datacenters that another node has drained at the same time, and the
+/// configured ones do not.
+bool loses_to_drain(const Override& o, const Model& model, std::span<const Override> overrides,
+                    WallTime now) {
+    const auto is_rival = [&](const Override& other) { return takes_out(other) && at_once(o, other); };
+    if (o.kind != Override::Kind::weight || o.instance.empty() || !is_shared(o) ||
+        std::ranges::none_of(overrides, is_rival))
+        return false;
+    return std::ranges::any_of(model.services, [&](const Service& s) {
+        return weighing(model, s, overrides, now) == &o && leaves_nothing(model, s, overrides, o.weights) &&
+               !leaves_nothing(model, s, overrides, {});
+    });
+}
+
+} // namespace
+
 /// Two that were set on different nodes at once may together leave a service nothing: then the one with the
 /// higher instance rests, on every node alike.
 void RecordSync::review_rests() {
     if (!votes_) return;
+    for (auto o = overrides_.begin(); o != overrides_.end();) {
+        if (!loses_to_drain(*o, model_, overrides_, now_.wall)) {
+            ++o;
+            continue;
+        }
+        discard(*o, {});
+        log_override(*o, Change::override_ended, override_text(*o) + " was ended by " + ended_by_conflict,
+                     out_, now_);
+        engine_.mark(o->scope);
+        out_.overrides = true;
+        o = overrides_.erase(o);
+    }
     const auto covered = [&](const Service& service, const Endpoint& e, auto&& counts) {
         const std::string name = service.title();
         const Place place = place_of(model_, service, name, model_.datacenters[e.datacenter].name);
@@ -288,8 +331,9 @@ void RecordSync::review_rests() {
     };
     for (Override& o : overrides_) {
         const auto rival = [&](const Override& other) {
-            return &other != &o && takes_out(other) && !other.forced && other.instance < o.instance &&
-                   at_once(o, other);
+            const bool precedes =
+                takes_out(other) ? other.instance < o.instance : other.kind == Override::Kind::weight;
+            return &other != &o && precedes && !other.forced && at_once(o, other);
         };
         const bool before = o.rests;
         o.rests = false;

@@ -166,7 +166,7 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
         } else if (known != votes.switches.end() && known->second.node == from) votes.switches.erase(known);
         // A node keeps one copy for each service, so the withdrawn one may have displaced that of this node.
         if (index && copies() < copies_before && !gist(services[*index]).empty())
-            services[*index].switch_told.clear();
+            services[*index].switch_told = "displaced"; // It equals no gist, so even an end is sent.
         stir(service);
     }
 }

@@ -337,11 +337,12 @@ void Engine::State::report_weights(Report& r, Now now) const {
     }
     for (const auto& [id, lost] : discarded_weights)
         if (now.mono - lost.when.mono < discarded_shown_for)
-            r.alarms.push_back(make_alarm(
-                AlarmId::weights_conflict,
-                "Conflicting weights were set on name servers that could not reach each other. The weights " +
-                    weights_text(lost.is.weights) + " by " + lost.is.operator_name + " were discarded.",
-                lost.when.mono, lost.is.scope.service));
+            r.alarms.push_back(make_alarm(AlarmId::weights_conflict,
+                                          "Conflicting overrides were set on name servers that could not "
+                                          "reach each other. The weights " +
+                                              weights_text(lost.is.weights) + " by " + lost.is.operator_name +
+                                              " were discarded.",
+                                          lost.when.mono, lost.is.scope.service));
 }
 
 std::string Engine::State::hidden_weights(Now now) const {

@@ -168,7 +168,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Restore such a site. The weights then end."},
     {A::weights_conflict, "weights_conflict", warning,
      "An operator's weights do not apply. Either a reload has removed the datacenters that they gave traffic, or"
-     " others were set on the other side of a network partition, which is reported for an hour. The next weights"
+     " a conflicting override was set on the other side of a network partition, which is reported for an hour. The next weights"
      " end the alarm.",
      "Check the weights in `fairwayctl status SERVICE`."},
     {A::self_doubt, "self_doubt", critical,

@@ -250,9 +250,10 @@ bool is_falling(const ServiceContext& c, EndpointIndex e) {
 }
 
 /// The cluster had taken it out before this node's own probes failed, and a restart keeps only their verdict.
+/// Nor do its first passes bring it back before the other nodes have voted, which would count as flapping.
 bool awaits_votes(const Turn& t, EndpointIndex e) {
     const auto is_unprobed = [](const MemberState& m) { return looked_at(m) && m.health.last.begun == Instant{}; };
-    return t.c.votes && t.s.endpoints[e].out_since && t.c.any_needed_member(e, is_unprobed);
+    return t.c.votes && t.s.endpoints[e].out_since && (t.c.votes->connecting || t.c.any_needed_member(e, is_unprobed));
 }
 
 /// What partial drains and drains of addresses say of the endpoint.
@@ -423,6 +424,15 @@ static bool is_needed_by_branch(const Turn& t, EndpointIndex e) {
     return needed;
 }
 
+/// Damping delays a return, and a last resort has returned (L10). All nodes of a cluster come to the same here.
+static void end_damping(Turn& t, EndpointState& state) {
+    if (state.fit || (!state.damping.returned && !state.damping.suppressed)) return;
+    state.damping = {};
+    state.held_until.reset();
+    t.noted = true;
+    t.due(t.c.now.mono);
+}
+
 void use_last_resorts(Turn& t, bool needed) {
     bool any_usable = false;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
@@ -431,6 +441,7 @@ void use_last_resorts(Turn& t, bool needed) {
         any_usable |= state.fit || state.last_resort;
         if (!state.last_resort) continue;
         state.assessment = risen(t.c, e);
+        end_damping(t, state);
         if (state.fit || std::exchange(state.last_resort_told, true)) continue;
         t.because(e, "no other site is healthy, so " + t.datacenter(e) +
                          " is used at once, without the usual wait after a failure");

@@ -78,15 +78,6 @@ std::uint64_t fingerprint(const AnswerPlan& plan, const ServiceContext& c) {
     return f.hash.value;
 }
 
-/// Damping delays a return, and an endpoint that serves as a last resort has returned (L10).
-void end_damping(Turn& t, EndpointState& state) {
-    if (!state.last_resort || state.fit || (!state.damping.returned && !state.damping.suppressed)) return;
-    state.damping = {};
-    state.held_until.reset();
-    t.noted = true;
-    t.due(t.c.now.mono);
-}
-
 void remember_good(Turn& t) {
     if (!t.s.served || t.s.opening.guesses) return; // that rests on what was good before
     if (t.s.all_down || t.s.all_excluded || t.s.plan.kind == AnswerPlan::Kind::servfail) return;
@@ -95,8 +86,6 @@ void remember_good(Turn& t) {
         if (!k.fails()) good.push_back(k.endpoint);
     std::ranges::sort(good);
     good.erase(std::ranges::unique(good).begin(), good.end()); // one may stand there with several others
-    for (const EndpointIndex e : good)
-        if (e != no_endpoint) end_damping(t, t.s.endpoints[e]);
     if (good == t.s.last_good) return;
     t.s.last_good = std::move(good);
     t.noted = true;

@@ -175,7 +175,13 @@ void ClusterInvariants::check_overrides(const NodeView& node, Past& past) {
         if (has.contains(instance)) continue;
         past.ended.insert(instance);
         const Instance& gone = instances_[instance];
-        if (time_.now() + 1s < gone.ends) broken(9, gone.id + " is lost on " + node.name);
+        // Weights that conflict with a command on the other side of a partition are discarded (L27).
+        const auto is_discarded = [&] {
+            const Report report = node.controller->report();
+            return gone.id.starts_with("weight:") &&
+                   std::ranges::count(report.alarms, "weights_conflict", &Alarm::id) > 0;
+        };
+        if (time_.now() + 1s < gone.ends && !is_discarded()) broken(9, gone.id + " is lost on " + node.name);
     }
 }
 

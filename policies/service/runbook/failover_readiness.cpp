@@ -46,7 +46,9 @@ static std::string left_behind_by_another(const ServiceState& s, const ServiceCo
 std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
                              std::span<const SiteClaim> claims) {
     if (!c.service.hooks.contains(Hook::Step::promote)) return "no promote hook is configured";
-    if (const auto* other = switch_elsewhere(s, c); other && other->is.waits())
+    if (const auto* other = switch_elsewhere(s, c);
+        other && other->is.waits() &&
+        (other->is.id.starts_with(c.service.title() + ":") || is_at_work(other->is)))
         return "switch " + other->is.id + " needs approval";
     const Switch draft = assumed_failover(s, c, best_standby_after_loss(s, c));
     const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};

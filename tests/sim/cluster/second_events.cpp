@@ -266,3 +266,54 @@ TEST_CASE("L20: a node that restarts while all sites are down moves no group to 
     CHECK(s.count("ns2", Change::failover, started) == 0);
     CHECK(s.equal("api"));
 }
+
+TEST_CASE("L5: a node that restarts while a site recovers does not take that for flapping") {
+    std::string yaml = sites(2, {{"www", weighted}});
+    yaml.insert(yaml.find("path: /healthz"), "rise: 2, hold_down: 0s, ");
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{yaml, outside, "", seed};
+        s.runs(1min);
+        s.target(web_east, saying::refused());
+        s.runs(1min);
+        s.target_works(web_east);
+        s.runs(200ms * static_cast<int>(seed));
+        s.kill_node("ns1");
+        s.start_node("ns1");
+        s.runs(1min);
+        CHECK(s.count("ns1", Change::endpoint_suppressed) == 0);
+    }
+}
+
+TEST_CASE("G6: a switch that waits for another service's application leaves failover ready on every node") {
+    ClusterStory s{
+        sites(2, {{"shop", automatic}}, with_references) +
+            "  www.gtm.example.com: {policy: {type: active_passive, follow: primary}, application: web, "
+            "stateful: db, failover: automatic, " +
+            hooks.substr(0, hooks.size() - 1) +
+            ", endpoints: {east: {addresses: [10.1.0.2], stateful: [10.1.0.1]}, "
+            "west: {addresses: [10.2.0.2], stateful: [10.2.0.1]}}}\n",
+        {{"ns1", "cloud1", false, true}, {"ns2", "cloud2"}, {"ns3", "cloud3"}}};
+    s.runs(1min);
+    s.target("10.1.0.2:8080", saying::status(503));
+    s.runs(2min);
+    REQUIRE(s.report("ns1").services[0].running); // of www
+    for (const Stands& n : outside) CHECK(s.report(n.node).services[1].automatic_off == "");
+}
+
+TEST_CASE("L27: a freeze that ends a drill holds the same answer on every node") {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{sites(3, {{"www", weighted}}), outside, "", seed};
+        s.runs(1min);
+        const std::string all = s.answers("ns1", "www");
+        REQUIRE(s.lose("ns3", "west").accepted);
+        s.runs(1min);
+        s.cut_streams_of("ns1"); // Both records then reach it in one message.
+        REQUIRE(s.command("ns3", policies::SetOverride{.reason = "work", .kind = Kind::freeze}).accepted);
+        s.runs(200ms);
+        s.cut_streams_of("ns1", false);
+        s.runs(20s);
+        for (const Stands& n : outside) CHECK(s.answers(n.node, "www") == all);
+    }
+}

@@ -237,3 +237,21 @@ TEST_CASE("L19: weights beside a partial drain are announced with its effect") {
     s.runs(1s);
     CHECK(mentions(s.command(set_weights(80, 20)), "these weights: east 40%, west 60%"));
 }
+
+TEST_CASE("L27: weights are discarded if the other side of a partition has drained their only site") {
+    ClusterStory s{sites(3, {{"www", weighted}}), node_in_each};
+    s.compare_answers(false);
+    s.runs(1min);
+    s.cut_streams_of("ns1");
+    s.runs(10s);
+    REQUIRE(s.drain("ns2", "www", "west").accepted);
+    SetOverride release = set_weights(0, 100);
+    release.weights["eu"] = 0;
+    REQUIRE(s.command("ns1", release).accepted);
+    s.cut_streams_of("ns1", false);
+    s.runs(20s);
+    for (const Stands& n : node_in_each) {
+        CHECK(s.answers(n.node, "www") == "east+eu");
+        CHECK_FALSE(s.alarm(n.node, "weights_conflict").empty());
+    }
+}
