@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import shlex
@@ -10,6 +11,7 @@ import shutil
 import signal
 import subprocess
 import sys
+from typing import Iterator
 
 from world import check, equal, story, tell, wait_until
 from lab.conda import installed
@@ -71,6 +73,16 @@ class World:
 
     def writer(self, site: str, user: str = "app") -> Writer:
         return Writer([*self.login(site, user), "-NB", "--unbuffered", "--skip-reconnect"], "shop.orders")
+
+    @contextlib.contextmanager
+    def session(self, site: str, user: str, statements: str) -> Iterator[str]:
+        """Keeps a session open after statements that print nothing. Yields its id."""
+        with subprocess.Popen([*self.login(site, user), "-NB", "--unbuffered"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as client:
+            assert client.stdin and client.stdout
+            print(f"{statements}; SELECT CONNECTION_ID();", file=client.stdin, flush=True)
+            number = client.stdout.readline().strip()
+            check(number.isdigit(), f"{site} runs {statements}")
+            yield number
 
     def accepts_write(self, site: str, user: str = "app") -> bool:
         self.probes -= 1
@@ -303,6 +315,64 @@ def _(w: World) -> None:
             w.hooks.ssh_fails(old, None)
         w.hooks.run("rejoin", old, new)
         w.settle(new, old, "north")
+
+
+@story("promote ends a session whose row locks block the applier, in a switchover and in a failover", stop=True)
+def _(w: World) -> None:
+    for old, new, variables in (("east", "west", {"no_loss": 1}), ("west", "east", {})):
+        with w.session(new, "plain", "BEGIN; SELECT COUNT(*) INTO @n FROM shop.orders LOCK IN SHARE MODE"):
+            w.settle(old, "north")
+            check(w.rows(new) != w.rows(old), "the applier is blocked")
+            w.hooks.run("fence", old, new, **variables)
+            if not variables:
+                w.hooks.ssh_fails(old, DEAD)
+            w.hooks.run("promote", old, new, **variables)
+            w.hooks.ssh_fails(old, None)
+        w.hooks.run("rejoin", old, new)
+        w.settle(new, old, "north")
+
+
+@story("promote warns against a restart if the relay log is not applied", stop=True)
+def _(w: World) -> None:
+    def delay(seconds: int) -> None:
+        change = "REPLICATION SOURCE" if ORACLE else "MASTER"
+        w.sql("west", f"STOP {REPLICA}; CHANGE {change} TO {SOURCE}_delay = {seconds}; START {REPLICA}")
+
+    delay(3600)
+    w.settle("east", "north")
+    wait_until("the applier waits", lambda: "_DELAY seconds" in str(w.sql("west", f"SHOW {REPLICA} STATUS")), 20, every=0.3)
+    w.hooks.run("promote", "east", "west", 113, "a restart may discard the relay log", seconds_left=35)
+    delay(0)
+    w.settle("east", "west", "north")
+
+
+@story("unfence and promote end a dump that has the global read lock; a repeated promote ends no session", stop=True)
+def _(w: World) -> None:
+    w.hooks.run("fence", "east", "west")
+    with w.session("east", "lab", "FLUSH LOCAL TABLES WITH READ LOCK"):
+        w.hooks.run("unfence", "east", "west")
+    w.settle("east", "west", "north")
+    with w.session("west", "lab", "FLUSH LOCAL TABLES WITH READ LOCK"):
+        w.hooks.run("fence", "east", "west")
+        w.hooks.run("promote", "east", "west")
+        check(w.accepts_write("west"), "west commits")
+    with w.session("west", "plain", "DO 0") as number:
+        w.hooks.run("promote", "east", "west")
+        check(number in w.sql("west", "SELECT ID FROM information_schema.PROCESSLIST"), "the application keeps its session")
+    equal(w.sql("west", "SELECT @@event_scheduler"), ["ON" if ORACLE else "OFF"], "the default of the event scheduler")
+    w.hooks.run("rejoin", "east", "west")
+    w.settle("west", "east", "north")
+
+
+@story("promote starts a configured event scheduler that restore-replica has turned off", stop=True)
+def _(w: World) -> None:
+    file = w.lab.directory / "east.cnf"
+    file.write_text(file.read_text().replace("!include", "event_scheduler=ON\n!include"))
+    (w.servers["east"].home / "fairway.cnf").write_text("[mysqld]\nread_only = ON\nevent_scheduler = OFF\n")
+    w.sql("east", "SET GLOBAL event_scheduler = OFF")
+    w.hooks.run("failback", "west", "east")
+    equal([w.sql(site, "SELECT @@event_scheduler") for site in ("east", "west")], [["ON"], ["OFF"]], "the event schedulers of east and west")
+    w.settle("east", "west", "north")
 
 
 @story("a server with errant transactions stays fenced and keeps them")

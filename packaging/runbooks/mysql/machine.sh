@@ -90,7 +90,7 @@ SOURCE_SIDE='(master|source)_enabled' REPLICA_SIDE='(slave|replica)_enabled'
 # ---- The stored role: fairway.cnf has the server's options, and the state of the hooks as comments.
 
 # role             fenced, replica, promoting or primary
-# events           event_scheduler before the fence
+# events           event_scheduler as a primary
 # source_side      an option that overrides semi-synchronous replication as a primary; replica_side: as a replica
 # semi_wanted      ON if semi-synchronous replication has to be enabled as soon as this is a primary with enough replicas
 # token            the highest FAIRWAY_TOKEN that changed this server
@@ -130,6 +130,14 @@ store() { option_file | replace "$data/fairway.cnf"; }
 # The value that the option files give to an option; ON for one without a value.
 configured() { # PATTERN
     eval "$server --print-defaults" | tr ' ' '\n' | sed -En "s/^--(loose[-_])?$1\$/ON/p; s/^--(loose[-_])?$1=//p" | tail -n 1
+}
+
+# The value of event_scheduler after a restart. SET PERSIST outranks option files, and MySQL's default is ON.
+configured_events() {
+    local value
+    value=$(sed -En 's/.*"event_scheduler" *: *\{ *"Value" *: *"([^"]*)".*/\1/p' "$data/mysqld-auto.cnf" 2>/dev/null) || true
+    [ -n "$value" ] || value=$(configured 'event[-_]scheduler')
+    if [ -n "$mariadb" ]; then echo "${value:-OFF}"; else echo "${value:-ON}"; fi
 }
 
 # Fails unless the server will read fairway.cnf when it starts.
@@ -324,10 +332,19 @@ missing() { # HISTORY POSITION ID
     done | sort -u | paste -sd ,
 }
 
-# A report can hold a lock that the applier needs for as long as it likes. Its session may be idle, so all sessions are ended.
+# A report can hold a lock that the applier needs for as long as it likes. The process list shows no wait for a row lock, so this
+# watches the applier's position. The blocking session may be idle, so all sessions are ended.
+applier_position='' applier_moved=0
 unblock_applier() {
-    [ "$(sql "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND STATE LIKE 'Waiting for % lock'")" = 0 ] ||
+    local position
+    read_replica
+    position=${replica[Relay_Source_Log_File]:-}:${replica[Exec_Source_Log_Pos]:-}
+    if [[ ${replica[Replica_SQL_Running]:-} == Yes && $position == "$applier_position" &&
+        $position != "${replica[Source_Log_File]}:${replica[Read_Source_Log_Pos]}" ]]; then
+        ((SECONDS - applier_moved >= 2)) || return 0
         end_sessions || true
+    fi
+    applier_position=$position applier_moved=$SECONDS
 }
 
 await_history() { # HISTORY POSITION ID SECONDS
@@ -336,7 +353,7 @@ await_history() { # HISTORY POSITION ID SECONDS
         lacks=$(missing "$1" "$2" "$3") || hung "the server does not answer"
         [ -n "$lacks" ] || return 0
         ((SECONDS < deadline)) || { echo "$lacks"; exit 3; }
-        ((SECONDS < 2)) || unblock_applier
+        unblock_applier
         sleep 0.3
     done
 }
@@ -438,6 +455,9 @@ detach() {
         state[role]=promoting
     fi
     store
+    # A replica's OFF may come from fairway.cnf, which no longer hides the server's own setting now.
+    [ "${state[events]}" = ON ] || { state[events]=$(configured_events); store; }
+    end_sessions
     sql "STOP $REPLICA; RESET $REPLICA ALL"
 }
 
@@ -500,6 +520,8 @@ become_primary() {
     local before
     begin_change
     before=${state[role]} state[role]=primary
+    # The read lock of a dump would block these statements, and then the application. A repeated call leaves the application's sessions.
+    [ "$(sql 'SELECT @@read_only + 0')" = 0 ] || end_sessions
     if [ -n "$mariadb" ]; then
         unlock_privileged
     else
@@ -507,11 +529,9 @@ become_primary() {
     fi
     store
     sql 'SET GLOBAL read_only = OFF'
-    if [[ -z ${state[events]} && $before == fenced ]]; then
-        state[events]=$(configured 'event[-_]scheduler')
-        [[ -n ${state[events]} || -n $mariadb ]] || state[events]=ON # MySQL's default
-    fi
-    [[ ${state[events]^^} != ON && ${state[events]} != 1 ]] || sql 'SET GLOBAL event_scheduler = ON'
+    [[ -n ${state[events]} || $before != fenced ]] || state[events]=$(configured_events)
+    # A scheduler that is DISABLED cannot be started.
+    if [[ ${state[events]^^} =~ ^(ON|1)$ && $(sql 'SELECT @@event_scheduler') != DISABLED ]]; then sql 'SET GLOBAL event_scheduler = ON'; fi
     state[events]=''
     store
     # This changes no data, but it gets a GTID and waits for semi-synchronous replicas like any commit.

@@ -25,7 +25,8 @@ fi
 
 if [ -z "$begun" ] && is_replica "$to"; then
     seconds=$(at_most 600 30)
-    at "$to" $((seconds + 15)) drain "$seconds" || refuse "$said; $to was not promoted"
+    at "$to" $((seconds + 15)) drain "$seconds" ||
+        refuse "$said; $to was not promoted. Do not restart its server: a restart may discard the relay log."
 fi
 
 # Another replica may have received more from the old primary. The new primary fetches that before it takes writes.
