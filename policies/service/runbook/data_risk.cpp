@@ -98,6 +98,22 @@ bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointInde
     });
 }
 
+/// The last sign that a standby had of an unreachable primary whose application went on passing for longer
+/// than `limit`. That primary may have been cut off from the name server and the standby alone.
+std::optional<Instant> outlived_by_application(const MemberState& m, Duration limit, EndpointIndex from,
+                                               const ServiceContext& c) {
+    const auto& testimony = m.replication.testimony;
+    const Instant seen = std::max(m.lag->sampled, testimony ? testimony->after : Instant{});
+    const bool silent = c.any_member(from, [](const MemberState& primary) {
+        return primary.health.claim.was_primary && !primary.health.last.heard();
+    });
+    if (!silent) return std::nullopt;
+    for (const BoundCheck& check : c.bound[from].application)
+        for (const MemberSlot slot : check.members)
+            if (looked_at(c.members[slot]) && c.members[slot].health.last_pass > seen + limit) return seen;
+    return std::nullopt;
+}
+
 } // namespace
 
 std::string at_risk(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
@@ -122,6 +138,11 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
         return standby_name(m, c) + " has received nothing since " +
                when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) +
                ", and the primary may have written since" + limit;
+    const Duration tolerated = std::max(*database.max_lag, c.service.no_primary_hold);
+    if (const auto seen = fault ? outlived_by_application(m, tolerated, *from, c) : std::nullopt)
+        return "the application in " + c.datacenter(*from) +
+               " passed while its database was unreachable. Any writes since " +
+               when(c.now.wall_at(*seen), c.now.wall) + " would be lost" + limit;
     return m.lag->at_least ? unknown : "";
 }
 

@@ -76,6 +76,9 @@ class Gate {
         if (c_.votes) check_runners_reach();
         if (to_ && lacks_address(c_, *to_))
             add(not_ready, waits, c_.service.endpoints[*to_].source() + " in " + w_.to + " has no address");
+        if (to_ && sees_no_leader(*to_))
+            add(not_ready, waits,
+                "the database in " + w_.to + " sees no leader, so it may be cut off from its cluster");
         const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to);
         if (preflight.cannot_fence && requires_fence(c_.service))
             add(not_ready, waits,
@@ -218,6 +221,17 @@ class Gate {
                                when(c_.now.wall_at(*since), c_.now.wall);
         if (const RunnersPreflight preflight = preflight_after_loss(s_, c_, w_.from, w_.to); preflight.fails)
             add(not_ready, waits, preflight.hook + " fails for " + w_.to);
+    }
+
+    /// Whether each standby of the site reports that its cluster has no leader, although a primary runs.
+    bool sees_no_leader(EndpointIndex e) const {
+        bool any = false, all = true;
+        c_.each_stateful(e, [&](const MemberState& m) {
+            if (m.health.last.facts.role != Role::standby) return;
+            any = true;
+            all &= m.health.last.outcome == Outcome::degraded && m.health.last.reason == Reason::no_quorum;
+        });
+        return any && all && !primary_lost(c_, *from_);
     }
 
     /// The node that would run the hooks has to read the remaining databases itself.

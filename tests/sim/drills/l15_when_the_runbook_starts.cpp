@@ -129,6 +129,15 @@ TEST_CASE("L15: a dead database machine behind a passing application asks for ap
         s.runs(1min);
         CHECK(s.answers("shop") == "west");
     }
+    SUBCASE("and keeps asking when the site is lost, because the application may have written") {
+        s.kill("east");
+        s.runs(2min);
+        CHECK(s.runbook().runs().empty());
+        CHECK(alarm_text(s, "approval").find("Any writes since") != std::string::npos);
+        REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
+        s.runs(1min);
+        CHECK(s.answers("shop") == "west");
+    }
     SUBCASE("and withdraws the request when the database returns") {
         s.database("east").recover();
         s.runs(1min);

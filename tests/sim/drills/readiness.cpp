@@ -3,6 +3,8 @@
 #include "policies/preview/what_if.hpp"
 #include "tests/sim/drill.hpp"
 
+#include <algorithm>
+
 using namespace fairway;
 using namespace fairway::sim;
 using namespace std::chrono_literals;
@@ -192,4 +194,20 @@ TEST_CASE("what-if: a spread service that fails over to its preferred site is se
     s.application_works("east");
     s.runs(2min);
     CHECK(predicted(s, "west").after == policies::WhatIf::Shares{{"east", 1.0}});
+}
+
+TEST_CASE("readiness: a standby that sees no leader could not take over") {
+    Drill s{sites(2, {{"shop", with_all_hooks()}}, with_references)};
+    s.runs(1min);
+    REQUIRE(s.report("shop").automatic_off.empty());
+    s.world().target(db_west).script = [&] {
+        return Sight{.outcome = Outcome::degraded,
+                     .reason = Reason::no_quorum,
+                     .facts = s.database("west").facts(s.now())};
+    };
+    s.runs(30s);
+    CHECK(s.report("shop").automatic_off.starts_with("the database in west sees no leader"));
+    s.world().target(db_west).script = {};
+    s.runs(30s);
+    CHECK(s.report("shop").automatic_off.empty());
 }

@@ -29,7 +29,7 @@ std::span<const Exception> exceptions() {
         {forced_up, "No needless outage", "overrides.md", "Treated as healthy, regardless of its checks."},
         {excluded, "No needless outage", "rules.md", "`on_all_down` selects among those that no override excludes."},
         {weightless, "No needless outage", "traffic.md", "With 0 it is never chosen, even if all others are down."},
-        {strict_branch, "No needless outage", "traffic.md", "If none of these datacenters is healthy, they stay in rotation"},
+        {strict_branch, "No needless outage", "traffic.md", "If none of them is healthy, they stay in rotation"},
         {follows_primary, "No needless outage", "rules.md", "Without a primary the answer stays"},
         {approval, "No needless outage", "configuration.md", "whether the service fails over automatically, or waits for `fairwayctl approve`."},
         {hooks_run, "No needless outage", "rules.md", "No hook starts while its step has a blocker that no operator has accepted."},
