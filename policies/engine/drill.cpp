@@ -250,6 +250,7 @@ std::optional<Observation> Engine::lost_in_drill(const Observation& truth) const
 
 void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
     MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
+    if (const auto failure = cnames.failure(m.spec, seen)) return take_truth(*failure, out, now);
     // A real loss during the drill needs the real lag for its failover (L16).
     if (seen.outcome == Outcome::pass && seen.facts.role == Role::primary && !m.fallen &&
         reports_position(m.spec, seen.facts))

@@ -131,3 +131,18 @@ TEST_CASE("L8: on_all_down: all answers with a cname if no endpoint has an addre
     s.runs(1min);
     CHECK(s.answers("www") == "east+west");
 }
+
+TEST_CASE("a drill ends when a cname in its datacenter is really deleted") {
+    Drill s{sites_with(2, {"www", follow},
+                       "east: {cname: " + lb + "., targets: {web: [" + lb + "], db: [10.1.0.1]}}\n" +
+                           "west: {addresses: [10.2.0.1]}\n")};
+    resolve_to(s, "10.1.0.9");
+    s.runs(1min);
+    REQUIRE(s.loses("east", 1h, false).accepted);
+    s.runs(1min);
+    REQUIRE(s.engine().in_drill());
+    s.world().names.erase(lb);
+    s.runs(2min);
+    CHECK_FALSE(s.engine().in_drill());
+    CHECK(s.alarm("partial_failure"));
+}
