@@ -19,6 +19,10 @@ add_project_arguments(cpp.get_supported_arguments('-Wno-restrict', '-Wno-maybe-u
 if get_option('unity') != 'off'
   add_project_arguments(cpp.get_supported_arguments('-Wno-subobject-linkage', '-Wno-shadow'), language: 'cpp')
 endif
+# Meson compiles static libraries with -fPIC, under which g++ inlines no function that a shared library could replace.
+if get_option('b_staticpic')
+  add_project_arguments(cpp.get_supported_arguments('-fno-semantic-interposition'), language: 'cpp')
+endif
 
 root = include_directories('.')
 threads_dep = dependency('threads')
