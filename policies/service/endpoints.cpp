@@ -304,14 +304,14 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
                (forced || (!awaits_votes(t, e) && !catches_up(t.s, t.c, e) && !damped(t, e, state)));
     bool decided = state.readiness != Readiness::undecided || state.excluded;
     bool changed = fit != state.fit || (state.since == Instant{} && decided);
-    const bool ends_planned_outage = state.planned && state.out_since;
+    // Damping counts neither a planned outage nor one that began before this node's first probes.
+    const bool ends_uncounted_outage = (state.planned || !state.was_fit) && state.out_since;
     if (o) state.planned |= state.readiness != Readiness::unready;
     else if (state.planned && fit) state.planned = is_falling(t.c, e);
     note_out(t, state, decided, fit);
     expect(!fit || !state.out_since || !decided, "a site that is fit does not count as out");
     if (!changed) return;
-    const bool returns =
-        state.was_fit && (state.damping.returned == t.c.now.mono || ends_planned_outage) && !forced;
+    const bool returns = (state.damping.returned == t.c.now.mono || ends_uncounted_outage) && !forced;
     if (!fit) state.ramp_step.reset();
     else if (returns && !t.c.service.ramp.steps.empty()) {
         state.ramp_step = 0;
@@ -430,7 +430,7 @@ static void end_damping(Turn& t, EndpointState& state) {
     state.damping = {};
     state.held_until.reset();
     t.noted = true;
-    t.due(t.c.now.mono);
+    t.due(t.c.now.mono + 1ms);
 }
 
 void use_last_resorts(Turn& t, bool needed) {

@@ -389,7 +389,7 @@ void open_service(Turn& t, bool claim_confirmed) {
     if (awaits_others(t)) return t.due(t.c.votes->asks_until);
     if (t.s.frozen) { // it was restored, and still holds
         t.s.served = t.was_served = true;
-        if (t.s.thawed) t.due(t.c.now.mono);
+        if (t.s.thawed) t.due(t.c.now.mono + 1ms);
         return;
     }
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it

@@ -126,3 +126,17 @@ TEST_CASE("shares: lost_share next hands the lost share to the next site alone")
     CHECK(share(s, "west") == doctest::Approx(66.7).epsilon(0.01));
     CHECK(share(s, "eu") == doctest::Approx(33.3).epsilon(0.01));
 }
+
+TEST_CASE("a site that was down at the first probe ramps too, also through a restart") {
+    Drill s{sites(2, {{"www", ramped}})};
+    s.application("east", saying::refused());
+    s.runs(1min);
+    s.application_works("east");
+    REQUIRE(s.runs_until([&] { return s.answers("www") == "east+west"; }, 2min));
+    s.runs(5s);
+    s.restart();
+    s.runs(10s);
+    CHECK(share(s, "east") == doctest::Approx(5).epsilon(0.01));
+    s.runs(2min);
+    CHECK(share(s, "east") == doctest::Approx(50).epsilon(0.01));
+}
