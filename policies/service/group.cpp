@@ -204,11 +204,23 @@ std::optional<DatacenterIndex> datacenter_led_to(const Turn& leader) {
     return all[one ? answered[0].endpoint : leader.s.followed->endpoint].datacenter;
 }
 
+std::vector<bool> usable_endpoints(const ServiceState& s) {
+    std::vector<bool> usable;
+    for (const EndpointState& e : s.endpoints) usable.push_back(usable_here(e));
+    return usable;
+}
+
 } // namespace
 
 void join(const Group& group, std::span<Turn> turns) {
+    // A service is opened before the group is heard, so it needs another turn if that changes what is usable.
+    std::vector<std::pair<Turn*, std::vector<bool>>> unopened;
+    for (Turn& t : turns)
+        if (!t.s.served) unopened.emplace_back(&t, usable_endpoints(t.s));
     hear_all(turns);
     press(turns);
+    for (const auto& [t, before] : unopened)
+        if (usable_endpoints(t->s) != before) t->due(t->c.now.mono + 1ms);
     for (Turn& t : turns) t.group_split = is_split(t);
     stand_in(turns);
     tell_trouble(turns.front(), trouble(group, turns));
@@ -234,7 +246,8 @@ void go_along(Turn& t, const Turn& leader) {
     }
     // Put together by a reload: who is well where it is does not go where it is not. The leader comes.
     const bool worse = !usable_here(t.s.endpoints[*to]) && usable_here(t.s.endpoints[*t.s.active]);
-    if (worse && !t.led_by_role) return;
+    const bool leader_moves = leader.s.moves > 0 && leader.s.active_since == t.c.now.mono;
+    if (worse && !t.led_by_role && !leader_moves) return;
     t.s.keeps_plan = false; // an answer from before a start or a reload does not outlast a move of the group
     apply(t, LatchDecision::Move{*to, Change::failover,
                                  "it moves together with " + leader.c.service.title() +
