@@ -119,6 +119,8 @@ CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
         in_drill = std::make_unique<State>(st);
         before = out;
         st.end_drill(out, command.operator_name + " has given a command", Severity::info, now);
+        // A rejoin that the drill has held back waits for the command, which may be a freeze.
+        for (ServiceState& s : st.services) s.rejoin_pause = std::max(s.rejoin_pause, now.mono + 1ms);
         out.append(st.settle(now));
     }
     auto about = st.touched(command);

@@ -133,3 +133,19 @@ TEST_CASE("maintenance is no news: alarms about what is worked on call nobody, a
     s.runs(1min);
     CHECK(loud(other) > 0);
 }
+
+TEST_CASE("L19: a freeze that ends a drill holds the rejoin that the drill has held back") {
+    Drill s{sites(2, {{"shop", with_rejoin}})};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(2min);
+    REQUIRE(s.loses("east", 10min).accepted);
+    const auto back = s.revive("east");
+    s.runs(1min);
+    REQUIRE(s.sets(Override::Kind::freeze, "shop", "").accepted);
+    s.runs(1min);
+    CHECK(s.runbook().text(back) == "");
+    REQUIRE(s.ends(Override::Kind::freeze, "shop").accepted);
+    s.runs(1min);
+    CHECK(s.runbook().text(back) == "rejoin east");
+}
