@@ -33,6 +33,7 @@ std::string rank_of_weights(bool majority, WallTime set) {
 /// Override::ended_by of weights that have lost against others.
 const std::string ended_by_conflict = "a conflicting command";
 
+bool is_ended_by_operator(const Override& o) { return !o.ended_by.empty() && o.ended_by != ended_by_conflict; }
 bool is_shared(const Override& o) { return !o.this_node; }
 bool takes_out(const Override& o) { return o.kind < Override::Kind::force_up; }
 
@@ -114,9 +115,8 @@ void RecordSync::discard(const Override& o, const Override::Weights& in_favor_of
 /// side, and that command ranks higher.
 bool RecordSync::loses_to_reset(const Override& o) const {
     return o.kind == Override::Kind::weight && std::ranges::any_of(engine_.ended, [&](const Override& end) {
-               const bool by_operator = !end.ended_by.empty() && end.ended_by != ended_by_conflict;
                const bool majority = votes_.majority_since && *votes_.majority_since <= now_.at(end.since);
-               return end.id == o.id && by_operator && was_set_after(o, end) &&
+               return end.id == o.id && is_ended_by_operator(end) && was_set_after(o, end) &&
                       rank_of_weights(majority, end.since) > o.instance;
            });
 }
@@ -126,7 +126,13 @@ bool RecordSync::take_override(const Override& o, bool whole) {
     const auto same = [&](const Override& other) { return other.instance == o.instance; };
     const auto mine = std::ranges::find_if(overrides_, same);
     const auto past = std::ranges::find_if(engine_.ended, same);
+    const auto settle_conflict = [&] { // by a later command
+        if (const auto lost = engine_.discarded_weights.find(o.id);
+            lost != engine_.discarded_weights.end() && o.since > lost->second.when.wall)
+            engine_.discarded_weights.erase(lost);
+    };
     if (o.ended) {
+        if (is_ended_by_operator(o)) settle_conflict();
         const std::string ended_there = o.ended_by.empty()
                                             ? " has ended on another name server"
                                             : " was ended on another name server by " + o.ended_by;
@@ -186,9 +192,7 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         discard(o, {});
         return false;
     }
-    if (const auto lost = engine_.discarded_weights.find(o.id);
-        lost != engine_.discarded_weights.end() && o.since > lost->second.when.wall)
-        engine_.discarded_weights.erase(lost);
+    settle_conflict();
     if (rival != overrides_.end()) { // one is enough
         const bool conflict = is_shared(*rival) && at_once(o, *rival);
         const bool loses =

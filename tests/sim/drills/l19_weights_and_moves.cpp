@@ -89,7 +89,8 @@ TEST_CASE("L27: of conflicting weights those of the majority count, or else the 
                 CHECK(s.answers(n.node, "www") == (has_majority ? "east+eu" : "eu+west"));
                 CHECK_FALSE(s.alarm(n.node, "weights_conflict").empty());
             }
-            REQUIRE(s.command("ns2", set_weights(1, 1)).accepted);
+            const EndOverride reset{{.service = www_name}, Override::Kind::weight};
+            REQUIRE((seed == 1 ? s.command("ns2", reset) : s.command("ns2", set_weights(1, 1))).accepted);
             s.runs(5s);
             for (const Stands& n : node_in_each) CHECK(s.alarm(n.node, "weights_conflict").empty());
         }
