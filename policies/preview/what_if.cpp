@@ -32,8 +32,13 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
     const bool touched = std::ranges::any_of(line.before, [&](auto& s) { return lost.contains(s.first); });
     const bool still = std::ranges::any_of(line.after, [&](auto& s) { return lost.contains(s.first); });
     const auto& r = after.running;
+    // The hooks have promoted a cold standby, and nothing says that it will get an address.
+    const bool stranded = r && after.followed && after.followed->datacenter == r->to &&
+                          std::ranges::any_of(after.endpoints, [&](const EndpointReport& e) {
+                              return e.datacenter == r->to && !can_answer(e);
+                          });
     // No hook runs in a preview, so `on_no_primary` may apply there to a failover that takes seconds.
-    if (r && lost.contains(r->from) && r->step != SwitchStep::awaiting_approval) {
+    if (r && lost.contains(r->from) && r->step != SwitchStep::awaiting_approval && !stranded) {
         line.fate = runbook;
         line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->reason);
         // With `lost_share: spread` the answer has left already, and stays so unless the service returns
@@ -43,7 +48,8 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
     } else if (after.state == ServiceStatus::all_down || line.after.empty()) line.fate = nowhere;
     else if (still) {
         line.fate = held;
-        if (r) {
+        if (stranded) line.why = "The endpoint in " + r->to + " has no address yet.";
+        else if (r) {
             line.why = as_sentence(r->failure.empty() ? r->reason : r->failure);
             if (r->step == SwitchStep::awaiting_approval && line.why.find("approval") == std::string::npos)
                 line.why += " The failover needs approval.";
