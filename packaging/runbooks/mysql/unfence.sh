@@ -5,9 +5,14 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || fail "no site to unfence"
 
-look "$to" || fail "$said; $from stays fenced, because $to may be a primary"
-{ is "$to" read_only 1 && is_replica "$to" && ! is "$to" role promoting; } ||
-    fail "$to is not a read-only replica, so $from stays fenced: finish the switch with promote.sh and rejoin.sh"
+target_is_off=''
+if look "$to"; then
+    { is "$to" read_only 1 && is_replica "$to" && ! is "$to" role promoting; } ||
+        fail "$to is not a read-only replica, so $from stays fenced: finish the switch with promote.sh and rejoin.sh"
+else
+    [[ $? == "$SILENT" && ${FAIRWAY_POWERED_OFF:-} == "$to" ]] || fail "$said; $from stays fenced, because $to may be a primary"
+    target_is_off=1
+fi
 for site in "${others[@]}"; do
     if look "$site" 6 && { writable "$site" || is "$site" role promoting; }; then fail "$site is a primary, so $from stays fenced"; fi
 done
@@ -15,7 +20,8 @@ done
 must "$from" "$(at_most 600 20)" start_server
 look "$from" || fail "$said"
 ! is_replica "$from" || fail "$from is a replica, not a fenced primary: use promote.sh"
-has_all_of "$from" "$to" || names_own "$to" || fail "$from lacks transactions that $to has ($said), so it stays fenced: promote $to"
+[[ $target_is_off ]] || has_all_of "$from" "$to" || names_own "$to" ||
+    fail "$from lacks transactions that $to has ($said), so it stays fenced: promote $to"
 must "$from" 40 become_primary
-at "$to" 10 resume || echo "$said"
+[[ $target_is_off ]] || at "$to" 10 resume || echo "$said"
 echo "the server of $from is the primary again, and commits"

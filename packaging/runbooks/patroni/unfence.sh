@@ -6,15 +6,19 @@ set -euo pipefail
 [ -n "$from" ] || fail "no site to unfence"
 
 # A cluster without a standby_cluster section is about to be promoted, whatever its members report now.
-await 10 look "$to" || fail "Patroni of $to does not answer ($said); $from stays fenced, because $to may be a primary"
-{ is_standby "$to" && ! has_writable_member "$to"; } || fail "$to is not a standby cluster, so $from stays fenced: finish the switch with promote.sh and rejoin.sh"
+slot=''
+if await 10 look "$to"; then
+    { is_standby "$to" && ! has_writable_member "$to"; } || fail "$to is not a standby cluster, so $from stays fenced: finish the switch with promote.sh and rejoin.sh"
+    slot=$(setting "$to" fairway_slot)
+elif [[ ${FAIRWAY_POWERED_OFF:-} != "$to" ]]; then
+    fail "Patroni of $to does not answer ($said); $from stays fenced, because $to may be a primary"
+fi
 for site in "${others[@]}"; do
     if patience=2 look "$site" && { ! is_standby "$site" || has_writable_member "$site"; }; then fail "$site is a primary, so $from stays fenced"; fi
 done
 
 await 10 look "$from" || fail "Patroni of $from does not answer ($said): start it, and run the step again"
 ! is_standby "$from" || is_fenced "$from" || fail "$from is a standby cluster, not a fenced primary: use promote.sh"
-slot=$(setting "$to" fairway_slot)
 [ -z "$slot" ] || configure "$to" "\"standby_cluster\": {\"primary_slot_name\": \"$slot\"}, \"fairway_slot\": null" || fail "$said"
 ! has_shell "$from" || at_all "$from" 15 enable || (($? == SILENT)) || fail "$said"
 

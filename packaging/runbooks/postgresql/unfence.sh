@@ -9,6 +9,8 @@ newest=0
 for site in "$to" "${others[@]}"; do
     if limit=$((deadline / 3)) at "$site" fence confirm_standby; then
         ((fact[timeline] <= newest)) || newest=${fact[timeline]}
+    elif [[ $outcome == unreachable && ${FAIRWAY_POWERED_OFF:-} == "$site" ]]; then
+        echo "$site is declared powered off. Continuing without it."
     elif [[ $site == "$to" || $outcome == refused ]]; then
         fail "$problem $from is not unfenced, because that could make two primaries."
     else
