@@ -64,7 +64,11 @@ std::string as_sentence(const std::string& clause) {
     if (clause.empty() || clause.ends_with('.') || clause.ends_with(':')) return clause;
     const std::size_t last = clause.rfind(". ");
     const bool command = clause.find("fairwayctl ", last == clause.npos ? 0 : last) != clause.npos;
-    return with_capital(clause) + (command ? "" : ".");
+    std::string text;
+    text.reserve(clause.size() + 1);
+    text = with_capital(std::move(text.append(clause)));
+    if (!command) text += '.';
+    return text;
 }
 
 std::string listed(const std::vector<std::string>& names, const std::string& conjunction) {

@@ -22,7 +22,7 @@ std::optional<Title> Title::parse(std::string_view text) {
     for (const Half& h : halves) {
         if (text.size() < h.suffix.size()) continue;
         const std::string_view end = text.substr(text.size() - h.suffix.size());
-        if (lower_case(end) != lower_case(h.suffix)) continue;
+        if (!end.starts_with(' ') || lower_case(end) != lower_case(h.suffix)) continue;
         family = h.family;
         text.remove_suffix(h.suffix.size());
         break;

@@ -2,7 +2,7 @@
 
 #include "config/sentence.hpp"
 
-#include <set>
+#include <algorithm>
 
 namespace fairway::policies {
 
@@ -21,16 +21,23 @@ bool needs_majority(const Service& s) {
 
 Redundancy redundancy(const Model& model, const Service& service, const std::vector<bool>& able,
                       std::span<const unsigned> weights) {
-    std::set<std::string> all, left;
+    struct Domain {
+        std::string name;
+        bool able = false;
+    };
+    std::vector<Domain> all;
+    all.reserve(service.endpoints.size());
     for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) {
         if (!named(service, e, weights.empty() ? service.endpoints[e].weight : weights[e])) continue;
-        const std::string domain = failure_domain(model.datacenter_of(service, e));
-        all.insert(domain);
-        if (able[e]) left.insert(domain);
+        std::string name = failure_domain(model.datacenter_of(service, e));
+        const auto known = std::ranges::find(all, name, &Domain::name);
+        if (known == all.end()) all.push_back({std::move(name), able[e]});
+        else known->able |= able[e];
     }
+    const auto left = static_cast<std::size_t>(std::ranges::count_if(all, &Domain::able));
     auto others = [](std::size_t n) { return static_cast<unsigned>(n > 0 ? n - 1 : 0); };
-    if (!needs_majority(service)) return {others(left.size()), others(all.size())};
-    const auto tolerated = others(all.size()) / 2, gone = static_cast<unsigned>(all.size() - left.size());
+    if (!needs_majority(service)) return {others(left), others(all.size())};
+    const auto tolerated = others(all.size()) / 2, gone = static_cast<unsigned>(all.size() - left);
     return {tolerated > gone ? tolerated - gone : 0, tolerated};
 }
 

@@ -8,9 +8,13 @@
 
 namespace fairway::policies {
 
+/// Appends in the larger of the two buffers, because the effects of thousands of turns take megabytes.
 template<class T> static void move_all(std::vector<T>& to, std::vector<T>& from) {
-    if (to.empty()) return to.swap(from);
-    to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+    if (from.empty()) return;
+    const bool swapped = from.capacity() > to.capacity();
+    if (swapped) to.swap(from);
+    to.insert(swapped ? to.begin() : to.end(), std::make_move_iterator(from.begin()),
+              std::make_move_iterator(from.end()));
 }
 
 void NodeMessage::append(NodeMessage other) {
@@ -271,6 +275,7 @@ Effects Engine::State::turns(Now now) {
     Effects out;
     std::vector<ServiceIndex> todo = std::exchange(marked, {});
     std::ranges::sort(todo); // the order of the configuration, whatever stirred them
+    out.transitions.reserve(5 * todo.size()); // A failover has four, and the rest of the step adds some.
     for (const ServiceIndex s : todo) {
         note_served(users, s, context(s, now));
         note_moves(users, services[s]); // restored, or changed by a command

@@ -65,7 +65,7 @@ Readiness check_verdict(const BoundCheck& b, std::span<const MemberState> member
 /// The verdict of a tier as far as address `i` is concerned.
 Readiness tier(const Expression& e, const std::vector<BoundCheck>& bound,
                std::span<const MemberState> members, std::size_t i, Measure measure) {
-    return evaluate(e, [&](CheckIndex check) {
+    const auto verdict = [&](CheckIndex check) {
         for (const BoundCheck& b : bound) {
             if (b.check != check || b.members.empty()) continue;
             if (measure == Measure::cold && !members[b.members.front()].spec.check->requirements.max_lag)
@@ -74,7 +74,8 @@ Readiness tier(const Expression& e, const std::vector<BoundCheck>& bound,
                                  : check_verdict(b, members, measure);
         }
         return Readiness::ready; // nothing is looked at: unchecked on purpose
-    });
+    };
+    return evaluate(e, std::cref(verdict)); // A copy would be allocated.
 }
 
 /// A target at address `i` asks for no traffic.
@@ -87,6 +88,7 @@ bool drained(const BoundEndpoint& bound, std::span<const MemberState> members, s
 /// A drained address is not answered while another of its family can be, for the same clients.
 void withdraw_drained(Assessment& a, const Endpoint& e, const BoundEndpoint& bound,
                       std::span<const MemberState> members) {
+    if (e.addresses.size() < 2) return;
     const auto alike = [&](std::size_t i, std::size_t k) {
         return e.addresses[i].family == e.addresses[k].family &&
                e.networks_of(e.addresses[i]) == e.networks_of(e.addresses[k]);

@@ -65,7 +65,7 @@ struct ArchiveContext {
 class Writer {
   public:
     static constexpr bool reads = false, renumbers = false;
-    explicit Writer(const ArchiveContext& at, std::size_t fields = 8) : at_(at) { fields_.reserve(fields); }
+    explicit Writer(const ArchiveContext& at, std::size_t fields = 4) : at_(at) { fields_.reserve(fields); }
 
     template<class T> void operator()(std::string_view name, const T& value) { add(name, of(value)); }
     template<class T, class Set> void operator()(std::string_view name, const T& current, const Set&) {
@@ -78,7 +78,7 @@ class Writer {
         Stored::List list;
         list.reserve(which.size());
         for (const EndpointIndex e : which) {
-            Writer one(at_);
+            Writer one(at_, 7);
             one("datacenter", Site{e});
             fields(one, endpoints[e]);
             list.push_back(std::move(one).all());
@@ -89,9 +89,7 @@ class Writer {
 
   private:
     void add(std::string_view name, Stored&& value) {
-        Stored::Field& field = fields_.emplace_back();
-        field.name.append(name);
-        field.value = std::move(value);
+        fields_.push_back({std::string(name), std::move(value)});
     }
     static Stored ms(Duration d) {
         return Stored{std::int64_t{std::chrono::floor<std::chrono::milliseconds>(d).count()}};
@@ -234,7 +232,7 @@ class Reader {
 
 /// A record with one field.
 template<class T> Stored stored_field(const char* name, const T& value, const ArchiveContext& at = {}) {
-    Writer writer(at);
+    Writer writer(at, 1);
     writer(name, value);
     return std::move(writer).all();
 }

@@ -29,6 +29,7 @@ void rescue_v4(const ServiceState& s, const ServiceContext& c, std::vector<Candi
 std::vector<Candidate> with_all_addresses(const ServiceState& s, const ServiceContext& c) {
     const std::vector<unsigned> weights = weights_of(c.model, c.service, c.overrides, c.now.wall);
     std::vector<Candidate> list;
+    list.reserve(s.endpoints.size());
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         const Endpoint& endpoint = c.service.endpoints[e];
         const unsigned weight = endpoint.requested_weight == 0U ? s.endpoints[e].weight : weights[e];
@@ -179,6 +180,7 @@ std::vector<Candidate> candidates(const ServiceState& s, const ServiceContext& c
     for (Candidate& k :
          list) { // unhealthy addresses are withdrawn, unless that would withdraw all of a family asked for
         const EndpointState& e = s.endpoints[k.endpoint];
+        if (std::ranges::count(e.assessment.healthy, false) == 0) continue;
         std::vector<IpAddress> healthy;
         for (std::size_t i = 0; i < k.addresses.size(); ++i)
             if (e.assessment.healthy[i] || (e.assessment.lost_v4 && k.addresses[i].family == Family::v4))

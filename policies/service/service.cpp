@@ -7,6 +7,7 @@ namespace fairway::policies {
 
 Transition& add_transition(std::vector<Transition>& to, const ServiceContext& c, Change change,
                            Severity severity, std::string reason) {
+    to.reserve(4); // those of a failover
     to.push_back({.change = change,
                   .severity = severity,
                   .service = c.service.title(),
