@@ -319,13 +319,17 @@ void KubernetesClusters::raise_alarm(const std::string& cluster) {
     parts_.alarms.kubernetes(cluster, message);
 }
 
-void KubernetesClusters::review_start() {
+void KubernetesClusters::review_unheard() {
     const auto before = std::exchange(unheard_since_, {});
     for (const UnheardSource& unheard : model().unheard) {
         const auto since = before.find(unheard.source);
         unheard_since_[unheard.source] = since == before.end() ? parts_.loop.now().mono : since->second;
     }
     for (const auto& [source, since] : before) raise_alarm(source.cluster);
+}
+
+void KubernetesClusters::review_start() {
+    review_unheard();
     if (parts_.loop.now().mono >= started_ + start_lasts) return;
     const auto is_external_dns = [](const UnheardSource& u) { return u.source.external_dns; };
     if (!first_services_ && !std::ranges::all_of(model().unheard, is_external_dns)) return;
@@ -381,7 +385,7 @@ void KubernetesClusters::review_annotations() {
 }
 
 void KubernetesClusters::review() {
-    review_start();
+    review_unheard();
     review_annotations();
     constexpr Duration replaced_within = 5s; // the files may name the deleted object, too
     std::vector<NameObservation> due;

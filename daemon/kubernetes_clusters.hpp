@@ -73,7 +73,8 @@ class KubernetesClusters {
     policies::CommandResult confirm_deletions(const std::string& cluster);
     bool note_heard();
     void review_annotations();
-    void review_start();
+    void review_unheard();
+    void review_start(); ///< after each change of the services
     void raise_alarm(const std::string& cluster);
 
     const Parts parts_;

@@ -5,7 +5,7 @@
 
 #include <optional>
 #include <span>
-#include <unordered_map>
+#include <vector>
 
 namespace fairway::policies {
 
@@ -25,7 +25,7 @@ class ClockEvidence {
         Duration ahead;
         Instant at;
     };
-    std::unordered_map<MemberId, Told> told_;
+    std::vector<std::optional<Told>> told_; ///< by MemberId
 };
 
 } // namespace fairway::policies
