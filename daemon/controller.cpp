@@ -365,6 +365,8 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         // The disk works while the transitions are reported.
         if (writes(e)) write(e, holds ? publisher.next_ticket() : 0, stored);
         std::vector<LoggedTransition> now, later;
+        now.reserve(e.transitions.size());
+        if (holds) later.reserve(e.transitions.size());
         for (auto& t : e.transitions) {
             auto& causes = latched.contains(t.service) ? later : now;
             causes.push_back(report(std::move(t)));

@@ -576,11 +576,10 @@ void Metrics::happened(const LoggedTransition& h) {
     if (t.change == Change::member_down && t.fault) state_->detection.Observe(seconds(t.decided - *t.fault));
 }
 
-void Metrics::answered(const LoggedTransition& h) {
-    const auto& t = h.transition;
+void Metrics::answered(const Transition& t, Instant published) {
     if (t.change != Change::plan_changed) return;
     if (t.fault) state_->decision.Observe(seconds(t.decided - *t.fault));
-    state_->publish.Observe(seconds(*h.published - t.decided));
+    state_->publish.Observe(seconds(published - t.decided));
 }
 
 std::string Metrics::text(const Report& report, const Vitals& vitals, Duration age) const {

@@ -9,6 +9,7 @@ namespace fairway::daemon {
 namespace {
 
 template<class T> void append(std::vector<T>& to, std::vector<T> from) {
+    if (to.empty()) return to.swap(from);
     to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
 }
 

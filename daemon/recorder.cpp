@@ -28,11 +28,10 @@ void Recorder::decided(const LoggedTransition& h) {
 /// The loop's time stands still while the answers are compiled.
 void Recorder::serving() { served_ = clock_now().mono; }
 
-void Recorder::published(LoggedTransition h) {
-    h.published = served_;
-    to_.metrics.answered(h);
+void Recorder::published(const LoggedTransition& h) {
+    to_.metrics.answered(h.transition, served_);
     to_.reports.changed();
-    to_.storage.answered({h.id, to_.loop.now().wall_at(*h.published)});
+    to_.storage.answered({h.id, to_.loop.now().wall_at(served_)});
 }
 
 void Recorder::incidents(std::span<const policies::IncidentTracker::Event> events,

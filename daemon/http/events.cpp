@@ -146,8 +146,11 @@ void Events::configure(const WebLimits& readers, const WebLimits& operators) {
 void Events::publish(std::string_view event, std::string_view data) {
     {
         const std::lock_guard hold(ring_->mutex);
-        std::string frame = "id: " + std::to_string(++ring_->last) + "\nevent: ";
-        frame.append(event).append("\ndata: ").append(data).append("\n\n").shrink_to_fit();
+        constexpr std::size_t framing = 40;
+        std::string frame;
+        frame.reserve(framing + event.size() + data.size());
+        frame.append("id: ").append(std::to_string(++ring_->last)).append("\nevent: ");
+        frame.append(event).append("\ndata: ").append(data).append("\n\n");
         ring_->frames.push_back(std::make_shared<const Frame>(std::move(frame)));
         if (ring_->frames.size() > kept) ring_->frames.pop_front();
     }

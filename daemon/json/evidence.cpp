@@ -22,8 +22,8 @@ Enum evidence_enum(const std::array<std::string_view, n>& words, const std::stri
     return found == words.end() ? otherwise : static_cast<Enum>(found - words.begin());
 }
 
-parts::Json evidence_ms(const std::optional<Duration>& d) {
-    return d ? parts::Json(std::chrono::round<std::chrono::milliseconds>(*d).count()) : parts::Json(nullptr);
+std::optional<std::int64_t> evidence_ms(const std::optional<Duration>& d) {
+    return d ? std::optional(std::chrono::round<std::chrono::milliseconds>(*d).count()) : std::nullopt;
 }
 
 std::optional<Duration> evidence_duration(const parts::Json& record, const char* field) {

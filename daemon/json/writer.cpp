@@ -22,8 +22,9 @@ bool is_verbatim_in_json(char c) {
 } // namespace
 
 char* JsonWriter::extend(std::size_t size) {
-    constexpr std::size_t ahead = 256;
-    if (written_ + size > text_.size()) text_.resize(written_ + size + ahead);
+    constexpr std::size_t ahead = 1024;
+    if (const std::size_t needed = written_ + size; needed > text_.size())
+        text_.resize(std::clamp(text_.capacity(), needed, needed + ahead));
     return text_.data() + std::exchange(written_, written_ + size);
 }
 
@@ -49,6 +50,16 @@ JsonWriter& JsonWriter::close(char bracket) {
 JsonWriter& JsonWriter::key(std::string_view name) {
     value(name);
     *extend(1) = ':';
+    after_value_ = false;
+    return *this;
+}
+
+JsonWriter& JsonWriter::verbatim_key(std::string_view name) {
+    char* at = next_value(name.size() + 3);
+    *at = '"';
+    at = std::ranges::copy(name, at + 1).out;
+    at[0] = '"';
+    at[1] = ':';
     after_value_ = false;
     return *this;
 }
@@ -79,10 +90,12 @@ JsonWriter& JsonWriter::escaped(std::string_view text) {
     }
     char* at = next_value(text.size() + escapes + 2);
     *at++ = '"';
-    for (const char c : text) {
-        if (c == '"' || c == '\\') *at++ = '\\';
-        *at++ = c;
-    }
+    if (escapes == 0) at = std::ranges::copy(text, at).out;
+    else
+        for (const char c : text) {
+            if (c == '"' || c == '\\') *at++ = '\\';
+            *at++ = c;
+        }
     *at = '"';
     return *this;
 }

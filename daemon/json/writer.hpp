@@ -55,6 +55,10 @@ class JsonWriter {
     template<class T> JsonWriter& field(std::string_view name, const T& content) {
         return key(name).value(content);
     }
+    /// A literal name must need no escaping.
+    template<class T> JsonWriter& field(const char* name, const T& content) {
+        return verbatim_key(name).value(content);
+    }
 
     std::string take() {
         text_.resize(written_);
@@ -65,6 +69,7 @@ class JsonWriter {
     /// Appends `size` octets for the caller to fill, after a comma if one is due.
     char* next_value(std::size_t size);
     char* extend(std::size_t size);
+    JsonWriter& verbatim_key(std::string_view name);
     JsonWriter& escaped(std::string_view text);
 
     std::string text_; ///< longer than `written_`, because appending to a string costs a call for each piece

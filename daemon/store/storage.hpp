@@ -10,6 +10,7 @@
 #include "daemon/store/journal_db.hpp"
 #include "daemon/store/state_db.hpp"
 
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <span>
@@ -94,7 +95,7 @@ class Storage : public StateStore {
 
     std::mutex mutex_;
     std::vector<Pending> writes_;
-    std::vector<JournalEntry> entries_;
+    std::deque<JournalEntry> entries_;
     std::vector<JournalAnswer> answers_;
     std::size_t lost_ = 0; ///< lines that found no room
     bool scheduled_ = false;

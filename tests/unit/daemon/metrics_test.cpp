@@ -27,8 +27,7 @@ std::string page_of(const Report& report) {
     LoggedTransition h{
         1, {.change = Change::plan_changed, .fault = Instant(1h), .decided = Instant(1h + 700ms)}, {}};
     m.happened(h);
-    h.published = h.transition.decided + 4ms;
-    m.answered(h);
+    m.answered(h.transition, h.transition.decided + 4ms);
     Vitals vitals{.probe_lag = 30ms};
     vitals.dns.udp.queries = 12;
     vitals.dns.udp.by_rcode[0] = 11;
