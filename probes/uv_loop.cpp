@@ -85,7 +85,8 @@ struct Stalls {
 struct FdWatch;
 
 // Descriptors, in an epoll set of our own that libuv waits for as for one descriptor. libuv's own handles for
-// descriptors cost five calls into the kernel for each wait; these cost two.
+// descriptors cost five calls into the kernel for each wait; these cost one. An event disables its entry
+// (EPOLLONESHOT), so a watch that ends in its callback leaves the entry to the next watch, or to close().
 struct Watches {
     struct Place {
         FdWatch* watch = nullptr;
@@ -93,13 +94,16 @@ struct Watches {
     };
     int set = epoll_create1(EPOLL_CLOEXEC);
     std::vector<Place> places{}; // by descriptor
+    int reporting = -1;          // the descriptor whose callback runs, while its entry is disabled
 
     Watches() = default;
     ~Watches() { close(set); }
     Watches(const Watches&) = delete;
     Watches& operator=(const Watches&) = delete;
-    void add(int fd, unsigned events, FdWatch& watch);
-    void remove(int fd, const FdWatch& watch);
+    bool enable(int operation, const FdWatch& watch);
+    void add(FdWatch& watch);
+    void remove(const FdWatch& watch);
+    void report(FdWatch& watch, unsigned events);
     void run(Now& now, Stalls& stalls); ///< the callbacks of those that are ready
 };
 
@@ -193,30 +197,52 @@ void Timer::restart(Instant when, Loop::Callback cb) {
 struct FdWatch final : Loop::Handle {
     UvLoop::Impl& loop;
     const int fd;
-    std::shared_ptr<Loop::IoCallback> f; // it may destroy its FdWatch
+    const unsigned events;
+    Loop::IoCallback f;
 
-    FdWatch(UvLoop::Impl& l, int descriptor, unsigned events, Loop::IoCallback cb)
-        : loop(l), fd(descriptor), f(std::make_shared<Loop::IoCallback>(std::move(cb))) {
-        loop.watches.add(fd, events, *this);
+    FdWatch(UvLoop::Impl& l, int descriptor, unsigned wanted, Loop::IoCallback cb)
+        : loop(l), fd(descriptor), events(wanted), f(std::move(cb)) {
+        loop.watches.add(*this);
     }
-    ~FdWatch() override { loop.watches.remove(fd, *this); }
+    ~FdWatch() override { loop.watches.remove(*this); }
 };
 
-void Watches::add(int fd, unsigned events, FdWatch& watch) {
-    const auto place = static_cast<std::size_t>(fd);
-    if (place >= places.size()) places.resize(place + 1);
+bool Watches::enable(int operation, const FdWatch& watch) {
+    const auto place = static_cast<std::size_t>(watch.fd);
     epoll_event e{};
-    e.events = (events & Loop::readable ? EPOLLIN : 0u) | (events & Loop::writable ? EPOLLOUT : 0u);
+    e.events = EPOLLONESHOT | (watch.events & Loop::readable ? EPOLLIN : 0u) |
+               (watch.events & Loop::writable ? EPOLLOUT : 0u);
     e.data.u64 = std::uint64_t{++places[place].number} << 32 | place;
-    check(epoll_ctl(set, EPOLL_CTL_ADD, fd, &e) == 0 ? 0 : -errno, "watch");
-    places[place].watch = &watch;
+    return epoll_ctl(set, operation, watch.fd, &e) == 0;
 }
 
-void Watches::remove(int fd, const FdWatch& watch) {
-    Place& p = places[static_cast<std::size_t>(fd)];
-    if (p.watch != &watch) return; // it could not be added
+/// Only the kernel knows whether an earlier entry is left, because its descriptor may have been closed since.
+void Watches::add(FdWatch& watch) {
+    const auto place = static_cast<std::size_t>(watch.fd);
+    if (place >= places.size()) places.resize(place + 1);
+    const bool continues = watch.fd == reporting;
+    const bool enabled = (continues && enable(EPOLL_CTL_MOD, watch)) || enable(EPOLL_CTL_ADD, watch) ||
+                         (errno == EEXIST && enable(EPOLL_CTL_MOD, watch));
+    check(enabled ? 0 : -errno, "watch");
+    places[place].watch = &watch;
+    if (continues) reporting = -1;
+}
+
+void Watches::remove(const FdWatch& watch) {
+    Place& p = places[static_cast<std::size_t>(watch.fd)];
+    if (p.watch != &watch) return;
     p.watch = nullptr;
-    epoll_ctl(set, EPOLL_CTL_DEL, fd, nullptr);
+    if (watch.fd != reporting) epoll_ctl(set, EPOLL_CTL_DEL, watch.fd, nullptr);
+}
+
+void Watches::report(FdWatch& watch, unsigned events) {
+    reporting = watch.fd;
+    Loop::IoCallback f = std::move(watch.f); // it may destroy its watch
+    f(events);
+    const int fd = std::exchange(reporting, -1);
+    if (fd < 0 || !places[static_cast<std::size_t>(fd)].watch) return; // replaced, or ended
+    watch.f = std::move(f);
+    enable(EPOLL_CTL_MOD, watch);
 }
 
 void Watches::run(Now& now, Stalls& stalls) {
@@ -231,8 +257,7 @@ void Watches::run(Now& now, Stalls& stalls) {
         const unsigned events = (e.events & EPOLLIN ? Loop::readable : Loop::none) |
                                 (e.events & EPOLLOUT ? Loop::writable : Loop::none);
         const bool broken = (e.events & (EPOLLERR | EPOLLHUP)) != 0;
-        const std::shared_ptr<Loop::IoCallback> f = p.watch->f;
-        (*f)(broken ? unsigned{Loop::readable | Loop::writable} : events);
+        report(*p.watch, broken ? unsigned{Loop::readable | Loop::writable} : events);
         now = clocks();
         stalls.add(polled, now.mono);
     }

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <csignal>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <thread>
 #include <unistd.h>
@@ -73,6 +74,36 @@ TEST_CASE("a timer and a watch may be destroyed by their own callback") {
     CHECK(seen == 2);
     close(pair[0]);
     close(pair[1]);
+}
+
+TEST_CASE("a watch reports until it ends, and its callback may watch the same descriptor number again") {
+    UvLoop loop;
+    int fd = eventfd(1, 0); // always readable and writable
+    bool reopens = false;
+    SUBCASE("the same file") {}
+    SUBCASE("another file") { reopens = true; }
+    std::vector<unsigned> seen;
+    Loop::HandlePtr watch;
+    const auto second = [&](unsigned events) {
+        seen.push_back(events);
+        if (seen.size() < 4) return;
+        watch.reset();
+        loop.stop();
+    };
+    watch = loop.watch(fd, Loop::readable, [&](unsigned events) {
+        seen.push_back(events);
+        if (seen.size() < 2) return;
+        watch.reset();
+        if (reopens) {
+            close(fd);
+            fd = eventfd(1, 0);
+        }
+        watch = loop.watch(fd, Loop::writable, second);
+    });
+    const auto limit = loop.after(30s, [&] { loop.stop(); });
+    loop.run();
+    CHECK(seen == std::vector<unsigned>{Loop::readable, Loop::readable, Loop::writable, Loop::writable});
+    close(fd);
 }
 
 TEST_CASE("what other threads post runs here, all of it, in each one's order") {
