@@ -68,14 +68,33 @@ Task<Instant> Monitor::probe_once() {
     alarm_.clear(); // this probe serves whoever has asked for one meanwhile
     priority_ = admission_.priority;
     looking_ = true;
-    Task<Observation> observing = observe();
-    Observation seen = co_await observing;
+    const ProbeTimeout timeout{begun_ + check_->timing.timeout, check_->timing.timeout, admission_.stalled};
+    Reason silence = Reason::internal;
+    Finding found;
+    try {
+        Task<Finding> limited = limit_probe(loop_, look_(silence), timeout, silence);
+        found = co_await limited;
+    } catch (const std::exception& e) { found = because(Reason::internal, e.what()); }
+    co_return finish(std::move(found), queued);
+}
+
+Instant Monitor::finish(Finding found, Instant queued) {
+    Observation seen{.member = member_,
+                     .outcome = found.outcome,
+                     .reason = found.reason,
+                     .detail = std::move(found.detail),
+                     .facts = std::move(found.facts),
+                     .begun = begun_,
+                     .ended = loop_.now().mono,
+                     .perhaps_ours = found.perhaps_ours,
+                     .clock = found.clock,
+                     .cause_open = found.cause_open};
     seen.delayed = begun_ - queued > check_->timing.interval / 2;
     looking_ = false;
     if (ticket_) ticket_->finished();
     const Instant due = next_start(seen);
     report_(std::move(seen));
-    co_return due;
+    return due;
 }
 
 /// After a suspension the last result is outdated. The next look may come anywhere in an interval, because
@@ -89,31 +108,6 @@ Instant Monitor::pass_over(Duration late) {
     report_(std::move(none));
     const Duration within = std::min(check_->timing.interval, longest_start);
     return begun_ + std::chrono::duration_cast<Duration>(within * random_share());
-}
-
-Task<Observation> Monitor::observe() {
-    const Instant begun = begun_;
-    const ProbeTimeout timeout{begun + check_->timing.timeout, check_->timing.timeout, admission_.stalled};
-    Reason silence = Reason::internal;
-    Finding found;
-    try {
-        Task<Finding> looking = look_(silence);
-        Task<Finding> limited = limit_probe(loop_, std::move(looking), timeout, silence);
-        found = co_await limited;
-    } catch (const std::exception& e) { found = because(Reason::internal, e.what()); }
-
-    Observation seen;
-    seen.member = member_;
-    seen.outcome = found.outcome;
-    seen.reason = found.reason;
-    seen.detail = std::move(found.detail);
-    seen.facts = std::move(found.facts);
-    seen.perhaps_ours = found.perhaps_ours;
-    seen.cause_open = found.cause_open;
-    seen.clock = found.clock;
-    seen.begun = begun;
-    seen.ended = loop_.now().mono;
-    co_return seen;
 }
 
 double Monitor::random_share() { return std::uniform_real_distribution<>(0.0, 1.0)(random_); }

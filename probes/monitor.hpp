@@ -48,8 +48,8 @@ class Monitor {
 
   private:
     Task<void> run(Duration first);
-    Task<Observation> observe();
     Task<Instant> probe_once(); ///< returns when the next probe is due
+    Instant finish(Finding found, Instant queued);
     Instant pass_over(Duration late);
     Instant next_start(const Observation& seen);
     double random_share(); ///< 0 to 1

@@ -195,6 +195,8 @@ class ProbeWorker::ProbeThread {
     void drop_all_but(const std::vector<Assignment>& wanted);
     void take(const Assignment& a);
     Task<Finding> look_at(Member& m, Reason& silence);
+    Task<Finding> look_at_target(Member& m, Reason& silence);
+    Task<Finding> look_at_name(Member& m, Reason& silence);
     Task<Finding> look_at_address(const Member& m, SocketAddress address, Reason& silence);
     Task<Finding> look_at_all(const Member& m, std::vector<IpAddress> addresses, Instant deadline,
                               Reason& silence);
@@ -229,7 +231,14 @@ class ProbeWorker::ProbeThread {
 void ProbeWorker::ProbeThread::assign(const std::vector<Assignment>& wanted) {
     drop_all_but(wanted);
     tools_.plain_http.forget(); // some may be to addresses that nobody looks at any more
-    for (const Assignment& a : wanted) take(a);
+    // Two passes keep the short-lived entries of `newcomers_` off the pages that the monitors occupy.
+    std::vector<const Assignment*> added;
+    for (const Assignment& a : wanted) {
+        if (members_.contains(a.member)) continue; // an id stands for one spec: it keeps its rhythm
+        take(a);
+        added.push_back(&a);
+    }
+    for (const Assignment* a : added) newcomers_.add(a->member, a->spec.target_text());
 }
 
 void ProbeWorker::ProbeThread::drop_all_but(const std::vector<Assignment>& wanted) {
@@ -246,9 +255,7 @@ void ProbeWorker::ProbeThread::drop_all_but(const std::vector<Assignment>& wante
 }
 
 void ProbeWorker::ProbeThread::take(const Assignment& a) {
-    const auto [place, is_new] = members_.try_emplace(a.member, Member{a.spec, {}, {}, 0, {}, {}});
-    if (!is_new) return; // an id stands for one spec: it keeps its rhythm
-    Member& m = place->second;
+    Member& m = members_.try_emplace(a.member, Member{a.spec, {}, {}, 0, {}, {}}).first->second;
     if (!a.last_addresses.empty()) tools_.book.remember(std::get<std::string>(a.spec.target), a.last_addresses);
     const bool is_program = std::holds_alternative<ExecCheck>(a.spec.check->kind);
     const Admission admission{
@@ -261,7 +268,6 @@ void ProbeWorker::ProbeThread::take(const Assignment& a) {
         loop_, a.member, a.spec.check, [this, &m](Reason& silence) { return look_at(m, silence); },
         [this, &m](Observation seen) { report(m, std::move(seen)); }, first_look(a.member, *a.spec.check),
         admission);
-    newcomers_.add(a.member, a.spec.target_text());
     if (!a.spec.check->watch) return;
     m.watch = std::make_unique<Watch>(
         loop_, a.spec.check->timing.interval, [this, &m](SocketAddress to) { return hold(m, to); },
@@ -277,12 +283,19 @@ Task<Finding> ProbeWorker::ProbeThread::look_at(Member& m, Reason& silence) {
     if (open_ + tools_.closing.size() >= max_open_)
         co_return because(Reason::local_limit, "too many probes at once");
     const Counted counted(open_);
-    if (const auto* ip = std::get_if<IpAddress>(&m.spec.target); ip || of_whole_site(m.spec)) {
-        m.address = ip ? SocketAddress{*ip, m.spec.port} : SocketAddress{};
-        Task<Finding> looking = look_at_address(m, m.address, silence);
-        Finding found = co_await looking;
-        co_return found;
-    }
+    Task<Finding> looking = look_at_target(m, silence);
+    Finding found = co_await looking;
+    co_return found;
+}
+
+Task<Finding> ProbeWorker::ProbeThread::look_at_target(Member& m, Reason& silence) {
+    const auto* ip = std::get_if<IpAddress>(&m.spec.target);
+    if (!ip && !of_whole_site(m.spec)) return look_at_name(m, silence);
+    m.address = ip ? SocketAddress{*ip, m.spec.port} : SocketAddress{};
+    return look_at_address(m, m.address, silence);
+}
+
+Task<Finding> ProbeWorker::ProbeThread::look_at_name(Member& m, Reason& silence) {
     const std::string& name = std::get<std::string>(m.spec.target);
     silence = Reason::resolve_failure;
     const Instant begun = loop_.now().mono;

@@ -81,14 +81,24 @@ void decode_body(const HttpCheck& check, HttpAnswer& answer) {
     answer.encoding.clear();
 }
 
+std::optional<WallTime> parse_http_date(const std::string& text) {
+    std::tm t{};
+    if (!strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &t)) return std::nullopt;
+    return WallTime(std::chrono::seconds(timegm(&t)));
+}
+
 /// When the answer was made (RFC 9110 section 6.6.1); nothing where a cache has kept it for a while.
 std::optional<WallTime> clock_of(const HttpAnswer& answer) {
     const auto date = answer.kept.find("date");
-    std::tm t{};
-    if (date == answer.kept.end() || answer.kept.contains("age") ||
-        !strptime(date->second.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &t))
-        return std::nullopt;
-    return WallTime(std::chrono::seconds(timegm(&t)));
+    if (date == answer.kept.end() || answer.kept.contains("age")) return std::nullopt;
+    // Parsing is slow, and the responses of one second have the same date.
+    thread_local std::string text;
+    thread_local std::optional<WallTime> parsed;
+    if (text != date->second) {
+        text = date->second;
+        parsed = parse_http_date(text);
+    }
+    return parsed;
 }
 
 Finding no_match(const HttpCheck& check, const HttpAnswer& answer, std::string what) {
@@ -159,6 +169,14 @@ Finding judge_answer(const HttpCheck& check, const HttpAnswer& answer, unsigned 
     return judge_body(check, answer, said);
 }
 
+Finding judge_exchange(const HttpCheck& check, const HttpAnswer& answer, unsigned followed, Loop& loop) {
+    Finding found = judge_answer(check, answer, followed);
+    found.clock = clock_of(answer);
+    if (!check.tls) return found;
+    found = beside_certificate(std::move(found), answer.certificate_ends, check.tls_settings, loop);
+    return beside_name(std::move(found), answer.named_in_cn, check.tls_settings);
+}
+
 } // namespace
 
 Task<Finding> look(const HttpCheck& check, Look at) {
@@ -168,13 +186,7 @@ Task<Finding> look(const HttpCheck& check, Look at) {
         HttpAnswer answer = co_await asking;
         decode_body(check, answer);
         const auto next = followed < check.redirects ? here(check, at, answer) : std::nullopt;
-        if (!next) {
-            Finding found = judge_answer(check, answer, followed);
-            found =
-                beside_certificate(std::move(found), answer.certificate_ends, check.tls_settings, at.loop());
-            found.clock = clock_of(answer);
-            co_return beside_name(std::move(found), answer.named_in_cn, check.tls_settings);
-        }
+        if (!next) co_return judge_exchange(check, answer, followed, at.loop());
         url = *next;
     }
 }

@@ -73,6 +73,11 @@ Finding of_store(Finding found, const CheckKind& kind) {
     return known && known->speaks == Speaks::of_us ? finding_of(*known, found.detail) : found;
 }
 
+Task<Finding> of_store(Task<Finding> looking, const CheckKind& kind) {
+    Finding found = co_await looking;
+    co_return of_store(std::move(found), kind);
+}
+
 } // namespace
 
 constinit const AnswerTable both_tiers_answers{"http, https, tls, dns, grpc and exec", tier_known};
@@ -80,8 +85,8 @@ constinit const AnswerTable both_tiers_answers{"http, https, tls, dns, grpc and 
 Task<Finding> look(Look at) {
     const CheckKind& kind = at.spec.check->kind;
     Task<Finding> looking = std::visit([&](const auto& k) { return look(k, at); }, kind);
-    Finding found = co_await looking;
-    co_return at.spec.stateful&& depends_on_tier(kind) ? of_store(std::move(found), kind) : std::move(found);
+    if (at.spec.stateful && depends_on_tier(kind)) return of_store(std::move(looking), kind);
+    return looking;
 }
 
 } // namespace fairway::probes

@@ -71,22 +71,10 @@ std::string absolute(const std::string& location, const std::string& url) {
     return base + std::string(file.substr(0, file.rfind('/') + 1)) + location;
 }
 
+HttpAnswer no_response(Reason reason, std::string detail) { return {reason, std::move(detail)}; }
+
 void fail(HttpResponseReader& a, int error) {
     a.broken(reason_of_errno(error, a.request.address), std::strerror(error));
-}
-
-Task<bool> send_all(Loop& loop, int fd, HttpResponseReader& a) {
-    const std::string text = text_of(a.request);
-    for (std::size_t done = 0; done < text.size();) {
-        const ssize_t n = send(fd, text.data() + done, text.size() - done, MSG_NOSIGNAL);
-        if (n >= 0) done += static_cast<std::size_t>(n);
-        else if (errno == EAGAIN) co_await Ready(loop, fd, Loop::writable);
-        else if (errno != EINTR) {
-            fail(a, errno);
-            co_return false;
-        }
-    }
-    co_return true;
 }
 
 /// Returns whether more is expected. The buffer is not part of a coroutine, so a waiting probe has none.
@@ -100,9 +88,14 @@ bool receive_piece(int fd, HttpResponseReader& a) {
 }
 
 Task<void> exchange(Loop& loop, int fd, HttpResponseReader& a) {
-    Task<bool> sending = send_all(loop, fd, a);
-    const bool sent = co_await sending;
-    for (bool more = sent; more; more = receive_piece(fd, a)) co_await Ready(loop, fd, Loop::readable);
+    const std::string text = text_of(a.request);
+    for (std::size_t done = 0; done < text.size();) {
+        const ssize_t n = send(fd, text.data() + done, text.size() - done, MSG_NOSIGNAL);
+        if (n >= 0) done += static_cast<std::size_t>(n);
+        else if (errno == EAGAIN) co_await Ready(loop, fd, Loop::writable);
+        else if (errno != EINTR) co_return fail(a, errno);
+    }
+    for (bool more = true; more; more = receive_piece(fd, a)) co_await Ready(loop, fd, Loop::readable);
     if (a.answer.status != 0 && !a.answer.location.empty())
         a.answer.location = absolute(a.answer.location, a.request.url);
 }
@@ -112,13 +105,8 @@ Task<void> exchange(Loop& loop, int fd, HttpResponseReader& a) {
 bool PlainHttp::speaks(const HttpRequest& r) { return r.url.starts_with("http://") && !r.http2; }
 
 Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence) {
-    if (std::any_of(request.url.begin(), request.url.end(),
-                    [](unsigned char c) { return c <= ' ' || c == 127; })) {
-        HttpAnswer none;
-        none.reason = Reason::internal;
-        none.detail = "a space or a control character in the path";
-        co_return none;
-    }
+    if (std::ranges::any_of(request.url, [](unsigned char c) { return c <= ' ' || c == 127; }))
+        co_return no_response(Reason::internal, "a space or a control character in the path");
     if (Descriptor kept = request.reuse && !request.fresh ? take(request.address) : Descriptor()) {
         silence = Reason::timeout_first_byte;
         HttpResponseReader again(request, silence);
@@ -132,12 +120,7 @@ Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence)
     route.sends_at_once = !request.reuse;
     Task<Connection> connecting = connect(loop_, request.address, route);
     Connection c = co_await connecting;
-    if (!c.stands()) {
-        HttpAnswer none;
-        none.reason = c.reason(request.address);
-        none.detail = c.text();
-        co_return none;
-    }
+    if (!c.stands()) co_return no_response(c.reason(request.address), c.text());
     silence = Reason::timeout_first_byte;
     HttpResponseReader answering(request, silence);
     Task<void> asking = exchange(loop_, c.socket.fd(), answering);

@@ -36,6 +36,21 @@ TEST_CASE("http: JSON is looked into by pointers, and compared") {
     CHECK_SEEN(against(is("/status", "green"), body(std::string(60'000, '['))), fail, body_mismatch);
 }
 
+TEST_CASE("http: each response has the clock of its own Date header") {
+    const auto clock_with = [](const std::string& date) {
+        const auto serve = [&](Peer& p) {
+            p.read_until("\r\n\r\n");
+            p.write("HTTP/1.1 200 OK\r\nDate: " + date + "\r\nContent-Length: 0\r\n\r\n");
+            p.ended();
+        };
+        return against(HttpCheck(), serve).clock;
+    };
+    CHECK((clock_with("Fri, 02 Jan 1970 00:00:00 GMT") == WallTime(24h)));
+    CHECK((clock_with("Fri, 02 Jan 1970 00:00:00 GMT") == WallTime(24h)));
+    CHECK(!clock_with("yesterday").has_value());
+    CHECK((clock_with("Fri, 02 Jan 1970 00:00:01 GMT") == WallTime(24h + 1s)));
+}
+
 TEST_CASE("a certificate with its name in the CN alone passes, and is told") {
     const Authority authority;
     const Certificate by_cn = authority.issue_by_cn("shop.test"),
