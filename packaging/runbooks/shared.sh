@@ -95,10 +95,10 @@ classify() { # NAME HOST MESSAGES_OF_SSH
     local status=${fact[status]:-124} last=${said##*$'\n'}
     local dead='(connect to host .*|connect failed): (Connection timed out|Operation timed out|No route to host|Host is down|Network is unreachable)'
     dead+='|timed out during banner exchange|Connection to .* timed out|Timeout, server .* not responding'
-    local closed='Connection (refused|reset|closed)|closed by remote host|Broken pipe|System is booting up'
+    local closed='Connection (refused|reset|closed)|closed by remote host|Broken pipe|System is (booting up|going down)'
     if [[ ${fact[reached]:-} ]]; then
         case $status in
-        124 | 137 | 255) outcome=hung problem="$1: the machine stopped responding or ran out of time${fact[doing]:+ while ${fact[doing]}}." ;;
+        124 | 137 | 143 | 255) outcome=hung problem="$1: the machine stopped responding or ran out of time${fact[doing]:+ while ${fact[doing]}}." ;;
         *) problem="$1: a command failed with status $status${last:+ ($last)}. Fix the cause and run the hook again." ;;
         esac
     elif ((status == 124)); then
@@ -106,9 +106,22 @@ classify() { # NAME HOST MESSAGES_OF_SSH
     elif [[ $status == 255 && ($3 =~ $dead || ! $3$is_ssh) ]]; then
         outcome=unreachable problem="$1: the machine is unreachable${3:+ ($3)}."
     else
-        [[ $status != 255 || ! $3 =~ $closed ]] || outcome=closed
-        problem="$1: cannot run commands on $2 (status $status${3:+: ${3:0:400}}). Check remote and host in $configuration."
+        local suspects='remote and host'
+        [[ $status != 255 || ! $3 =~ $closed ]] || outcome=closed suspects="its ssh server, and $suspects"
+        problem="$1: cannot run commands on $2 (status $status${3:+: ${3:0:400}}). Check $suspects in $configuration."
     fi
+}
+
+# For the fence of a failover. A machine that shuts down or boots refuses ssh, and is then either unreachable or usable, so the call is
+# repeated. The 120 s cover systemd's default of 90 s to stop a unit. A third of the time, and at least 20 s, remain for the fence.
+# A hook that is run by hand has no FAIRWAY_SECONDS_LEFT, and does not wait.
+retry_while_closed() { # COMMAND...
+    local result total=${FAIRWAY_SECONDS_LEFT:-0}
+    until "$@"; do
+        result=$?
+        [[ $outcome == closed && ! $no_loss ]] && ((SECONDS < 120 && SECONDS < total * 2 / 3 && SECONDS < total - 20)) || return "$result"
+        sleep 1
+    done
 }
 
 # Statuses of run_on_machine. Any other failure has a cause that cutting off the machine would not fix.

@@ -56,8 +56,9 @@ class Power:
 
     def _apply(self) -> None:
         for (machine, directory), site in itertools.product(self.unreachable.items(), self.history.sites):
-            if any(f.end == math.inf and self.network.separates(f, machine, site) for f in self.history.faults):
-                (directory / site).touch()
+            if faults := [f for f in self.history.faults if f.end == math.inf and self.network.separates(f, machine, site)]:
+                stopping = self.store.setup.orderly and all(f.kind == "power" and f.site == site for f in faults)
+                (directory / site).write_text(f"{faults[0].start + self.history.timing.detection + 3:.0f}\n" if stopping else "")
             else:
                 (directory / site).unlink(missing_ok=True)
         self.network.apply(self.history.faults)

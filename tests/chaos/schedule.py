@@ -47,6 +47,7 @@ class Setup:
     archive: bool = False        # all servers archive WAL, and restore it from there
     small_disk: bool = False     # each data directory is a file system that can be filled
     tls_key: bool = False        # each data directory has a key with mode 0400
+    orderly: bool = False        # a site that loses power shuts down, and refuses ssh until after the fence has begun
     automatic: bool = True
     deep_check: bool = False     # the application's health page fails while its database does not answer
     hidden_switch: bool = False  # a partition also hides the site's power switch, so cut_off fails
@@ -57,7 +58,7 @@ class Setup:
     cluster: ClusterSetup | None = None
 
     def __str__(self) -> str:
-        options = [name for name in ("cascade", "slots", "pgbouncer", "reader", "logical_slot", "archive", "deep_check", "hidden_switch", "on_call")
+        options = [name for name in ("cascade", "slots", "pgbouncer", "reader", "logical_slot", "archive", "deep_check", "hidden_switch", "orderly", "on_call")
                    if getattr(self, name)]
         options += [str(self.cluster)] if self.cluster else []
         return ",".join([f"{len(self.sites)}-sites", "sync" if self.synchronous else "async", "automatic" if self.automatic else "approval", *options])
@@ -107,6 +108,7 @@ def draw(store: str, seed: int, states: bool = True) -> Schedule:
     if states and store in STATES and seed % 4 >= 2:
         setup, more = _draw_state(random.Random(f"{store}/state/{seed}"), store, setup, main)
         events += more
+    setup = dataclasses.replace(setup, orderly=states and seed % 3 == 0)
     first = min(e.at for e in events if not e.anchor)
     events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
     return Schedule(str(seed), setup, tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
@@ -183,6 +185,8 @@ FIXED = {schedule.name: schedule for schedule in (
     Schedule("on-call-approval", Setup(timing=DEFAULT, automatic=False, on_call=True), (Event("power", "primary", 0, 60),)),
     Schedule("on-call-drain", Setup(timing=DEFAULT, on_call=True), (Event("drain", "standby", 0, 90), Event("crash", "primary", 3, 10))),
     Schedule("on-call-switchover", Setup(timing=DEFAULT, on_call=True), (Event("switchover", "standby"), Event("drain", "standby", 25, 20))),
+    # No operator retries the fence within the time of G6.
+    Schedule("shutdown", Setup(orderly=True, reaction=60), (Event("power", "primary", 0, 60),)),
     # States of the databases. The last four are for one store each.
     Schedule("reader-ahead", Setup(reader=True), (Event("cut", "standby", 0, 30), Event("power", "primary", 15, 25))),
     Schedule("reader-switchover", Setup(reader=True), (Event("switchover", "standby"),)),

@@ -86,6 +86,31 @@ def _(world: World) -> None:
     equal(len(list(world.west.backups.glob("*Z"))), 3, "backups that are kept")
 
 
+@story("a backup that is dated in the future fails the check, and hides no newer one", stop=True)
+def _(world: World) -> None:
+    older, middle, newest = sorted(world.west.backups.glob("*Z"))
+    older.rename(older.with_name("20990101T000000Z"))
+    equal(world.hooks.probe("west")["detail"], f"backup {newest.name}", "the backup that would be restored")
+    middle.rename(older.with_name("20990102T000000Z"))
+    newest.rename(older.with_name("20990103T000000Z"))
+    report = world.hooks.probe("west")
+    check(report["outcome"] == "fail" and "lag" not in report, str(report))
+    world.hooks.run("preflight", "east", "west", 1, "in the future")
+    world.take_backup("west")
+    equal((world.state("west"), len(list(world.west.backups.glob("*Z")))), (("pass", "standby", False), 3), "after the next backup")
+
+
+@story("the unit that a package update starts wants the database only while the hooks have enabled it")
+def _(world: World) -> None:
+    root = world.east.directory / "root"
+    units = shutil.copytree(TAKE_BACKUP.parents[3] / "etc/systemd/system", root / "etc/systemd/system")
+    for name in ("postgresql.service", "postgresql@.service"):
+        shutil.copy(f"/lib/systemd/system/{name}", units)
+    for verb in ("enable", "disable"):
+        run("systemctl", f"--root={root}", verb, "postgresql@15-main")
+        equal((units / "postgresql.service.wants/postgresql@15-main.service").is_symlink(), verb == "enable", f"wanted after {verb}")
+
+
 @story("preflight passes, and finds reversed roles and a missing program")
 def _(world: World) -> None:
     world.hooks.check_cut_off_forms("east", "west")
@@ -110,9 +135,18 @@ def _(world: World) -> None:
 @story("a switchover has the last write and reports its progress, and each hook can run twice", stop=True)
 def _(world: World) -> None:
     check(world.east.accepts(2), "a write")
+    # These are left from a point-in-time recovery, and would promote the fenced primary.
+    world.east.sql("ALTER SYSTEM SET recovery_target = immediate")
+    world.east.sql("ALTER SYSTEM SET recovery_target_action = promote")
     for _ in range(2):
         world.hooks.run("fence", "east", "west", no_loss=1, token=5)
+    slow = world.west.directory / "slow-backup"
+    slow.write_text(TAKE_BACKUP.read_text().replace("--progress", "--progress --max-rate=100k"))
+    world.hooks.interrupt("promote", "east", "west", (world.west.backups / "incomplete/backup_label").exists, no_loss=1,
+                          more=f"backup_command[west]=\"sh {slow} {world.west.backups} '{world.east.conninfo()}'\"")
+    run("flock", "--wait", "20", world.west.backups / ".lock", "true")
     output = world.hooks.run("promote", "east", "west", no_loss=1, token=6)
+    world.west.sql("ALTER SYSTEM RESET ALL")
     for phase in ("taking the final backup: 100%", "restoring backup", "verifying backup", "starting the application"):
         check(f"FAIRWAY_PROGRESS=west: {phase}" in output, output)
     check(world.west.accepts(3), "the new primary accepts no write")
@@ -131,7 +165,7 @@ def _(world: World) -> None:
     world.take_backup("east")
     damaged = world.east.newest()
     (damaged / "PG_VERSION").write_text("99\n")
-    world.hooks.ssh_fails("west", TIMEOUT)
+    world.hooks.shuts_down("west")
     world.hooks.run("fence", "west", "east")
     check(world.hooks.was_cut_off(), "cut_off did not run")
     world.hooks.run("promote", "west", "east", 113, "is damaged")
@@ -197,6 +231,10 @@ def _(world: World) -> None:
     world.hooks.run("fence", "east", "west", 1, "cuts nothing off", more=lost, no_loss=1)
     world.hooks.run("preflight", "east", "west", 1, "must be writable", more=lost)
     world.hooks.run("fence", "east", "west", says="cut off east", more=lost)
+    cluster = world.east.directory / "clusters/15/main"
+    cluster.mkdir(parents=True)
+    (cluster / "postgresql.conf").write_text(f"data_directory = '{world.east.home}'\n")
+    world.hooks.run("fence", "east", "west", 1, "The primary's data are in", more=f"{lost}; export PG_CLUSTER_CONF_ROOT={cluster.parents[1]}")
     shutil.copy(world.west.directory / "pg_hba.conf", world.east.directory)
     run("sh", "-c", world.east.start, user=USER)
     world.east.directory.chmod(0o555)
@@ -218,6 +256,7 @@ def _(world: World) -> None:
         run("sh", "-c", f"{east.stop}; {east.start}", user=USER)
 
     restart_with("max_connections = 120")
+    east.sql("ALTER SYSTEM SET recovery_target_time = '2020-01-01 00:00:00+00'")
     world.take_backup("west")
     restart_with("max_locks_per_transaction = 70\nmax_prepared_transactions = 3")
     check(east.accepts(6), "a write")
@@ -229,7 +268,20 @@ def _(world: World) -> None:
     world.hooks.run("promote", "east", "west", says="raises max_connections to 120")
     equal((west.rows(), west.accepts(7)), ([1, 2, 3, 5, 6], True), "the restored database")
     equal(sorted(west.sql("SELECT name || '=' || setting FROM pg_file_settings WHERE sourcefile ~ 'auto.conf$'")),
-          ["max_connections=120", "max_locks_per_transaction=70", "max_prepared_transactions=3"], "the settings that stay")
+          ["max_connections=120", "max_locks_per_transaction=70", "max_prepared_transactions=3", "recovery_target_time=2020-01-01 00:00:00+00"],
+          "the settings that stay")
+
+
+@story("the fence of rbd, which shares the lock, cuts off a machine that cannot write its lock file")
+def _(world: World) -> None:
+    for name in ("common.sh", "machine.sh"):
+        shutil.copy(ROOT / "packaging/runbooks/rbd" / name, world.hooks.home)
+    world.hooks.variable = "FAIRWAY_RBD"
+    world.hooks.settings = "".join(f"host[{site}]={site} image[{site}]=pool/shop start_application[{site}]=false stop_application[{site}]=false\n"
+                                   for site in world.sites)
+    world.hooks.run("fence", "east", "west", 1, "cuts nothing off", no_loss=1)
+    world.hooks.run("fence", "east", "west", says="cannot be written")
+    check(world.hooks.was_cut_off(), "cut_off did not run")
 
 
 tell(World)

@@ -20,7 +20,6 @@ from lab.postgres import psql
 from lab.runbook import Runbook, Writer
 from lab.world import Lab
 
-DEAD = "ssh: connect to host 10.1.0.7 port 22: Connection timed out"
 NO_SHELL = "host=()"
 
 
@@ -112,7 +111,7 @@ def _(w: World) -> None:
     w.hooks.ssh_fails("east1", "Host key verification failed.")
     w.hooks.run("fence", "east", "west", 1, "Host key", more="api[east]=${api[east]%:*}:1")
     w.hooks.ssh_fails("east1", "kex_exchange_identification: Connection closed by remote host")
-    w.hooks.run("fence", "east", "west", 1, "closed by", more="api[east]=${api[east]%:*}:1")
+    w.hooks.run("fence", "east", "west", 1, "closed by", more="api[east]=${api[east]%:*}:1", seconds_left=22)
     w.hooks.ssh_fails("east1", None)
     w.hooks.run("rejoin", "east", "west", 1, "not a primary", superseded=1)
     w.hooks.run("promote", "east", "west", 113, "not fenced", no_loss=1)
@@ -203,7 +202,13 @@ def _(w: World) -> None:
     check(w.accepts_write(w.east) and not w.accepts_write(w.west), "only east commits")
     w.hooks.run("rejoin", "west", "east", 1, "stays fenced", more=NO_SHELL)
     check(1234567891 in w.rows(w.west), "Patroni has not rewound west")
+    for member in (w.east, w.west, w.west2):
+        key = member.home / "data/server.key"
+        key.write_text(member.name)
+        os.chown(key, key.parent.stat().st_uid, -1)
+        key.chmod(0o400)
     w.hooks.run("rejoin", "west", "east", says="data.diverged-")
+    equal((w.west.home / "data.read-only/server.key").read_text(), w.west.name, "the saved key")
     check(w.saved(w.west, "diverged", 1234567891) and w.saved(w.west2, "diverged", 1234567891), "the lost write is saved")
     equal(w.sql(w.east, "SHOW synchronous_standby_names"), ["*"], "synchronous replication")
     w.settle(w.east, w.west, w.west2)
@@ -252,7 +257,11 @@ def _(w: World) -> None:
     w.east.kill()
     w.hooks.run("fence", "east", "west", says="check its volume", more="data[east1]=/nonexistent")
     check(w.hooks.was_cut_off(), "a machine without its data volume is cut off")
-    w.hooks.ssh_fails("east1", DEAD)
+    script = w.hooks.home / "machine.sh"
+    script.write_text(script.read_text().replace("/etc/patroni/", f"{w.hooks.home}/"))
+    (w.hooks.home / "config.yml").write_text(f"postgresql:\n  data_dir: '{w.east.home}/data'\n")
+    w.hooks.run("fence", "east", "west", 1, "correct data", more="data[east1]=/mistyped")
+    w.hooks.shuts_down("east1")
     w.hooks.run("fence", "east", "west", more=w.hooks.cut_off_program())
     check(w.hooks.was_cut_off(), "the dead site is cut off")
     w.hooks.run("promote", "east", "west")

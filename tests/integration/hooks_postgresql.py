@@ -9,6 +9,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import threading
 
 from hooks_postgresql_world import AS_USER, BIN, USER, Server, World, Writer, run
 from lab import Process, Skip, check, equal, story, tell, wait_until
@@ -127,6 +128,9 @@ def lost_volume(world: World) -> None:
     is_cut_off("the postmaster has outlived its files")
     (east.data / "lost").rename(east.data / "global")
     east.crash()
+    own = world.home / "own.conf"
+    own.write_text("data_directory = '{}'\n".format(str(east.data).replace("'", "''")))
+    world.hook("fence", east, west, 1, "According to", conf=f'data[east]=/mistyped settings[east]="{own}"')
     east.data.rename(world.home / "unmounted data")
     is_cut_off("the volume is not mounted")
     world.hook("preflight", east, west, 1, "not a data directory")
@@ -150,11 +154,11 @@ def real_ssh(world: World) -> None:
     key = world.lab.directory / "key"
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
 
-    def fence(status: int, last: str, to_port: int = port, timeout: int = 30) -> None:
+    def fence(status: int, last: str, to_port: int = port, timeout: int = 30, **variables: int) -> None:
         options = f"-q -F none -i {key} -p {to_port} -o BatchMode=yes -o IdentitiesOnly=yes -o ConnectTimeout={timeout} -o UserKnownHostsFile={home}/known"
-        world.hook("fence", east, west, status, last, conf=f"remote=(ssh {options}) host[east]={USER.pw_name}@{address}")
+        world.hook("fence", east, west, status, last, conf=f"remote=(ssh {options}) host[east]={USER.pw_name}@{address}", **variables)
 
-    fence(1, "Connection refused")
+    fence(1, "Connection refused", SECONDS_LEFT=22)
     (home / "sshd.conf").write_text(f"ListenAddress {address}:{port}\nHostKey {home}/host_key\nAuthorizedKeysFile {home}/authorized\n"
                                     "StrictModes no\nPidFile none\nPasswordAuthentication no\n")
     sshd = Process(world.lab, "sshd", ["/usr/sbin/sshd", "-D", "-e", "-f", home / "sshd.conf"], user=USER.pw_name)
@@ -166,6 +170,10 @@ def real_ssh(world: World) -> None:
     with socket.create_server((address, 0), backlog=0) as mute:
         for _ in ("the greeting times out", "the queue is full, so the connection times out"):
             fence(0, "cut off east", mute.getsockname()[1], timeout=1)
+    # A machine that shuts down closes the connection, and then no longer responds.
+    with socket.create_server((address, 0)) as stopping:
+        threading.Thread(target=lambda: stopping.accept()[0].close(), daemon=True).start()
+        fence(0, "cut off east", stopping.getsockname()[1], timeout=2, SECONDS_LEFT=60)
     shutil.copy(f"{key}.pub", home / "authorized")
     fence(0, "stopped and fenced")
     sshd.stop()

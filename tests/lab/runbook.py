@@ -33,7 +33,9 @@ class Runbook:
         shutil.copytree(ROOT / "packaging/runbooks" / product, self.home)
         become = f"setpriv --reuid={user} --regid={user} --clear-groups" if os.geteuid() == 0 else ""
         ssh = self.home / "ssh"
-        ssh.write_text(f'#!/bin/bash\ncd /\nif [ -e "{self.home}/error-$1" ]; then cat "{self.home}/error-$1" >&2; exit 255; fi\n'
+        ssh.write_text(f'#!/bin/bash\ncd /\nif rm "{self.home}"/stopping-$1-1 2>/dev/null || rm "{self.home}"/stopping-$1-2 2>/dev/null; then\n'
+                       'echo "ssh: connect to host $1 port 22: Connection refused" >&2; exit 255; fi\n'
+                       f'if [ -e "{self.home}/error-$1" ]; then cat "{self.home}/error-$1" >&2; exit 255; fi\n'
                        f'HOME=/nonexistent exec {become} bash -c "$2"\n')
         ssh.chmod(0o755)
 
@@ -43,6 +45,12 @@ class Runbook:
             file.unlink(missing_ok=True)
         else:
             file.write_text(message + "\n")
+
+    def shuts_down(self, host: str) -> None:
+        """The next two connections are refused, and then the machine is unreachable."""
+        for attempt in (1, 2):
+            (self.home / f"stopping-{host}-{attempt}").touch()
+        self.ssh_fails(host, f"ssh: connect to host {host} port 22: No route to host")
 
     def was_cut_off(self) -> bool:
         """Since the last call."""

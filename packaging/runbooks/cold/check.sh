@@ -18,6 +18,10 @@ probe() {
         echo '{"outcome": "pass", "detail": "a hook is changing the role of this site"}'
         return
     fi
+    # Clocks may differ by a minute. Beyond that, the age of the copy is unknown.
+    if ((${fact[lag]:-0} < -60)); then
+        fact[unhealthy]="the copy is dated ${fact[lag]#-} s in the future (${fact[detail]:-}). Check the clocks" fact[lag]=''
+    fi
     local fields=''
     [[ ${fact[role]} == none ]] || fields+=", \"role\": \"${fact[role]}\""
     [[ ! ${fact[lag]:-} ]] || fields+=", \"lag\": $((fact[lag] > 0 ? fact[lag] : 0))"

@@ -7,7 +7,9 @@ set -euo pipefail
 [[ $from ]] || { echo "there is no old primary: nothing to fence"; exit 0; }
 
 # A third of the time is reserved for cut_off.
-limit=$(($(left) * 2 / 3)) at "$from" fence "$no_loss" && exit 0
+# shellcheck disable=SC2317 # retry_while_closed calls it
+fence() { limit=$(($(left) * 2 / 3)) at "$from" fence "$no_loss"; }
+retry_while_closed fence && exit 0
 
 [[ $outcome == unreachable || $outcome == hung ]] || fail "$problem"
 [[ ! $no_loss ]] || fail "$problem A switchover cuts nothing off: check the machine."

@@ -45,15 +45,16 @@ inspect_settings() { # NAME...
 }
 
 # Excludes other hooks until this one ends, and rejects a fencing token that is lower than an earlier one.
+# A fence sets $unwritable to `hung`, so that a machine with a read-only or full disk is cut off.
 lock() {
-    local highest
-    exec 9>>"$lock_file"
+    local highest problem="$lock_file cannot be written. Check its volume."
+    [[ ! -e $lock_file || -O $lock_file || -w $lock_file ]] || fail "$lock_file does not belong to $(id -un)."
+    exec 9>>"$lock_file" || stop_with "${unwritable:-failed}" "$problem"
     flock -w $((seconds / 2)) 9 || fail "Another hook is changing this machine. Run the step again."
     [[ $token ]] || return 0
-    highest=$(tail -n 1 "$lock_file")
+    highest=$(tail -n 1 "$lock_file") || stop_with "${unwritable:-failed}" "$problem"
     ((${highest:-0} <= token)) || fail "Hook number $highest has changed this machine, so number $token does nothing (see $lock_file)."
-    echo "$token" >&9
-    sync "$lock_file"
+    { echo "$token" >&9 && sync "$lock_file"; } || stop_with "${unwritable:-failed}" "$problem"
 }
 
 is_locked() {

@@ -9,8 +9,10 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || { echo "no site is left: nothing to fence"; exit 0; }
 
+# shellcheck disable=SC2317 # retry_while_closed calls it
+fence() { at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss"; }
 status=0
-at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss" || status=$?
+retry_while_closed fence || status=$?
 ((status != 0)) || { echo "$said"; exit 0; }
 ((status == SILENT || status == HUNG)) || fail "$said"
 [ -z "$no_loss" ] || fail "$said; a planned switch cuts nothing off"

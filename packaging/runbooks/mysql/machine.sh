@@ -12,9 +12,17 @@ run_client() { # STATEMENTS OPTION...
     printf '%s;\n' "$statements" | timeout -s KILL "${patience:-10}" bash -c "$client --batch $*"
 }
 
-# While a server answers from another directory, the settings are wrong. Otherwise the volume is lost, and may return with a primary
+# The value that the option files give to an option; ON for one without a value.
+configured() { # PATTERN
+    eval "$server --print-defaults" | tr ' ' '\n' | sed -En "s/^--(loose[-_])?$1\$/ON/p; s/^--(loose[-_])?$1=//p" | tail -n 1
+}
+
+# If the server has its data in another directory, the settings are wrong. Otherwise the volume is lost, and may return with a primary
 # that has no fence.
 if ! problem=$({ ls "$data/mysql/" && { [ ! -e "$data/fairway.cnf" ] || cat "$data/fairway.cnf"; }; } 2>&1 >/dev/null); then
+    if own=$(configured datadir 2>/dev/null) && [[ -e ${own:=/var/lib/mysql}/fairway.cnf && ! $own -ef $data ]]; then
+        fail "$data is not a data directory, and the server uses $own: correct data[$site]"
+    fi
     output=$(patience=5 run_client 'SELECT @@datadir' --skip-column-names 2>&1) && status=0 || status=$?
     if [[ $status == 137 || $output =~ ERROR\ (1053|2002|2003|2006|2013) || (${output##*$'\n'} == "${data%/}/" && $problem != *denied) ]]; then
         hung "$data cannot be read (${problem##*: }): check its volume, and data[$site]"
@@ -126,11 +134,6 @@ option_file() {
 }
 
 store() { option_file | replace "$data/fairway.cnf"; }
-
-# The value that the option files give to an option; ON for one without a value.
-configured() { # PATTERN
-    eval "$server --print-defaults" | tr ' ' '\n' | sed -En "s/^--(loose[-_])?$1\$/ON/p; s/^--(loose[-_])?$1=//p" | tail -n 1
-}
 
 # The value of event_scheduler after a restart. SET PERSIST outranks option files, and MySQL's default is ON.
 configured_events() {
@@ -386,7 +389,7 @@ apply_received() { # SECONDS
 drain() { # SECONDS
     apply_received "$1"
     trap 'sql "START $REPLICA IO_THREAD"' EXIT
-    sql "STOP $REPLICA IO_THREAD"
+    sql_unblocked "STOP $REPLICA IO_THREAD"
     apply_received 10
     trap - EXIT
 }
@@ -431,17 +434,23 @@ adopt_position() { # the primary's gtid_slave_pos and HISTORY
     fi
 }
 
+# For statements that the locks of a dump can block. Sessions are ended only then.
+sql_unblocked() {
+    patience=3 sql "$1" || { (($? == 137)) && end_sessions && sql "$1"; }
+}
+
 follow() { # ADDRESS PORT ACKNOWLEDGE
     begin_change
-    sql "STOP $REPLICA"
+    sql_unblocked "STOP $REPLICA"
     [ "$3" != ON ] || set_semi replica_side "$REPLICA_SIDE" ON
-    local source
+    local source position
     source="@_HOST = $(quote "$1"), @_PORT = $2"
     if [ -n "$mariadb" ]; then
-        sql "SET GLOBAL gtid_slave_pos = @@gtid_current_pos; CHANGE MASTER TO ${source//@_/MASTER_}, MASTER_USE_GTID = slave_pos,
+        position=$(sql 'SELECT @@gtid_current_pos')
+        sql_unblocked "SET GLOBAL gtid_slave_pos = '$position'; CHANGE MASTER TO ${source//@_/MASTER_}, MASTER_USE_GTID = slave_pos,
             MASTER_USER = $(quote "$user"), MASTER_PASSWORD = $(quote "$password")${options:+, $options}"
     else
-        sql "CHANGE REPLICATION SOURCE TO ${source//@_/SOURCE_}, SOURCE_AUTO_POSITION = 1,
+        sql_unblocked "CHANGE REPLICATION SOURCE TO ${source//@_/SOURCE_}, SOURCE_AUTO_POSITION = 1,
             SOURCE_USER = $(quote "$user"), SOURCE_PASSWORD = $(quote "$password")${options:+, $options}"
     fi
     resume

@@ -18,9 +18,19 @@ is_serving() {
         { [[ ! $answer =~ FATAL:.*(could\ not\ (open|read|access)|is\ missing) ]] && "$bin/pg_isready" -q -t 2 -d "$conninfo"; }
 }
 
+# Do Patroni's own files name an intact data directory, and not this one?
+has_other_data() {
+    local own status=1
+    while read -r own; do
+        [[ $(realpath -m "$own") != "$(realpath -m "$data")" ]] || return 1
+        [[ ! -O $own/PG_VERSION ]] || status=0
+    done < <(sed -En "s/^ *data_dir: *[\"']?([^\"' ]+).*/\\1/p" /etc/patroni/*.y*ml 2>/dev/null)
+    return "$status"
+}
+
 # A fresh copy that is complete may have been interrupted while it replaced the data directory.
 if [[ ! -e $copy.complete ]] && ! { [[ -O $data/PG_VERSION ]] && read -r _ <"$data/PG_VERSION"; } 2>/dev/null; then
-    ! is_serving || fail "$data is not a data directory of $(id -un): correct data"
+    if has_other_data || is_serving; then fail "$data is not a data directory of $(id -un): correct data"; fi
     # The volume is lost, and may return with a primary that has no fence.
     echo "$machine: no database answers, and $data is not a data directory of $(id -un): check its volume, and data"
     exit 70
@@ -142,6 +152,19 @@ save_wal() { # HOST PORT FENCED
     done
     { sync -f "$data.diverged-partial" && mv -T "$data.diverged-partial" "$saved"; } || fail "cannot save the divergent WAL in $saved"
     echo "the divergent WAL of $machine is in $saved${foreign:+; it needs a copy}"
+}
+
+# pg_rewind stops halfway at a file that it cannot write, such as a TLS key with mode 0400. It replaces or removes such a file, so a
+# copy is kept.
+make_writable() {
+    local file saved=$data.read-only
+    cd "$data"
+    while IFS= read -r -d '' file; do
+        { install -d -m 700 "$saved" && cp --parents --backup=numbered "$file" "$saved" &&
+            install -m 600 "$file" "$file.fairway" && mv -f "$file.fairway" "$file"; } ||
+            fail "pg_rewind could not write $data/$file: move it out of the data directory"
+        echo "$file of $machine is saved in $saved"
+    done < <(find . -type f ! -writable -printf '%P\0' 2>/dev/null)
 }
 
 # The control file of a base backup says "in production". Patroni 3.0 takes that for a crash and recovers in single-user

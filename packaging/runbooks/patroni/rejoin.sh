@@ -57,8 +57,10 @@ if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
         if [[ $saved == *'needs a copy'* ]] || ! is "$from" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
             # All members stop before any starts again, so that none follows a member with the old data.
             { at_all "$from" 86400 fetch_copy "${source[@]}" && at_all "$from" 30 disable && at_all "$from" 30 swap_copy; } || fail "$said; $from stays fenced"
-            echo "$said"
+        else
+            at_all "$from" 60 make_writable || fail "$said; $from stays fenced"
         fi
+        [ -z "$said" ] || echo "$said"
     fi
     { look "$from" && point_at "$from" "$to"; } || fail "cannot change the configuration of $from: $said"
 fi

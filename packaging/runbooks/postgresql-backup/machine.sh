@@ -21,10 +21,15 @@ sql() {
     mapfile -t lines <"$data/postmaster.pid" && psql -XAtqw -h "${lines[4]:-}" -p "${lines[3]:-}" -d postgres -c "$1"
 }
 
-# A backup has its name, the time of its start, only when it is complete.
+# A backup has its name, the time of its start, only when it is complete. A clock can be wrong, so the first WAL segment decides if
+# a name is in the future. It does not otherwise, because a new database system begins its WAL anew.
 newest_backup() {
-    local manifests=("$backups"/[0-9]*T[0-9]*Z/backup_manifest)
-    [[ ! -f ${manifests[-1]} ]] || echo "${manifests[-1]%/*}"
+    local backup manifests=("$backups"/[0-9]*T[0-9]*Z/backup_manifest)
+    [[ -f ${manifests[-1]} ]] || return 0
+    (($(age_of "${manifests[-1]%/*}") < 0)) || { echo "${manifests[-1]%/*}"; return; }
+    for backup in "${manifests[@]%/*}"; do
+        echo "$(control "$backup" "Latest checkpoint's REDO WAL file") $backup"
+    done | sort | tail -n 1 | cut -d ' ' -f 2-
 }
 
 age_of() { # BACKUP
@@ -73,6 +78,7 @@ inspect() { # ROLE
         backup=$(newest_backup)
         [[ $(state) == cold ]] || fail "This site has not rejoined."
         [[ $backup ]] || fail "$backups has no complete backup."
+        (($(age_of "$backup") >= -60)) || fail "$backup is dated in the future. Check the clock, and take a backup."
         has_room_for "$backup" || fail "${data%/*} has no room to restore $backup."
         echo "@system $(control "$backup" 'Database system identifier')"
     fi
@@ -121,6 +127,20 @@ release_limits() {
             echo "$site: postgresql.auto.conf raises $name to $value, as on the old primary"
         fi
     done < <(grep "$RAISED\$" "$file")
+}
+
+# ---- Settings of an earlier recovery: a primary ignores them, but with standby.signal they stop the replay, or even promote
+
+OVERRIDDEN='# overridden for a recovery'
+
+make_standby() { # DIRECTORY
+    local setting file=$1/postgresql.auto.conf
+    touch "$1/standby.signal" || return
+    [[ -s $file ]] || echo >"$file" || return # sed appends only after a line
+    for setting in recovery_target{,_lsn,_name,_time,_xid}" = ''" 'recovery_target_timeline = latest' 'recovery_min_apply_delay = 0'; do
+        sed -i -e "\$a $setting $OVERRIDDEN" -e "/^$setting $OVERRIDDEN\$/d" "$file" || return
+    done
+    sync "$file" "$1"
 }
 
 # ---- Starting
@@ -187,6 +207,7 @@ open_for_writes() {
     start_database
     promote_database
     release_limits
+    sed -i "/$OVERRIDDEN\$/d" "$data/postgresql.auto.conf"
     progress "starting the application"
     run_setting start_application
 }
@@ -194,14 +215,14 @@ open_for_writes() {
 # With standby.signal the server accepts no write, whoever starts it.
 shut_down() { # STATE
     run_setting stop_application
-    [[ ! -d $data ]] || { touch "$data/standby.signal" && sync "$data"; } || stop_with hung "The fence cannot be stored in $data."
+    [[ ! -d $data ]] || make_standby "$data" || stop_with hung "The fence cannot be stored in $data."
     set_state "$1"
     stop_database
 }
 
 # A volume that is lost, read-only or full cannot hold the fence, so the machine has to be cut off. That does not apply to wrong settings.
 require_storage() {
-    local said process directory probe=$data.probe-$$ status=0
+    local said process directory directories probe=$data.probe-$$ status=0
     said=$({ echo >"$probe" && sync "$probe"; } 2>&1) || status=$?
     rm -f "$probe" 2>/dev/null || true
     ((status != 0)) || return 0
@@ -211,12 +232,16 @@ require_storage() {
         directory=$(readlink "$process/cwd") || continue
         ! grep -qsx primary "$directory.state" || fail "The primary runs in $directory, not in $data. Check data[$site]."
     done
+    directories=$(pg_lsclusters --no-header 2>/dev/null | awk '{ print $6 }') || true
+    [[ -e $data ]] || grep -qxF "$data" <(echo "$directories") || for directory in $directories; do
+        ! grep -qsx primary "$directory.state" || fail "The primary's data are in $directory, not in $data. Check data[$site]."
+    done
     stop_with hung "The fence cannot be stored in ${data%/*} (${said##*: }). Check its volume, and data[$site]."
 }
 
 fence() { # NO_LOSS
     require_storage
-    lock
+    unwritable=hung lock
     if [[ $1 ]]; then
         shut_down switched
         [[ $(control "$data" 'Database cluster state') == 'shut down'* ]] || fail "PostgreSQL did not shut down cleanly."
@@ -246,17 +271,26 @@ final_state() {
     echo "@final $(control "$data" 'Database system identifier') $position"
 }
 
-# Passes the progress of pg_basebackup on. On failure $said has the last other line.
+# Passes the progress of pg_basebackup on. On failure $said has the last error, or else the last other line.
+# The child of pg_basebackup that streams WAL outlives it, and would keep the lock of the backups. So the command gets a process group
+# from `timeout`, which is ended after a failure, or when the next line of progress ends the script of an interrupted hook.
 take_backup() { # TITLE FINAL
-    local line status=1
+    local line output status=1
     said=''
     progress "taking $1"
-    while IFS= read -r line; do
-        if [[ $line =~ ^@exit\ ([0-9]+)$ ]]; then status=${BASH_REMATCH[1]}
+    # shellcheck disable=SC2016 # the inner shell expands them
+    exec {output}< <(FAIRWAY_FINAL=$2 exec timeout "$seconds" bash -c 'bash -c "$0"; printf "\n@exit %s\n" $?' "$backup_command" 2>&1 9>&-)
+    backup_group=$!
+    trap 'kill -- "-$backup_group"' EXIT
+    while IFS= read -r -u "$output" line; do
+        if [[ $line =~ ^@exit\ ([0-9]+)$ ]]; then status=${BASH_REMATCH[1]}; break
         elif [[ $line =~ kB\ \(([0-9]+%)\) ]]; then progress "taking $1: ${BASH_REMATCH[1]}"
-        elif [[ $line ]]; then said=$line
+        elif [[ $line && ($said != *error:* || $line == *error:*) ]]; then said=$line
         fi
-    done < <(FAIRWAY_FINAL=$2 bash -c "$backup_command" 2>&1 9>&- && printf '\n@exit 0\n')
+    done
+    ((status == 0)) || kill -- "-$backup_group" 2>/dev/null || true
+    trap - EXIT
+    exec {output}<&-
     return "$status"
 }
 
@@ -281,7 +315,7 @@ restore() { # BACKUP
     progress "verifying backup ${1##*/} ($total MB)"
     said=$(pg_verifybackup --exit-on-error "$data.restoring" 2>&1) || refuse "$1 is damaged. Remove it to restore the one before. $said"
     chmod 700 "$data.restoring"
-    touch "$data.restoring/standby.signal"
+    make_standby "$data.restoring"
     sync -f "$data.restoring"
     stop_database
     if [[ -e $data ]]; then

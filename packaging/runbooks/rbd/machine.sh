@@ -63,7 +63,7 @@ describe() {
 inspect() { # ROLE
     local program
     for program in rbd jq flock; do type -P "$program" >/dev/null || fail "$program is not installed."; done
-    [[ -w $HOME ]] || fail "$HOME is not writable."
+    [[ -w $HOME && (! -e $lock_file || -w $lock_file) ]] || fail "$HOME or $lock_file is not writable."
     inspect_settings start_application stop_application restart_mirror
     patience=10 read_image
     echo "@system $system"
@@ -83,7 +83,7 @@ demote() {
 
 fence() { # NO_LOSS
     local said
-    lock
+    unwritable=hung lock
     run_setting stop_application
     if [[ $1 ]]; then
         demote

@@ -7,6 +7,7 @@ install -m 640 -o postgres -g postgres files/servers/etc/postgresql/15/main/pg_h
 install -m 440 files/servers/etc/sudoers.d/fairway /etc/sudoers.d/
 install -m 755 files/servers/usr/local/sbin/take-backup /usr/local/sbin/
 install -m 644 files/servers/etc/systemd/system/take-backup.* shop.service /etc/systemd/system/
+install -D -m 644 -t /etc/systemd/system/postgresql@15-main.service.d files/servers/etc/systemd/system/postgresql@15-main.service.d/*
 install -d -m 700 -o postgres -g postgres /var/backups/postgresql
 install -m 600 -o postgres -g postgres "files/$(hostname)/var/lib/postgresql/.pg_service.conf" ~postgres/
 systemctl daemon-reload

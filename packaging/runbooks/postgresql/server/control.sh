@@ -30,9 +30,12 @@ is_serving() {
         { [[ ! $result =~ FATAL:.*(could\ not\ (open|read|access)|is\ missing) ]] && "$bin/pg_isready" -q -t 2 -d "$conninfo"; }
 }
 
-# Fails for data that cannot be read. While the database serves, the configuration is wrong. Otherwise the volume is lost, and may return
-# with a primary that has no fence, so the machine has to be cut off.
+# Fails for data that cannot be read. While the database serves, or its own settings name another data directory, the configuration is
+# wrong. Otherwise the volume is lost, and may return with a primary that has no fence, so the machine has to be cut off.
 unreadable() { # MESSAGE
+    local own=''
+    [[ ! $settings ]] || own=$("$bin/postgres" -C data_directory -c config_file="$settings" 2>/dev/null) || true
+    [[ ! -O $own/PG_VERSION || $own -ef $data ]] || fail "$1 According to $settings it is $own."
     if [[ $step == fence ]] && ! is_serving; then fail "no database answers, and the fence cannot be stored: $1" hung; fi
     fail "$1"
 }
