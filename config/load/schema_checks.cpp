@@ -31,17 +31,17 @@ constexpr Key checks_keys[] = {
         "The time limit for one whole probe, including the connection setup."}
         .within(0.01, 60),
     Key{"checks.*.retest", duration, "250ms",
-        "The delay before a failed probe is repeated, until the target passes or is marked down."}
+        "The delay before a failed probe is repeated, until the target passes or is unhealthy."}
         .within(0.01, 60),
     Key{"checks.*.hold_down", duration, "30s",
-        "How long a target that is down must pass continuously before it is marked up. `rise` applies as "
+        "How long an unhealthy target must pass continuously before it is healthy. `rise` applies as "
         "well."}
         .within(0, 86400),
     Key{"checks.*.fall", count, "3",
-        "The number of consecutive failed probes after which a target is marked down."}
+        "The number of consecutive failed probes after which a target is unhealthy."}
         .within(1, 100),
     Key{"checks.*.rise", count, "5",
-        "The number of consecutive successful probes after which a target is marked up. `hold_down` applies "
+        "The number of consecutive successful probes after which a target is healthy. `hold_down` applies "
         "as well."}
         .within(1, 100),
     {"checks.*.watch", boolean, "false",

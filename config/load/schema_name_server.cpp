@@ -276,17 +276,17 @@ constexpr Key name_server_keys[] = {
         "The time limit for one whole probe, including the connection setup."}
         .within(0.01, 60),
     Key{"defaults.check.retest", duration, "250ms",
-        "The delay before a failed probe is repeated, until the target passes or is marked down."}
+        "The delay before a failed probe is repeated, until the target passes or is unhealthy."}
         .within(0.01, 60),
     Key{"defaults.check.hold_down", duration, "30s",
-        "How long a target that is down must pass continuously before it is marked up. `rise` applies as "
+        "How long an unhealthy target must pass continuously before it is healthy. `rise` applies as "
         "well."}
         .within(0, 86400),
     Key{"defaults.check.fall", count, "3",
-        "The number of consecutive failed probes after which a target is marked down."}
+        "The number of consecutive failed probes after which a target is unhealthy."}
         .within(1, 100),
     Key{"defaults.check.rise", count, "5",
-        "The number of consecutive successful probes after which a target is marked up. `hold_down` applies "
+        "The number of consecutive successful probes after which a target is healthy. `hold_down` applies "
         "as well."}
         .within(1, 100),
 
@@ -294,7 +294,7 @@ constexpr Key name_server_keys[] = {
      "How this name server distinguishes a failure of its own network from a failure of the targets."},
     {"self_doubt.references", list, "",
      "Independent servers that should stay reachable when the targets fail. If most targets time out and no "
-     "reference responds, Fairway suspects its own network and marks nothing down."},
+     "reference responds, Fairway suspects its own network and marks no target as unhealthy."},
     {"self_doubt.references.[]", url, "", "A reference server: `tcp://ADDRESS:PORT` or `icmp://ADDRESS`."},
 
     {"zones", mapping, "", "The zones for which this name server is authoritative."},

@@ -13,7 +13,7 @@ constexpr Key services_keys[] = {
      "to those policies."},
     {"services.*.use", text, "", "The name of a template whose settings the service inherits."},
     Key{"services.*.policy", mapping, "",
-        "How Fairway chooses among the eligible datacenters. A single word sets `type`."}
+        "How Fairway chooses among the datacenters in rotation. A single word sets `type`."}
         .always(),
     Key{"services.*.policy.type", word, "",
         "`active_passive` serves one datacenter at a time. `weighted` picks one at random by weight, and "
@@ -69,7 +69,7 @@ constexpr Key services_keys[] = {
         .always(),
     {"services.*.policy.branches.[].strict", boolean, "false",
      "Whether the branch's clients are confined to the datacenters that its policy names, even if all of "
-     "those are down."},
+     "those are unhealthy."},
     {"services.*.policy.weights", mapping, "the weights of the endpoints",
      "`weighted`, `sticky`: the relative weight of each datacenter. A datacenter that is not listed gets no "
      "traffic."},
@@ -88,7 +88,7 @@ constexpr Key services_keys[] = {
         "datacenter out of rotation."}
         .one_of("strong | eventual"),
     {"services.*.application", expression, "",
-     "The checks that the application must pass for a datacenter to be eligible: the name of a check, an "
+     "The checks that the application must pass for a datacenter to be in rotation: the name of a check, an "
      "inline check, or a combination with the keys below."},
     {"services.*.application.check", text, "", "The name of a check in `checks`."},
     {"services.*.application.required", boolean, "true",
@@ -101,7 +101,8 @@ constexpr Key services_keys[] = {
     {"services.*.application.of", list, "", "The checks or combinations that `at_least` counts."},
     {"services.*.application.not", expression, "", "Passes if this check or combination fails."},
     {"services.*.stateful", expression, "",
-     "The checks that the database (the stateful tier) must pass for a datacenter to be eligible. The syntax "
+     "The checks that the database (the stateful tier) must pass for a datacenter to be in rotation. The "
+     "syntax "
      "is that of `application`."},
     {"services.*.reported_weights", boolean, "false",
      "`latency`, `geo`: whether a datacenter whose check reports a weight below 100% keeps only that "
@@ -109,12 +110,13 @@ constexpr Key services_keys[] = {
     {"services.*.unchecked", boolean, "false",
      "Confirms that the service intentionally has no health check."},
     Key{"services.*.on_all_down", word, "`as_if_all_up`; with `stateful` checks `last_good`",
-        "The DNS answer when no datacenter is eligible. `as_if_all_up` applies the policy as if all were "
+        "The DNS answer when no healthy datacenter is in rotation. `as_if_all_up` applies the policy as if "
+        "all were "
         "healthy, and `last_good` keeps the last healthy ones. `all` returns all addresses, `static` fixed "
         "addresses, `nodata` an empty answer, and `servfail` an error."}
         .one_of("as_if_all_up | last_good | all | {static: [ADDRESS]} | nodata | servfail"),
     {"services.*.on_all_down.static", list, "",
-     "The fallback addresses that are returned when no datacenter is eligible."},
+     "The fallback addresses that are returned when no healthy datacenter is in rotation."},
     {"services.*.on_all_down.static.[]", address, "", "A fallback address."},
     {"services.*.failover", mapping, "", "What happens when a datacenter fails. A single word sets `mode`."},
     Key{"services.*.failover.mode", word, "`automatic`; with `stateful` checks `approval`",
@@ -142,8 +144,10 @@ constexpr Key services_keys[] = {
         "last answer, `standby` serves a datacenter with a standby, and `on_all_down` applies that key."}
         .one_of("hold | standby | on_all_down"),
     Key{"services.*.no_primary_hold", duration, "60s",
-        "With `follow: primary`: how long the primary database, or the application in its datacenter, may be "
-        "down before the hooks start a failover and `on_no_primary` applies."}
+        "With `follow: primary`: the delay of a failover when the primary database, or the application in "
+        "its datacenter, fails and may still recover. A failover from a datacenter that is lost as a whole "
+        "is not delayed. After this time without a primary, the alarm `no_primary` is critical and "
+        "`on_no_primary` applies. It also limits the wait for a promoted database to become primary."}
         .within(0, 86400),
     {"services.*.standby", mapping, "",
      "With `follow: primary`: what runs in the datacenters that do not have the primary. A single word sets "
@@ -265,7 +269,7 @@ constexpr Key services_keys[] = {
         "The recovery point objective: the maximum time span of writes that may be lost."}
         .within(0, week),
     {"services.*.min_healthy", any, "1",
-     "How many addresses of each IP family must be healthy for an endpoint to be eligible: a number, or a "
+     "How many addresses of each IP family must be healthy for an endpoint to be in rotation: a number, or a "
      "percentage such as `50%`."},
     {"services.*.ramp", mapping, "all at once",
      "Returns traffic to a recovered datacenter in steps. It has no effect with the policies "
@@ -312,8 +316,8 @@ constexpr Key services_keys[] = {
     {"groups.*", mapping, "",
      "A group, by its name. Its `active_passive` services are served from one datacenter: the first in their "
      "order, or the one with the primary database that one of them follows. Services with other policies "
-     "leave a datacenter together when one of them fails there. A service that is down everywhere is "
-     "ignored. If no datacenter is eligible for all services, none moves, and the alarm `group_held` is "
+     "leave a datacenter together when one of them fails there. A service that is unhealthy everywhere is "
+     "ignored. If no datacenter is healthy for all services, none moves, and the alarm `group_held` is "
      "raised. A switch, drain, maintenance or freeze of one service applies to all."},
     Key{"groups.*.services", list, "", "The services of the group, at least two."}.always(),
     {"groups.*.services.[]", name, "", "The name of a service."},

@@ -2,9 +2,10 @@
 
 import pathlib
 
-from descriptions import key_facts, keys_of, sections
+from descriptions import key_facts, key_meaning, keys_of, sections
 from markdown_text import NOTICE, guide_links, wrapped
 
+EXAMPLES = pathlib.Path(__file__).with_name("section_examples.yaml")
 GUIDES = {
     "include": "files",
     "templates": "kubernetes",
@@ -49,7 +50,7 @@ present whenever its parent is; a service may also inherit it from a template.
 | address and port | `127.0.0.1:53` or `[::1]:53`. |
 | network | A prefix in CIDR notation, such as `203.0.113.0/24`. |
 | domain name | Zones and services are fully qualified; the trailing dot is optional. |
-| list | A YAML sequence. A list of one element may be written as that element. |
+| list | A YAML sequence, with the type of its elements in parentheses. A list of one element may be written as that element. |
 | mapping | A YAML mapping. Some have a short form: `policy: weighted` means `policy: {type: weighted}`. |
 | check expression | The name of a check, an inline check, or a combination of them with `all`, `any`, `at_least` or `not`. |
 
@@ -59,9 +60,12 @@ In `records`, `nameservers`, `cname` and `alias`, a name without a trailing dot 
 def page(build: pathlib.Path) -> str:
     keys = keys_of(build / "daemon" / "ctl" / "fairwayctl")
     grouped = sections(keys)
+    examples = {block.partition(":")[0]: block for block in EXAMPLES.read_text().strip().split("\n\n")[1:]}
     parts = [NOTICE, INTRODUCTION, wrapped("Sections: " + ", ".join(f"[{name}](#{name})" for name in grouped) + ".")]
     for name, (section, *members) in grouped.items():
         facts = "" if section["takes"] == "a mapping" else key_facts(section, keys) + " "
-        parts += [f"## {name}", wrapped(f"{section['meaning']} {facts}{guide_links(GUIDES[name])}")]
-        parts += [wrapped(f"**`{key['key']}`**: {key['meaning']}", "* ") + "\\\n" + wrapped(key_facts(key, keys), "  ") for key in members]
+        parts += [f"## {name}", wrapped(f"{section['meaning']} {facts}{guide_links(GUIDES[name])}"),
+                  f"<!-- example: under top -->\n```yaml\n{examples[name]}\n```"]
+        parts += [wrapped(f"**`{key['key']}`**: {key_meaning(key, keys)}", "* ") + "\\\n" + wrapped(key_facts(key, keys), "  ")
+                  for key in members]
     return "\n\n".join(parts) + "\n"

@@ -31,6 +31,13 @@ TYPES = {
     "a check, or all, any, at_least, not": "check expression",
     "a value": "scalar",
 }
+# Descriptions of elements that add nothing to the description and the type of their list.
+EVIDENT_ELEMENTS = {
+    "An address to listen on.", "One rule for joining services.", "The name of a datacenter.", "The name of a namespace.",
+    "An exempt network.", "A network of proxies.", "An address of the name server.", "A network that may transfer the zone.",
+    "The name of a topic.", "A value that identifies a primary.", "A value that identifies a standby.", "An autonomous system number.",
+    "A client network.", "A fallback address.", "A label.", "The percentage of one step.", "The name of a service.", "One weekly window.",
+}
 UNITS = {"d": 86400 * 10**9, "h": 3600 * 10**9, "m": 60 * 10**9, "s": 10**9, "ms": 10**6, "us": 10**3, "ns": 1}
 
 
@@ -45,10 +52,10 @@ def keys_of(fairwayctl: pathlib.Path) -> list[Key]:
 
 
 def sections(keys: list[Key]) -> dict[str, list[Key]]:
-    """The supported keys by their top-level key, in the order of the source."""
+    """The supported keys by their top-level key, in the order of the source. A list stands for its elements too."""
     grouped: dict[str, list[Key]] = {}
     for key in keys:
-        if key["supported"]:
+        if key["supported"] and not key["key"].endswith(".[]"):
             grouped.setdefault(key["key"].partition(".")[0], []).append(key)
     return grouped
 
@@ -69,13 +76,28 @@ def default_text(default: str, is_key: bool) -> str:
     return f"`{default}`" if " " not in default or default.startswith(("[", "{")) else default
 
 
-def key_facts(key: Key, keys: list[Key]) -> str:
-    """The type, the range and the default as sentences, with code spans."""
+def element_of(key: Key, keys: list[Key]) -> Key | None:
+    return next((other for other in keys if other["key"] == key["key"] + ".[]"), None)
+
+
+def key_meaning(key: Key, keys: list[Key]) -> str:
+    element = element_of(key, keys)
+    if not element or element["meaning"] in EVIDENT_ELEMENTS:
+        return str(key["meaning"])
+    return f"{key['meaning']} Each element is {element['meaning'][0].lower()}{element['meaning'][1:]}"
+
+
+def type_text(key: Key) -> str:
     kind = TYPES.get(key["takes"]) or " or ".join(f"`{word}`" for word in key["takes"].split(" | "))
     kind = kind.replace(" or ", ", ", kind.count(" or ") - 1) if " or " in kind else kind
-    text = f"{'Type' if key['takes'] in TYPES else 'Values'}: {kind}"
-    if key["most"] is not None:
-        text += f", {bound_text(key['least'], kind)} to {bound_text(key['most'], kind)}"
+    return kind if key["most"] is None else f"{kind}, {bound_text(key['least'], kind)} to {bound_text(key['most'], kind)}"
+
+
+def key_facts(key: Key, keys: list[Key]) -> str:
+    """The type, the range and the default as sentences, with code spans."""
+    text = f"{'Type' if key['takes'] in TYPES else 'Values'}: {type_text(key)}"
+    if element := element_of(key, keys):
+        text += f" ({type_text(element)})"
     text += ". Required." if key["required"] else "."
     if default := key["default"]:
         names = (default, f"{key['key'].rpartition('.')[0]}.{default}")
@@ -88,6 +110,7 @@ def key_facts(key: Key, keys: list[Key]) -> str:
 class Row:
     label: str  # such as "--to TEXT REQUIRED", "drain" or "2"
     text: str
+    group: str = ""  # of a command: its task
 
     @property
     def name(self) -> str:
@@ -123,11 +146,14 @@ class Help:
         self.summary = " ".join(summary.split())
         self.sections: dict[str, list[Row]] = {}
         rows: list[Row] = []
+        group = ""
         for line in rest.splitlines()[1:]:
             if re.fullmatch(r"[A-Z][A-Za-z ]*:", line):
                 rows = self.sections.setdefault(line[:-1], [])
+            elif found := re.fullmatch(r" +--- (.+) ---", line):
+                group = found[1]
             elif found := re.fullmatch(r"  (\S.*?)(?:  +(.*))?", line):
-                rows.append(Row(found[1], found[2] or ""))
+                rows.append(Row(found[1], found[2] or "", group))
             elif line.strip():
                 rows[-1].text = f"{rows[-1].text} {line.strip()}".strip()
         self.positionals = self.sections.get("Positionals", [])

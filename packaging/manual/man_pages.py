@@ -3,7 +3,7 @@
 import pathlib
 import re
 
-from descriptions import Help, Key, Row, commands_of, key_facts, sections
+from descriptions import Help, Key, Row, commands_of, key_facts, key_meaning, sections
 
 
 def escaped(text: str) -> str:
@@ -22,7 +22,7 @@ def configuration_parts(keys: list[Key], example: str) -> dict[str, str]:
     for name, group in sections(keys).items():
         lines.append(f".SS {name}")
         for key in group:
-            lines += [".TP", f".B {escaped(key['key'])}", prose(key["meaning"]), ".br", prose(key_facts(key, keys))]
+            lines += [".TP", f".B {escaped(key['key'])}", prose(key_meaning(key, keys)), ".br", prose(key_facts(key, keys))]
     return {"KEYS": "\n".join(lines), "EXAMPLE": "\n".join(escaped(line) for line in example.splitlines())}
 
 

@@ -70,8 +70,12 @@ class World:
 def _(world: World) -> None:
     run(sys.executable, PACKAGING / "manual" / "generate.py", "--check", BUILT.parent, within=120, **SANITIZERS)
     page = (ROOT / "docs" / "configuration.md").read_text()
-    missing = [key["key"] for key in world.keys if f"**`{key['key']}`**" not in page and f"\n## {key['key']}\n" not in page]
-    equal(missing, [], "keys that the reference lacks")
+    names = [key["key"].removesuffix(".[]") for key in world.keys]
+    equal([name for name in names if f"**`{name}`**" not in page and f"\n## {name}\n" not in page], [], "keys that the reference lacks")
+    check(".[]`**" not in page, "the elements of a list are described with the list")
+    for section in page.split("\n## ")[1:]:
+        name = section.partition("\n")[0]
+        check(f"```yaml\n{name}:" in section.partition("\n* ")[0], f"{name} opens with an example")
 
 
 @story("the list of keys and every help text fit in 80 columns")

@@ -85,6 +85,8 @@ def completed(text: str, place: str) -> str:
     if SERVICE in fragment.get("services", ()):
         needs_database = "hooks" in fragment["services"][SERVICE]
         base["services"] = {SERVICE: parsed(BASE_SERVICE) | (parsed(DATABASE_SERVICE) if needs_database else {})}
+    if "groups" in fragment and "services" not in fragment:
+        base["services"] = {name: parsed(BASE_SERVICE) for group in fragment["groups"].values() for name in group["services"]}
     if "cluster" in fragment:
         base |= parsed(BASE_CLUSTER)
     return yaml.dump(merged(base, fragment), Dumper=PlainDumper, sort_keys=False)

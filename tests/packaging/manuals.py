@@ -39,7 +39,7 @@ def _(world):
     check(len(world.keys) > 100, "keys were found")
     equal([k["key"] for k in world.keys if len(k["meaning"]) < 3], [], "keys without a text")
     page = (BUILT / "fairway.yaml.5").read_text().replace("\\-", "-").replace("\\&", "")
-    equal([k["key"] for k in world.keys if f"\n.B {k['key']}\n" not in page], [], "keys that the manual page lacks")
+    equal([k["key"] for k in world.keys if f"\n.B {k['key'].removesuffix('.[]')}\n" not in page], [], "keys that the manual page lacks")
 
 
 @story("the manual pages render without a warning, and name every command")
@@ -171,6 +171,7 @@ def _(world):
     bash = Shell(world.lab.directory / "nobody.sock")
     equal(bash.offers("fairwayctl", ""), set(world.commands), "commands")
     equal(bash.offers("fairwayctl", "und"), {"undrain"}, "und")
+    equal(bash.offers("fairwayctl", "help", "und"), {"undrain"}, "help und")
     equal(bash.offers("fairwayctl", "drain", "--f"), {"--for", "--force"}, "drain --f")
     check({"--json", "--socket", "--reason"} <= bash.offers("fairwayctl", "drain", "--"), "options of all and of drain")
     equal(bash.offers("fairwayctl", "drain", "--reason", ""), set(), "a reason is the operator's own")
