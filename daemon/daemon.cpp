@@ -22,6 +22,7 @@
 #include "daemon/http/history.hpp"
 #include "daemon/http/listeners.hpp"
 #include "daemon/http/routes.hpp"
+#include "daemon/json/admin_entry.hpp"
 #include "daemon/kubernetes_clusters.hpp"
 #include "daemon/log/log.hpp"
 #include "daemon/metrics.hpp"
@@ -281,7 +282,7 @@ struct Daemon::State {
         add_command_routes(routes, control_thread, operators);
         add_admin_routes(routes, control_thread, loader, handover, kubernetes, recorder);
         add_preview_routes(routes, control_thread, controller, loader, reports, settings.file);
-        add_latency_routes(routes, control_thread, controller, learner);
+        add_latency_routes(routes, control_thread, controller, learner, recorder);
         add_push_route(routes, control_thread, controller, prober);
         add_report_routes(routes, history, reports, settings.node.name);
         add_zone_route(routes, control_thread, front, controller);
@@ -306,7 +307,7 @@ struct Daemon::State {
         if (!settled) {
             settle();
             recorder.command(
-                given.from->asker(), {.kind = JournalEntry::Kind::command, .what = "upgrade"},
+                given.from->asker(), admin_entry("upgrade", given.from->asker()),
                 {true, "This process took over from fairwayd " + given.from->version() + ".", {}});
         }
         if (there) return;

@@ -3,6 +3,7 @@
 #include "daemon/base/first_process.hpp"
 #include "daemon/base/notify.hpp"
 #include "daemon/base/version.hpp"
+#include "daemon/json/admin_entry.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -44,7 +45,7 @@ CommandResult Handover::run_now(const Asker& asker) {
         parts_.loop.post([this] { end_when_quiet(parts_.loop.now().mono); });
     } else {
         parts_.log.write(Severity::warning, "upgrade-failed", {{"why", r.message}});
-        parts_.recorder.command(asker, {.kind = JournalEntry::Kind::command, .what = "upgrade"}, r);
+        parts_.recorder.command(asker, admin_entry("upgrade", asker), r);
     }
     return r;
 }
@@ -107,7 +108,7 @@ std::vector<Descriptor> Handover::sockets() {
 /// Returns the reason of a failure, or an empty string.
 std::string Handover::hand_over(Successor& next, const Asker& asker) {
     if (auto why = hold_still(); !why.empty()) return why;
-    next.tell("yours", {{"who", asker.who}, {"from", asker.from}});
+    next.tell("yours", {{"who", asker.who}, {"from", asker.from}, {"reason", asker.reason}});
     if (!next.hear("serving", to_serve, stop_)) {
         next.end(); // before we write again
         go_on();

@@ -280,7 +280,7 @@ void services(Page& page, const Report& r) {
     Family preferred(page, gauge, "service_preferred",
                      "1 for the datacenter that would serve the service if all were healthy.");
     Family mode(page, gauge, "service_on_all_down",
-                "1 for the on_all_down mode in effect; absent while any datacenter is eligible.");
+                "1 for the on_all_down mode in effect; absent while a healthy datacenter is in rotation.");
     Family step(page, gauge, "service_switch_step",
                 "1 for the current step of a failover or switchover; absent without one.");
     Family ttl(page, gauge, "service_ttl_seconds", "Current TTL of the answers.");
@@ -318,9 +318,9 @@ void services(Page& page, const Report& r) {
 }
 
 void endpoints(Page& page, const Report& r) {
-    Family state(
-        page, gauge, "endpoint_state",
-        "1 for the current state: fit (eligible), unfit, excluded, braked, suppressed or undecided.");
+    Family state(page, gauge, "endpoint_state",
+                 "1 for the current state: fit (healthy), unfit (unhealthy), excluded (out of rotation), "
+                 "braked, suppressed or undecided.");
     Family share(page, gauge, "endpoint_share", "Intended share of the service's answers, from 0 to 1.");
     Family lag(page, gauge, "endpoint_lag_seconds", "Replication lag of the endpoint's database, if known.");
     Family check_lag(
@@ -363,7 +363,8 @@ void datacenters(Page& page, const Report& r) {
 
 void members(Page& page, const Report& r) {
     Family state(page, gauge, "member_state",
-                 "1 for the current state of a probed target: up, down, held (timeouts during self-doubt) or "
+                 "1 for the current state of a probed target: up (healthy), down (unhealthy), held (timeouts "
+                 "during self-doubt) or "
                  "undecided.");
     Family took(page, gauge, "member_probe_seconds", "Duration of the last probe of the target.");
     Family ends(page, gauge, "member_certificate_expiry_timestamp_seconds",
@@ -620,7 +621,7 @@ std::string Metrics::text(const Report& report, const Vitals& vitals, Duration a
         state_->probes.add_to(took);
     }
     Family(page, histogram, "detection_seconds",
-           "Time from the first failed probe until the target is marked down.")
+           "Time from the first failed probe until the target is unhealthy.")
         .add(state_->detection.Collect());
     Family(page, histogram, "decision_seconds",
            "Time from the first failed probe until a new answer is decided.")

@@ -93,7 +93,7 @@ struct SetOverride {
     double share = 1;        ///< of a drain: the part of the traffic that it takes away
     Override::Weights weights{};
     Duration over{};
-    bool dry_run = false; ///< of weights
+    bool dry_run = false; ///< of weights and drains
 };
 struct EndOverride {
     Scope scope; ///< must be that of an override
@@ -107,6 +107,7 @@ struct Failover {
     bool accept_two_primaries = false; ///< promote although the old primary may go on taking writes (L18a)
     bool accept_unknown = false;       ///< go on although a site that may hold a primary cannot be looked at
     bool accept_unhealthy = false;     ///< promote although the application in the target fails
+    bool dry_run = false;
 };
 struct Failback {
     std::string service;
@@ -144,6 +145,7 @@ struct Command {
     std::variant<SetOverride, EndOverride, Failover, Failback, Approve, Move, Abort, Preflight, RetryRejoin> what;
     std::string operator_name;
     bool while_frozen = false; ///< said in the knowledge that a freeze holds what it is about
+    std::string reason{};      ///< for the history; a SetOverride has its own
 };
 
 struct CommandResult {

@@ -74,8 +74,8 @@ template<class A> void describe_options(A& a, Is<SetOverride> auto& c) {
     if (c.kind == weight) {
         a.weights("weights", c.weights);
         a.duration("over", c.over);
-        a.flag("dry_run", c.dry_run);
     }
+    if (c.kind == weight || c.kind == drain) a.flag("dry_run", c.dry_run);
     a.text("reason", c.reason, c.dry_run ? Need::optional : Need::required);
     a.duration("for", c.lasts);
     a.flag("force", c.force);
@@ -98,6 +98,7 @@ template<class A> void describe_options(A& a, Is<Failover> auto& c) {
     a.flag("accept_two_primaries", c.accept_two_primaries);
     a.flag("accept_unknown", c.accept_unknown);
     a.flag("accept_unhealthy", c.accept_unhealthy);
+    a.flag("dry_run", c.dry_run);
 }
 
 template<class A> void describe_options(A& a, Is<Approve> auto& c) {
@@ -127,6 +128,7 @@ void describe_options(A& a, C& c) { a.service("service", c.service, Need::requir
 template<class A> void describe_command(A& a, Is<Command> auto& command) {
     std::visit([&](auto& what) { describe_options(a, what); }, command.what);
     a.flag("while_frozen", command.while_frozen);
+    if (!std::holds_alternative<SetOverride>(command.what)) a.text("reason", command.reason, Need::optional);
 }
 
 } // namespace fairway::policies

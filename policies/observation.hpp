@@ -62,6 +62,11 @@ std::string_view to_string(Reason r); ///< the label: "timeout_connect"
 bool is_silence(Reason r);            ///< judged by self-doubt before it may take a member down (L4)
 bool is_evidence(Reason r);           ///< the target has spoken
 
+std::string_view in_words(Reason r);                     ///< for people: "connection timed out"
+std::optional<Reason> parse_reason(std::string_view id); ///< unset: the id of a later version
+/// For alarms and the log: "connection timed out (timeout_connect)". The detail follows the id.
+std::string reason_with_id(Reason r, const std::string& detail = {});
+
 /// PostgreSQL stops replay, and shuts down when it is promoted, if one of these settings is lower than on the primary
 /// (xlogrecovery.c, RecoveryRequiresIntParameter).
 inline constexpr std::array<std::string_view, 5> replay_limit_names{

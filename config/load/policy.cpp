@@ -128,7 +128,7 @@ Geo read_geo(const Mapping& m, const Node* endpoints, Draft& d, Binding& b) {
         if (everybody)
             b.problems.warning(item.place(), "this branch only counts when nothing in that at " +
                                                  everybody->to_string() +
-                                                 ", which is for all clients, is fit");
+                                                 ", which is for all clients, is healthy");
         Branch out;
         if (const Node* when = branch.get("when")) {
             out.whom = read_whom(*when, b);

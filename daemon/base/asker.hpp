@@ -11,8 +11,8 @@ struct Asker {
     std::string who;  ///< the user at the other end of the socket, or whose token it is
     std::string from; ///< "control socket", an address, "SIGHUP"
     policies::Permissions permissions{};
-    std::string reason{}; ///< of a reload
-    bool forced = false;  ///< likewise
+    std::string reason{}; ///< of a command that does not reach the engine
+    bool forced = false;  ///< of a reload
 };
 
 } // namespace fairway::daemon

@@ -246,9 +246,13 @@ constexpr std::string_view rejoin_of = "rejoin of ";
 FlatCommand flatten(const Command& command) {
     using Kind = FlatCommand::Kind;
     if (const auto* c = std::get_if<Failover>(&command.what))
-        return {Kind::failover,          c->service,        c->to, false,
-                c->accept_two_primaries, c->accept_unknown, false, false,
-                c->accept_unhealthy};
+        return {.kind = c->dry_run ? Kind::approve : Kind::failover,
+                .subject = std::string(c->dry_run ? failover_dry_run_of : "") + c->service,
+                .to = c->to,
+                .dry_run = c->dry_run,
+                .two_primaries = c->accept_two_primaries,
+                .unknown = c->accept_unknown,
+                .unhealthy = c->accept_unhealthy};
     if (const auto* c = std::get_if<Failback>(&command.what)) return {Kind::failback, c->service};
     if (const auto* c = std::get_if<Approve>(&command.what))
         return {Kind::approve,     c->switch_id,       {},    c->dry_run,         c->accept_two_primaries,
@@ -268,6 +272,14 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
     case Kind::failback: return Failback{c.subject};
     case Kind::approve:
         if (c.subject.starts_with(rejoin_of)) return RetryRejoin{c.subject.substr(rejoin_of.size())};
+        if (c.subject.starts_with(failover_dry_run_of))
+            return Failover{c.subject.substr(failover_dry_run_of.size()),
+                            c.to,
+                            false,
+                            c.two_primaries,
+                            c.unknown,
+                            c.unhealthy,
+                            true};
         return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.unhealthy};
     case Kind::move: return Move{c.subject, c.to, c.dry_run};
     default: return Abort{c.subject, c.force};
@@ -279,6 +291,7 @@ template<class A> void transfer(A& a, Is<Order> auto& o) {
     a(o.number), a.enumerator(c.kind, FlatCommand::Kind::abort), a(o.command.operator_name, c.subject, c.to);
     a.flags(o.command.while_frozen, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.force,
             c.unhealthy);
+    if (A::reads ? !a.at_end() : !o.command.reason.empty()) a(o.command.reason);
     if constexpr (A::reads) o.command.what = unflatten(c);
 }
 

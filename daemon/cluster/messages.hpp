@@ -72,6 +72,9 @@ struct Order {
     std::uint64_t number = 0;
     policies::Command command;
 };
+/// An older node would ignore the flag of a failover's dry run, and fail over. So the dry run travels as the
+/// approval of a switch with this prefix, which cannot exist, and an older node refuses it.
+inline constexpr std::string_view failover_dry_run_of = "dry run of the failover of ";
 struct OrderEnd {
     std::uint64_t number = 0;
     policies::CommandResult result;

@@ -93,7 +93,25 @@ int post_command(Context& c, const std::string& path, std::initializer_list<cons
         if (c.flag(argument))
             fields.emplace_back(field, true); // An older daemon refuses what it does not know.
     }
-    return show_result(c, c.client.post(path, daemon::json_object(fields)));
+    return post_with_reason(c, path, fields);
+}
+
+int post_with_reason(Context& c, const std::string& path, const std::vector<daemon::JsonField>& fields,
+                     Client::Patience patience) {
+    std::vector<daemon::JsonField> all = fields;
+    if (!c.text("reason").empty()) all.emplace_back("reason", c.text("reason"));
+    Answer answer = c.client.post(path, daemon::json_object(all), patience);
+    const auto rejected = [&](const char* why) {
+        return answer.status == 400 && answer.body.text("error") == why;
+    };
+    if (rejected("unknown field reason")) {
+        c.terminal.note("The running daemon is older, and does not record the reason of this command.");
+        answer = c.client.post(path, daemon::json_object(fields), patience);
+    }
+    if (c.flag("dry-run") && (rejected("unknown field dry_run") || rejected("reason is required")))
+        return complain(
+            c, "The running daemon is older, and has no --dry-run for this command. Nothing was changed.");
+    return show_result(c, answer);
 }
 
 int read_report(Context& c, daemon::JsonValue& report, bool detailed) {

@@ -13,7 +13,7 @@ int approve(Context& c, const std::string& id, bool dry_run) {
                                           {"without_cluster", c.flag("without-cluster")},
                                           {"while_frozen", c.flag("while-frozen")}};
     if (c.flag("accept-unhealthy")) fields.emplace_back("accept_unhealthy", true); // unknown to an older daemon
-    const int result = show_result(c, c.client.post("/v1/approve", daemon::json_object(fields)));
+    const int result = post_with_reason(c, "/v1/approve", fields);
     const bool waits = result == ok && !dry_run && c.flag("wait");
     return waits ? follow_switch(c, id.substr(0, id.find(':')), "") : result;
 }
@@ -67,15 +67,20 @@ Command approve() {
         {{positional, "id",
           "The switch ID from fairwayctl status. On a terminal, the service name is enough.", true},
          {flag, "dry-run", "Show the possible data loss and the steps, without approving."},
-         {flag, "yes", "Do not ask for confirmation. Requires the ID. Implied if the output is not a terminal."},
+         {flag, "yes",
+          "Do not ask for confirmation. Requires the ID. Implied if the output is not a terminal."},
          {flag, "wait", "Wait for the switch to end. The exit status is 0 only if it succeeded."},
          {flag, "accept-two-primaries",
           "Skip a failed fence and accept the risk of split brain. Writes to the old primary are lost unless "
           "you merge them manually."},
-         {flag, "accept-unknown", "Proceed although a datacenter is unreachable and may have another primary."},
-         {flag, "accept-unhealthy", "Promote although the application in the target datacenter fails its checks."},
-         {flag, "without-cluster", "Proceed although the cluster's shared records are unavailable. First make sure that no other node "
+         {flag, "accept-unknown",
+          "Proceed although a datacenter is unreachable and may have another primary."},
+         {flag, "accept-unhealthy",
+          "Promote although the application in the target datacenter fails its checks."},
+         {flag, "without-cluster",
+          "Proceed although the cluster's shared records are unavailable. First make sure that no other node "
           "runs this switch."},
+         optional_reason(),
          {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},
         run_approve};
 }

@@ -320,9 +320,24 @@ std::vector<std::string> notes_on(const Model& model) {
     return notes;
 }
 
+/// Without a file, the one that the local daemon would reload is meant. Unless it returns `ok`, it has
+/// complained.
+int complete_file(Context& c) {
+    if (!c.text("file").empty()) return ok;
+    if (c.flag("offline") || c.client.remote())
+        return complain(c, "With --offline or --url, check-config needs a file.");
+    const Answer answer = c.client.get("/v1/version");
+    c.said["file"] = answer.body.text("configuration");
+    if (std::filesystem::path(c.text("file")).is_absolute()) return ok;
+    if (!answer.ok()) complain(c, answer);
+    return complain(
+        c,
+        "The daemon has not reported its file. Name it: fairwayctl check-config /etc/fairway/fairway.yaml");
+}
+
 int run_check_config(Context& c) {
     if (c.flag("keys")) return list_keys(c);
-    if (c.text("file").empty()) return complain(c, "check-config needs a file, or --keys");
+    if (const int failed = complete_file(c)) return failed;
     Diagnostics problems;
     load::Texts texts;
     const bool piped = c.text("file") == "-";
@@ -359,7 +374,8 @@ Command check_config() {
     using enum Argument::Kind;
     return {"check-config",
             "Validate a configuration, and show what a reload would change.",
-            {{positional, "file", "The configuration file, or - for standard input. Required unless --keys is given."},
+            {{positional, "file",
+              "The configuration file, or - for standard input (default: the running daemon's file)."},
              {flag, "offline", "Do not compare with the running configuration."},
              {flag, "keys", "List all configuration keys with their types and defaults."}},
             run_check_config};

@@ -39,7 +39,13 @@ struct Command {
     std::string help;
     std::vector<Argument> arguments;
     int (*run)(Context&);
+    std::string group{}; ///< the task under which --help lists it
 };
+
+/// --reason, of a command that does not require one.
+inline Argument optional_reason() {
+    return {Argument::Kind::option, "reason", "The reason, which is shown in history."};
+}
 
 /// All of them, in the order of --help.
 const std::vector<Command>& commands();
@@ -54,9 +60,14 @@ int complain(Context& c, const Answer& answer);
 int show_result(Context& c, const Answer& answer);
 
 /// Posts a command and shows its result. The body has these fields, each with the value of the argument of
-/// the same name: `while_frozen` is --while-frozen.
+/// the same name: `while_frozen` is --while-frozen. --reason is added.
 int post_command(Context& c, const std::string& path, std::initializer_list<const char*> texts,
                  std::initializer_list<const char*> flags = {});
+
+/// Posts `fields` and --reason, and shows the result. A daemon that is too old for the reason gets the command
+/// without it.
+int post_with_reason(Context& c, const std::string& path, const std::vector<daemon::JsonField>& fields,
+                     Client::Patience patience = Client::usual);
 
 /// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.
 /// `detailed` is as in Client::status().
@@ -65,6 +76,11 @@ int read_report(Context& c, daemon::JsonValue& report, bool detailed = true);
 /// The items of a JSON list, with a separator between them.
 inline std::string items_of(const daemon::JsonValue& list, const char* separator) {
     return separated(list.items(), separator, [](const daemon::JsonValue& item) { return item.text(); });
+}
+
+/// A datacenter's share of the traffic, averaged over all services. `sum` is the sum of its shares.
+inline std::string mean_share(std::optional<double> sum, std::size_t services) {
+    return sum && services > 0 ? percentage(*sum / static_cast<double>(services)) : "-";
 }
 
 /// The service's part of the report; null: it has none.

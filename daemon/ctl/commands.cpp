@@ -8,37 +8,20 @@ Command status(), cluster(), history(), explain(), latency(), latency_map(), dra
     check_delegation(), key(), kubernetes(), incidents(), report();
 
 const std::vector<Command>& commands() {
-    static const std::vector<Command> all{status(),
-                                          cluster(),
-                                          history(),
-                                          incidents(),
-                                          report(),
-                                          explain(),
-                                          latency(),
-                                          latency_map(),
-                                          drain(),
-                                          undrain(),
-                                          weight(),
-                                          maintenance(),
-                                          force(),
-                                          freeze(),
-                                          unfreeze(),
-                                          failover(),
-                                          failback(),
-                                          planned_switch(),
-                                          approve(),
-                                          preflight(),
-                                          rejoin(),
-                                          what_if(),
-                                          drill(),
-                                          reload(),
-                                          upgrade(),
-                                          zone(),
-                                          version(),
-                                          check_config(),
-                                          check_delegation(),
-                                          key(),
-                                          kubernetes()};
+    static const std::vector<Command> all = [] {
+        std::vector<Command> list;
+        const auto group = [&](const char* task, std::initializer_list<Command> members) {
+            for (const Command& command : members) list.emplace_back(command).group = task;
+        };
+        group("Inspect", {status(), cluster(), explain(), history(), incidents(), report()});
+        group("Steer traffic", {drain(), undrain(), weight(), maintenance(), force(), freeze(), unfreeze()});
+        group("Fail over", {failover(), failback(), planned_switch(), approve(), rejoin()});
+        group("Rehearse", {what_if(), preflight(), drill()});
+        group("Configure", {check_config(), reload(), kubernetes(), latency(), latency_map()});
+        group("Manage zones", {zone(), check_delegation(), key()});
+        group("Manage the programs", {upgrade(), version()});
+        return list;
+    }();
     return all;
 }
 

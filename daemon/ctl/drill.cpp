@@ -67,14 +67,14 @@ int status(Context& c) {
 int lose(Context& c) {
     if (c.text("datacenter").empty())
         return complain(c, "Name the datacenter whose loss you want to simulate.");
-    return post_command(c, "/v1/drill", {"datacenter", "for", "reason"}, {"with_hooks"});
+    return post_command(c, "/v1/drill", {"datacenter", "for"}, {"with_hooks"});
 }
 
 int run_drill(Context& c) {
     const std::string what = c.text("what");
     if (what == "lose") return lose(c);
     if (what == "status") return status(c);
-    if (what == "abort") return show_result(c, c.client.post("/v1/abort-drill", "{}"));
+    if (what == "abort") return post_command(c, "/v1/abort-drill", {});
     return complain(c, "There is no drill " + what + ". Use drill lose, drill status or drill abort.");
 }
 

@@ -20,6 +20,7 @@ Command failback() {
             "Fail an active/passive service back to its preferred datacenter, and wait for completion.",
             {{positional, "service", "The service. The first label of its name is enough.", true},
              {flag, "no-wait", "Do not wait for the switch to complete."},
+             optional_reason(),
              {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},
             run_failback};
 }

@@ -44,6 +44,7 @@ int read(Context& c, std::size_t limit, Found& found) {
 
 std::string arrow(const JsonValue& record) {
     const std::string from = record.text("from"), to = record.text("to");
+    if (from == "unfit" || to == "unfit") return {}; // the reason has it in words
     return from.empty() && to.empty() ? "" : or_hyphen(from) + " -> " + or_hyphen(to) + ": ";
 }
 

@@ -19,7 +19,8 @@ Command kubernetes() {
             {{positional, "what",
               "The action: accept confirms the deletions, and releases the addresses of the deleted objects.",
               true},
-             {positional, "datacenter", "The datacenter of the cluster.", true}},
+             {positional, "datacenter", "The datacenter of the cluster.", true},
+             optional_reason()},
             run_kubernetes};
 }
 

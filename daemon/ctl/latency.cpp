@@ -84,7 +84,11 @@ int add(Context& c, const std::string& file) {
         std::string body;
         for (std::size_t k = i; k < std::min(all->size(), i + at_a_time); ++k)
             body += (body.empty() ? "{\"measurements\":[" : ",") + (*all)[k];
-        Answer answer = c.client.post("/v1/latency", body + "]}");
+        body += "]";
+        if (i == 0 && !c.text("reason").empty())
+            body +=
+                ",\"reason\":" + Json(c.text("reason")).dump(-1, ' ', false, Json::error_handler_t::replace);
+        Answer answer = c.client.post("/v1/latency", body + "}");
         const bool last = i + at_a_time >= all->size();
         for (const auto& n : answer.body.at("networks").items()) uses[n.text("network")] = n.text("use");
         if (answer.ok() && last) count_all(answer, all->size(), uses);
@@ -129,7 +133,8 @@ Command latency() {
             {{option, "client", "Show only the client network that contains this IP address."},
              {option, "add",
               "Add the measurements in this CSV file, with lines of the form prefix,datacenter,milliseconds. "
-              "Use - for standard input."}},
+              "Use - for standard input."},
+             {option, "reason", "With --add: record the addition in history, with this reason."}},
             run_latency};
 }
 

@@ -14,6 +14,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 
 namespace {
 
@@ -56,6 +57,18 @@ class WrappingFormatter : public CLI::Formatter {
     std::string make_option_desc(const CLI::Option* option) const override {
         return wrapped_help(option->get_description(), beside_name);
     }
+    /// Completions and scripts read one indented section, in which a command follows exactly two spaces.
+    std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode) const override {
+        std::string text, group;
+        for (const CLI::App* sub : app->get_subcommands({})) {
+            if (sub->get_group() != group)
+                text +=
+                    (text.empty() ? "\nSubcommands:\n" : "  \n") + ("    --- " + sub->get_group()) + " ---\n";
+            group = sub->get_group();
+            text += make_subcommand(sub);
+        }
+        return text;
+    }
     std::string make_subcommand(const CLI::App* sub) const override {
         const CLI::App row(wrapped_help(sub->get_description(), beside_name), sub->get_name());
         return Formatter::make_subcommand(&row);
@@ -80,6 +93,10 @@ void add_argument(CLI::App& app, const Argument& a, Said& said) {
     }
     auto* added = app.add_option((a.kind == positional ? "" : "--") + a.name, said.texts[a.name], a.help);
     added->required(a.required);
+    // An unset variable in a script must not make check-config approve of the running daemon's file.
+    if (a.kind == positional && a.name == "file")
+        added->check(
+            [](const std::string& name) { return std::string(name.empty() ? "the name is empty" : ""); });
 }
 
 std::vector<std::string> options_of(const CLI::App& app) {
@@ -161,12 +178,24 @@ int main(int argc, char** argv) {
     app.fallthrough();
     std::map<CLI::App*, std::pair<const Command*, Said>> known; // stable addresses
     for (const auto& command : commands()) {
-        CLI::App* sub = app.add_subcommand(command.name, command.help);
+        CLI::App* sub = app.add_subcommand(command.name, command.help)->group(command.group);
         known[sub].first = &command;
         for (const auto& a : command.arguments) add_argument(*sub, a, known[sub].second);
     }
+    std::string topic;
+    CLI::App* help = app.add_subcommand("help", "Show the commands, or the options of one.");
+    help->group(commands().back().group)->add_option("command", topic, "The command to describe.");
     try {
         app.parse(argc, argv);
+        if (help->parsed()) {
+            // CLI11 takes the arguments in reverse order. Without --help an unknown command is reported.
+            const auto is_topic = [&](const CLI::App* sub) { return sub->get_name() == topic; };
+            std::vector<std::string> arguments;
+            if (topic.empty() || !std::as_const(app).get_subcommands(is_topic).empty())
+                arguments.emplace_back("--help");
+            if (!topic.empty()) arguments.push_back(topic);
+            app.parse(arguments);
+        }
     } catch (const CLI::ParseError& e) {
         const int code = app.exit(e);
         if (code != 0 && asks_for_json({argv, static_cast<std::size_t>(argc)}))

@@ -11,11 +11,10 @@ using enum Argument::Kind;
 using Arguments = std::vector<Argument>;
 
 int set(Context& c, const std::string& what) {
-    if (what != "maintenance" && !complete_reason(c)) return bad_input;
+    if (what != "maintenance" && !c.flag("dry-run") && !complete_reason(c)) return bad_input;
     if (const int failed = complete_scope(c)) return failed;
-    return post_command(c, "/v1/" + what,
-                        {"service", "datacenter", "tag", "address", "share", "reason", "for"},
-                        {"force", "this_node", "while_frozen"});
+    return post_command(c, "/v1/" + what, {"service", "datacenter", "tag", "address", "share", "for"},
+                        {"force", "this_node", "dry_run", "while_frozen"});
 }
 
 int unforce(Context& c) {
@@ -52,7 +51,7 @@ Arguments scope_and(const Arguments& more) {
 Arguments said_of_one() {
     return scope_and({{option, "reason", "The reason, which is shown in status and history."},
                       {option, "for", "Expire after this duration, such as 30m (default 24h)."},
-                      {flag, "force", "Proceed even if a service loses its last eligible datacenter."},
+                      {flag, "force", "Proceed even if a service loses its last datacenter in rotation."},
                       this_node});
 }
 
@@ -69,7 +68,9 @@ Command drain() {
     Arguments arguments = said_of_one();
     arguments.insert(
         arguments.end(),
-        {{option, "share", "Drain only this percentage of the datacenter's traffic, such as 30%."}, address});
+        {{option, "share", "Drain only this percentage of the datacenter's traffic, such as 30%."},
+         address,
+         {flag, "dry-run", "Show how the traffic would move, and change nothing. Needs no reason."}});
     return {"drain",
             "Take a datacenter or service out of rotation until it is undrained or the drain expires.",
             std::move(arguments), [](Context& c) { return set(c, "drain"); }};
@@ -77,7 +78,7 @@ Command drain() {
 
 Command undrain() {
     return {"undrain", "End a drain. Give the same datacenter, service, tag or address as for the drain.",
-            scope_and({address}), [](Context& c) { return end(c, "undrain"); }};
+            scope_and({address, optional_reason()}), [](Context& c) { return end(c, "undrain"); }};
 }
 
 Command maintenance() {
@@ -96,8 +97,9 @@ Command force() {
     Arguments arguments = said_of_one();
     arguments.insert(
         arguments.begin(),
-        {positional, "how", "The state to force: up or down. The value off ends the override.", true});
-    return {"force", "Treat a datacenter or service as up or down, regardless of its checks.",
+        {positional, "how",
+         "The state to force: up (healthy) or down (unhealthy). The value off ends the override.", true});
+    return {"force", "Treat a datacenter or service as healthy or unhealthy, regardless of its checks.",
             std::move(arguments), force_or_not};
 }
 
@@ -116,7 +118,8 @@ Command unfreeze() {
     return {"unfreeze",
             "End a freeze. Name the service if the freeze applies to one.",
             {{positional, "what", "The service that was frozen."},
-             {option, "service", "The service, as an alternative to the positional argument."}},
+             {option, "service", "The service, as an alternative to the positional argument."},
+             optional_reason()},
             [](Context& c) { return take_service(c), end(c, "unfreeze"); }};
 }
 

@@ -7,9 +7,7 @@ namespace {
 
 int run_rejoin(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
-    return show_result(
-        c, c.client.post("/v1/rejoin", daemon::json_object({{"service", c.text("service")},
-                                                            {"while_frozen", c.flag("while-frozen")}})));
+    return post_command(c, "/v1/rejoin", {"service"}, {"while_frozen"});
 }
 
 } // namespace
@@ -19,6 +17,7 @@ Command rejoin() {
     return {"rejoin",
             "Run a service's rejoin hook again, after it has failed or was lost with its name server.",
             {{positional, "service", "The service. The first label of its name is enough.", true},
+             optional_reason(),
              {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},
             run_rejoin};
 }

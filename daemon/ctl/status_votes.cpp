@@ -1,5 +1,6 @@
 // Which name servers decide together, who is heard, and who sees what.
 #include "daemon/ctl/status_views.hpp"
+#include "daemon/json/state_words.hpp"
 
 namespace fairway::ctl {
 
@@ -31,7 +32,7 @@ Colour of_vote(const std::string& vote) {
 void show_votes(Context& c, const JsonValue& report, const JsonValue& cluster) {
     std::vector<std::vector<Cell>> rows{{"TARGET", "DATACENTER"}};
     for (const JsonValue& n : cluster.at("nodes").items()) rows.front().push_back(n.text("name"));
-    rows.front().emplace_back("VERDICT");
+    rows.front().emplace_back("HEALTH");
     std::size_t others = 0;
     for (const JsonValue& m : report.at("members").items()) {
         const JsonValue votes = m.at("votes");
@@ -44,9 +45,7 @@ void show_votes(Context& c, const JsonValue& report, const JsonValue& cluster) {
             const std::string vote = votes.text(n.text("name"));
             row.push_back({vote == "none" ? "-" : vote, of_vote(vote)});
         }
-        row.emplace_back(m.text("verdict") == "ready"     ? "up"
-                         : m.text("verdict") == "unready" ? "down"
-                                                          : "undecided");
+        row.emplace_back(daemon::site_state(m.text("verdict")));
         rows.push_back(std::move(row));
     }
     c.terminal.further_table(rows);

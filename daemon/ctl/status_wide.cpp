@@ -4,9 +4,11 @@
 #include "config/time.hpp"
 #include "config/title.hpp"
 #include "daemon/ctl/status_views.hpp"
+#include "daemon/json/state_words.hpp"
 
 #include <algorithm>
 #include <cmath>
+#include <strings.h>
 #include <tuple>
 
 namespace fairway::ctl {
@@ -47,9 +49,9 @@ std::vector<JsonValue> requested_services(const Context& c, const JsonValue& rep
     return by_urgency(all);
 }
 
-Colour of_verdict(const std::string& verdict) {
-    if (verdict == "ready") return Colour::good;
-    return verdict == "unready" ? Colour::bad : Colour::warn;
+Cell health_cell(const std::string& verdict, bool degraded = false) {
+    if (verdict == "ready") return degraded ? Cell("degraded", Colour::warn) : Cell("healthy", Colour::good);
+    return {daemon::site_state(verdict), verdict == "unready" ? Colour::bad : Colour::warn};
 }
 
 std::string percent(const JsonValue& e, const char* field) {
@@ -127,23 +129,24 @@ Cell use_cell(const JsonValue& d) {
 }
 
 void datacenters(Context& c, const JsonValue& report) {
-    Rows rows{{"DATACENTER", "SERVICES", "SHARES", "LOAD", "CAPACITY", "USE"}};
+    Rows rows{{"DATACENTER", "SERVICES", "MEAN SHARE", "LOAD", "CAPACITY", "USE"}};
+    const std::size_t services = report.at("services").items().size();
     for (const auto& d : report.at("datacenters").items())
         if (asked_for(c, "", d.text("name")))
-            rows.push_back({d.text("name"), d.text("answers"), short_number(d.number("services")),
+            rows.push_back({d.text("name"), d.text("answers"), mean_share(d.number("services"), services),
                             short_number(d.number("load")), short_number(d.number("capacity")), use_cell(d)});
     c.terminal.further_table(rows);
 }
 
 Cell application_cell(const JsonValue& endpoint) {
     if (endpoint.flag("cold")) return {"cold", Colour::dim};
-    return {endpoint.text("application"), of_verdict(endpoint.text("application"))};
+    return health_cell(endpoint.text("application"));
 }
 
 /// Empty for a service without a database. An older daemon does not report which those are.
 Cell stateful_cell(const JsonValue& service, const JsonValue& endpoint) {
     if (!service.at("has_database").is_null() && !service.flag("has_database")) return "";
-    return {endpoint.text("stateful"), of_verdict(endpoint.text("stateful"))};
+    return health_cell(endpoint.text("stateful"));
 }
 
 void endpoints(Context& c, const JsonValue& report) {
@@ -166,8 +169,11 @@ std::string since_last(const JsonValue& m, const JsonValue& report) {
     const auto last = m.at("last");
     if (last.is_null()) return "not probed yet";
     const std::string facts = last.text("facts");
-    return last.text("outcome") + " " + last.text("reason") +
-           (last.text("detail").empty() ? "" : ": " + last.text("detail")) +
+    const auto reason = parse_reason(last.text("reason"));
+    const std::string words = reason ? std::string(in_words(*reason)) : last.text("reason");
+    const std::string detail = last.text("detail");
+    return last.text("outcome") + (reason == Reason::ok ? " " : ", ") + words +
+           (detail.empty() || strcasecmp(detail.c_str(), words.c_str()) == 0 ? "" : ": " + detail) +
            (facts.empty() ? "" : " (" + facts + ")") + ", " + between(last.text("ended"), report.text("at")) +
            " ago";
 }
@@ -180,7 +186,7 @@ std::string some_of(const std::vector<JsonValue>& services) {
 }
 
 void members(Context& c, const JsonValue& report, bool all) {
-    Rows rows{{"TARGET", "CHECK", "SERVICE", "DATACENTER", "VERDICT", "FOR", "LAST RESULT"}};
+    Rows rows{{"TARGET", "CHECK", "SERVICE", "DATACENTER", "HEALTH", "FOR", "LAST RESULT"}};
     auto targets = report.at("members").items();
     std::ranges::stable_sort(targets, {}, [](const JsonValue& m) {
         return std::tuple(m.text("verdict") != "unready", m.text("verdict") == "ready", m.text("target"));
@@ -190,13 +196,10 @@ void members(Context& c, const JsonValue& report, bool all) {
             m.text("verdict") == "ready" && m.text("requirements") != "unready" && !m.flag("held");
         if (((well || m.flag("cold")) && !all) || !touches(c, m)) continue;
         const std::string verdict = m.flag("held") ? "held" : m.text("verdict");
-        rows.push_back({m.text("target"),
-                        m.text("check"),
-                        some_of(m.at("services").items()),
+        rows.push_back({m.text("target"), m.text("check"), some_of(m.at("services").items()),
                         m.text("datacenter"),
-                        {verdict, of_verdict(verdict)},
-                        between(m.text("since"), report.text("at")),
-                        since_last(m, report)});
+                        health_cell(verdict, m.at("last").text("outcome") == "degraded"),
+                        between(m.text("since"), report.text("at")), since_last(m, report)});
     }
     all ? c.terminal.further_table(rows) : short_table(c, std::move(rows), "target");
 }

@@ -30,6 +30,7 @@ Command planned_switch() {
          {flag, "force",
           "With --abort: abort even after the fence has started. Revert the hooks' changes manually."},
          {flag, "no-wait", "Do not wait for the switch to complete."},
+         optional_reason(),
          {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},
         run_switch};
 }

@@ -11,7 +11,7 @@ constexpr Client::Patience patience{160};
 int run_upgrade(Context& c) {
     if (!c.json)
         c.terminal.progress("Starting the new process. The old one serves queries until the handover.");
-    return show_result(c, c.client.post("/v1/upgrade", "{}", patience));
+    return post_with_reason(c, "/v1/upgrade", {}, patience);
 }
 
 }
@@ -19,7 +19,7 @@ int run_upgrade(Context& c) {
 Command upgrade() {
     return {"upgrade",
             "Replace the running daemon with the installed version, without losing a query.",
-            {},
+            {optional_reason()},
             run_upgrade};
 }
 

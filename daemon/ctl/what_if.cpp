@@ -76,17 +76,18 @@ void show_fates(Context& c, std::vector<JsonValue> all) {
 }
 
 void show_outcome(Context& c, const JsonValue& answer) {
-    show_fates(c, answer.at("services").items());
+    const auto services = answer.at("services").items();
+    show_fates(c, services);
     c.terminal.line("");
     std::vector<std::vector<Cell>> sites{
-        {"DATACENTER", "SERVICES", "AFTER", "LOAD", "AFTER", "CAPACITY", "USE"}};
+        {"DATACENTER", "MEAN SHARE", "AFTER", "LOAD", "AFTER", "CAPACITY", "USE"}};
     for (const auto& s : answer.at("datacenters").items()) {
         const auto use = s.number("use_after");
         const Colour colour = use && *use > 1 ? Colour::bad : Colour::none;
         sites.push_back({{s.text("name") + (s.flag("lost") ? " (lost)" : ""),
                           s.flag("lost") ? Colour::dim : Colour::none},
-                         short_number(s.number("services_before")),
-                         short_number(s.number("services_after")),
+                         mean_share(s.number("services_before"), services.size()),
+                         mean_share(s.number("services_after"), services.size()),
                          short_number(s.number("load_before")),
                          short_number(s.number("load_after")),
                          short_number(s.number("capacity")),

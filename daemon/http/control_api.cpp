@@ -1,6 +1,7 @@
 // The routes by which operators give commands, and ask why a name is answered as it is.
 #include "daemon/http/control_api.hpp"
 
+#include "daemon/json/admin_entry.hpp"
 #include "daemon/report/strangers.hpp"
 
 namespace fairway::daemon {
@@ -57,6 +58,14 @@ HttpResponse run_command(const HttpRequest& request, const Asker& asker, Control
 
 }
 
+std::optional<HttpResponse> read_reason(const JsonValue& body, Asker& asker) {
+    constexpr std::size_t longest_reason = 1000;
+    asker.reason = body.text("reason");
+    if (asker.reason.size() > longest_reason || !(body.at("reason").is_null() || body.at("reason").is_text()))
+        return error(400, "reason must be a text of at most 1000 characters");
+    return std::nullopt;
+}
+
 void add_command_routes(Routes& routes, ControlThread& control, OperatorRequests& operators) {
     routes.add("GET /v1/explain",
                {.queue = RouteOptions::Queue::none, .parameters = {"name", "type", "client"}},
@@ -68,11 +77,7 @@ void add_command_routes(Routes& routes, ControlThread& control, OperatorRequests
 void add_admin_routes(Routes& routes, ControlThread& control, Loader& loader, Handover& handover,
                       KubernetesClusters& kubernetes, Recorder& recorder) {
     const auto reload = [&](const JsonValue& body, Asker asker) {
-        constexpr std::size_t longest_reason = 1000;
-        asker.reason = body.text("reason");
-        if (asker.reason.size() > longest_reason ||
-            !(body.at("reason").is_null() || body.at("reason").is_text()))
-            return error(400, "reason must be a text of at most 1000 characters");
+        if (auto invalid = read_reason(body, asker)) return *invalid;
         asker.forced = body.flag("force");
         auto result = loader.reload(asker, asker.forced);
         if (result.wait_for(loading_timeout) == std::future_status::ready)
@@ -82,25 +87,24 @@ void add_admin_routes(Routes& routes, ControlThread& control, Loader& loader, Ha
              "The configuration is still loading after a minute. To see the result later: fairwayctl history",
              {}});
     };
-    const auto upgrade = [&](const JsonValue&, const Asker& asker) {
+    const auto upgrade = [&](const JsonValue& body, Asker asker) {
+        if (auto invalid = read_reason(body, asker)) return *invalid;
         return command_response(handover.run(asker));
     };
-    const auto accept_missing = [&](const JsonValue& body, const Asker& asker) {
+    const auto accept_missing = [&](const JsonValue& body, Asker asker) {
+        if (auto invalid = read_reason(body, asker)) return *invalid;
         const std::string datacenter = body.text("datacenter");
         if (datacenter.empty()) return error(400, "datacenter is missing");
         const auto done = control.ask([&kubernetes, &recorder, datacenter, asker] {
             auto r = kubernetes.accept(datacenter);
-            recorder.command(
-                asker,
-                {.kind = JournalEntry::Kind::command, .what = "kubernetes accept", .datacenter = datacenter},
-                r);
+            recorder.command(asker, admin_entry("kubernetes accept", asker, datacenter), r);
             return r;
         });
         return done ? command_response(*done) : busy();
     };
     routes.add("POST /v1/reload", {}, with_fields({"force", "reason"}, reload));
-    routes.add("POST /v1/upgrade", {}, with_fields({}, upgrade));
-    routes.add("POST /v1/kubernetes-accept", {}, with_fields({"datacenter"}, accept_missing));
+    routes.add("POST /v1/upgrade", {}, with_fields({"reason"}, upgrade));
+    routes.add("POST /v1/kubernetes-accept", {}, with_fields({"datacenter", "reason"}, accept_missing));
 }
 
 } // namespace fairway::daemon

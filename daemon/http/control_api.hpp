@@ -20,6 +20,9 @@ namespace fairway::daemon {
 /// Reading the largest configuration, with all its checks, takes less than this.
 inline constexpr Duration loading_timeout = 60s;
 
+/// Copies the optional `reason` of a request to `asker`. Returns the response if it is invalid.
+std::optional<HttpResponse> read_reason(const JsonValue& body, Asker& asker);
+
 /// /healthz, /readyz, /status, /v1/status and /v1/version.
 void add_status_routes(Routes& routes, NewestReport& reports, const Liveness& liveness, const About& about);
 
@@ -56,7 +59,7 @@ void add_preview_routes(Routes& routes, ControlThread& control, const Controller
 
 /// /v1/latency receives measured round-trip times, and lists the known ones.
 void add_latency_routes(Routes& routes, ControlThread& control, const Controller& controller,
-                        Learner& learner);
+                        Learner& learner, Recorder& recorder);
 
 /// /v1/push/CHECK receives the report of a datacenter about itself.
 void add_push_route(Routes& routes, ControlThread& control, const Controller& controller,

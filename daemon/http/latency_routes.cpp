@@ -1,5 +1,6 @@
 // /v1/latency. A body is taken whole or not at all.
 #include "daemon/http/control_api.hpp"
+#include "daemon/json/admin_entry.hpp"
 #include "policies/choose/reported.hpp"
 
 #include <algorithm>
@@ -59,15 +60,20 @@ std::variant<std::vector<Measurement>, std::string> read_measurements(const Json
 } // namespace
 
 void add_latency_routes(Routes& routes, ControlThread& control, const Controller& controller,
-                        Learner& learner) {
-    routes.add("POST /v1/latency", {}, [&](const HttpRequest& request, const Asker&) {
+                        Learner& learner, Recorder& recorder) {
+    routes.add("POST /v1/latency", {}, [&](const HttpRequest& request, Asker asker) {
         const auto json = JsonValue::parse(request.body);
         if (!json || !json->is_object()) return not_an_object();
+        if (auto invalid = read_reason(*json, asker)) return *invalid;
         auto read = read_measurements(*json);
         if (const auto* why = std::get_if<std::string>(&read)) return error(400, *why);
-        const auto take = [&controller, &learner,
+        const auto take = [&controller, &learner, &recorder, asker,
                            told = std::get<std::vector<Measurement>>(std::move(read))] {
             if (auto no = refusal(controller.engine().model(), told)) return *no;
+            // A collector sends measurements continuously and gives no reason. It would flood the history.
+            if (!asker.reason.empty())
+                recorder.command(asker, admin_entry("latency", asker),
+                                 {true, "Latency measurements were added.", {}});
             return HttpResponse{200, intake_json(told.size(), learner.add(told), learner.held())};
         };
         return control.ask(take).value_or(busy());

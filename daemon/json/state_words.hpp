@@ -23,7 +23,7 @@ inline std::string service_state(policies::ServiceStatus state, bool critical) {
     case not_judged: return "no verdict yet";
     case two_primaries: return "split brain";
     case no_primary: return "no primary";
-    case partial_failure: return "application down";
+    case partial_failure: return "app unhealthy";
     case awaiting_failback: return "failback pending";
     case excluded: return "out of rotation";
     case diverging: return "replicas diverging";
@@ -31,11 +31,16 @@ inline std::string service_state(policies::ServiceStatus state, bool critical) {
     }
 }
 
-/// The state of a service in one datacenter, as people read it.
+/// The state of a service in one datacenter, or the verdict of a check, as people read it.
 inline std::string site_state(const std::string& state) {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 6> plain{
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 11> plain{
         {{"fit", "healthy"},
          {"unfit", "unhealthy"},
+         {"ready", "healthy"},
+         {"unready", "unhealthy"},
+         {"up", "healthy"},
+         {"down", "unhealthy"},
+         {"held", "timeouts ignored"},
          {"excluded", "out of rotation"},
          {"braked", "unhealthy, in rotation"},
          {"suppressed", "flapping"},

@@ -55,7 +55,8 @@ Json achievement_json(const Achievement& a) {
 /// One sentence about an entry of the history.
 std::string entry_text(const Json& record, const Json& result) {
     const std::string from = parts::text(record, "from"), to = parts::text(record, "to");
-    std::string text = from.empty() || to.empty() ? "" : from + " -> " + to + ": ";
+    const bool of_health = to == "unfit" || from == "unfit"; // the reason has it in words
+    std::string text = from.empty() || to.empty() || of_health ? "" : from + " -> " + to + ": ";
     if (!result.is_object()) {
         const std::string subject = parts::text(record, "subject");
         const bool of_target = parts::text(record, "change").starts_with("member-");

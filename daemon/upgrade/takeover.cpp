@@ -79,7 +79,7 @@ void Takeover::accept(const Model& model) const {
 void Takeover::wait_for_turn() {
     link_.tell("prepared");
     const auto yours = hear("yours", patience);
-    asker_ = {yours.body.text("who"), yours.body.text("from")};
+    asker_ = {yours.body.text("who"), yours.body.text("from"), {}, yours.body.text("reason")};
 }
 
 void Takeover::serving() {

@@ -1,5 +1,6 @@
 """docs/commands.md: every command of fairwayctl, and the options of fairwayd."""
 
+import itertools
 import pathlib
 import re
 
@@ -19,7 +20,7 @@ GUIDES = {
     "drills": "what-if drill",
     "configuration": "reload check-config",
     "upgrading": "upgrade version",
-    "getting-started": "check-delegation",
+    "getting-started": "check-delegation help",
     "dnssec": "key",
     "kubernetes": "kubernetes",
 }
@@ -59,7 +60,9 @@ def command_section(name: str, command: Help) -> list[str]:
 def page(build: pathlib.Path) -> str:
     fairwayctl = build / "daemon" / "ctl" / "fairwayctl"
     top, commands, daemon = Help(fairwayctl), commands_of(fairwayctl), Help(build / "daemon" / "fairwayd")
-    parts = [NOTICE, INTRODUCTION, wrapped("Commands: " + ", ".join(f"[{name}](#{name})" for name in commands) + "."),
+    tasks = [wrapped(f"{task}: " + ", ".join(f"[{row.name}](#{row.name})" for row in rows), "* ")
+             for task, rows in itertools.groupby(top.sections["Subcommands"], lambda row: row.group)]
+    parts = [NOTICE, INTRODUCTION, "\n".join(tasks),
              "## Global options", "These options may precede or follow the command.", "\n".join(map(option_item, top.options)),
              "## Exit codes", "All commands use the same exit codes.", labeled_items(top.sections["Exit codes"]), "## Commands"]
     for name, command in commands.items():

@@ -144,7 +144,7 @@ paths:
       tags: [write]
       summary: Add measured round-trip times
       parameters: [{$ref: "#/components/parameters/Key"}]
-      requestBody: {content: {application/json: {schema: {type: object, required: [measurements], properties: {measurements: {type: array, items: {$ref: "#/components/schemas/Measurement"}}}}}}}
+      requestBody: {content: {application/json: {schema: {type: object, required: [measurements], properties: {reason: {type: string, description: records the request in the history}, measurements: {type: array, items: {$ref: "#/components/schemas/Measurement"}}}}}}}
       responses: {"200": {description: whether the measurements are used, content: {application/json: {schema: {$ref: "#/components/schemas/Intake"}}}}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}}
   /v1/what-if:
     get:
@@ -170,7 +170,7 @@ paths:
       requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {file: {type: string, description: an absolute path; the default is the daemon's configuration file. At control.listen only files in the directory of that file are read}, texts: {type: object, additionalProperties: {type: string}, description: "the contents of the file and of every file that it names, by absolute path, at most 64 MiB. If given, no file is read"}}}}}}
       responses: {"200": {description: the result, content: {application/json: {schema: {$ref: "#/components/schemas/Compared"}}}}, "400": {$ref: "#/components/responses/Error"}, "503": {$ref: "#/components/responses/Error"}}
   /v1/upgrade:
-    post: {tags: [write], summary: "Hand over to the installed executable, and respond when it serves or has failed", parameters: [{$ref: "#/components/parameters/Key"}], responses: {"200": {$ref: "#/components/responses/Result"}, "409": {$ref: "#/components/responses/Refused"}}}
+    post: {tags: [write], summary: "Hand over to the installed executable, and respond when it serves or has failed", parameters: [{$ref: "#/components/parameters/Key"}], requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {reason: {type: string, description: shown in the history}}}}}}, responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}}}
   /v1/push/{check}:
     post:
       tags: [write]
@@ -184,7 +184,7 @@ paths:
       summary: Take a datacenter or service out of rotation. Probes continue
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, address: {type: string, description: only this IP address}, share: {type: string, example: "30%", description: only this part of the traffic}, reason: {type: string}, for: {type: string, example: 4h}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, address: {type: string, description: only this IP address}, share: {type: string, example: "30%", description: only this part of the traffic}, reason: {type: string, description: required except in a dry run}, for: {type: string, example: 4h}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, dry_run: {type: boolean, description: "change nothing, and return the effects or the refusal"}, while_frozen: {type: boolean}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/undrain:
     post:
@@ -192,7 +192,7 @@ paths:
       summary: End a drain
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, address: {type: string}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, address: {type: string}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/weight:
     post:
@@ -208,7 +208,7 @@ paths:
       summary: Return to the configured weights
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, dry_run: {type: boolean}, force: {type: boolean}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, dry_run: {type: boolean}, force: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/maintenance:
     post:
@@ -224,7 +224,7 @@ paths:
       summary: End maintenance
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/force-up:
     post:
@@ -237,7 +237,7 @@ paths:
   /v1/force-down:
     post:
       tags: [write]
-      summary: "Treat a datacenter or service as down, regardless of its checks"
+      summary: "Treat a datacenter or service as unhealthy, regardless of its checks"
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
         content: {application/json: {schema: {type: object, additionalProperties: false, required: [reason], properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, reason: {type: string}, for: {type: string, example: 4h}, force: {type: boolean}, this_node: {type: boolean, description: do not share the override with the other nodes of a cluster}, while_frozen: {type: boolean}}}}}
@@ -248,7 +248,7 @@ paths:
       summary: End a force-up or force-down
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, force: {type: boolean}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, force: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/freeze:
     post:
@@ -264,7 +264,7 @@ paths:
       summary: End a freeze
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {service: {type: string}, datacenter: {type: string}, tag: {type: string}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/failover:
     post:
@@ -272,7 +272,7 @@ paths:
       summary: Fail a service over to another datacenter
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, accept_claim: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, accept_unhealthy: {type: boolean}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, accept_claim: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, accept_unhealthy: {type: boolean}, dry_run: {type: boolean, description: "change nothing, and return the effects or the refusal"}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/failback:
     post:
@@ -280,7 +280,7 @@ paths:
       summary: Fail a service back to its preferred datacenter
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/approve:
     post:
@@ -288,7 +288,7 @@ paths:
       summary: Approve a pending failover or switchover
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [id], properties: {id: {type: string}, dry_run: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, accept_unhealthy: {type: boolean}, without_cluster: {type: boolean, description: confirms that the shared records are unreachable and that no other name server runs the hooks}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [id], properties: {id: {type: string}, dry_run: {type: boolean}, accept_two_primaries: {type: boolean}, accept_unknown: {type: boolean}, accept_unhealthy: {type: boolean}, without_cluster: {type: boolean, description: confirms that the shared records are unreachable and that no other name server runs the hooks}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/switch:
     post:
@@ -296,7 +296,7 @@ paths:
       summary: Start a planned switchover
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, dry_run: {type: boolean}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, dry_run: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/abort:
     post:
@@ -304,7 +304,7 @@ paths:
       summary: Abort a failover or switchover
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, force: {type: boolean}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, force: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/preflight:
     post:
@@ -312,7 +312,7 @@ paths:
       summary: Run the preflight hook for each failover target. The results appear in the status
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/rejoin:
     post:
@@ -320,7 +320,7 @@ paths:
       summary: Run the rejoin hook again, after it has failed or was lost with its name server
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/drill:
     post:
@@ -336,7 +336,7 @@ paths:
       summary: End the drill
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {while_frozen: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/kubernetes-accept:
     post:
@@ -344,7 +344,7 @@ paths:
       summary: "Confirm that missing Kubernetes objects are deleted, or else release the addresses of deleted objects"
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [datacenter], properties: {datacenter: {type: string}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [datacenter], properties: {datacenter: {type: string}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/external-dns/{datacenter}:
     get:

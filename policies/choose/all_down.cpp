@@ -96,7 +96,7 @@ std::string all_down_text(const Service& service) {
     using Mode = OnAllDown::Mode;
     const auto deed = [&]() -> std::string {
         switch (service.on_all_down.mode) {
-        case Mode::as_if_all_up: return "keeps answering as if they were up";
+        case Mode::as_if_all_up: return "keeps answering as if they were healthy";
         case Mode::last_good: return "keeps answering with the last healthy ones";
         case Mode::all: return "answers with all of them";
         case Mode::fixed: return "answers with the static fallback addresses";
@@ -105,7 +105,7 @@ std::string all_down_text(const Service& service) {
         }
         return "answers with an error (SERVFAIL)";
     };
-    return "all sites are down. DNS " + deed() + " (on_all_down)";
+    return "all sites are unhealthy. DNS " + deed() + " (on_all_down)";
 }
 
 std::string_view to_string(OnAllDown::Mode mode) {

@@ -20,7 +20,7 @@ AnswerPlan as_if_fit(const Model& model, const Service& service, std::vector<Can
 
 std::string_view to_string(OnAllDown::Mode mode); ///< as in YAML: "last_good"
 
-/// "all sites are down. DNS keeps answering as if they were up (on_all_down)": the state for people.
+/// "all sites are unhealthy. DNS answers with all of them (on_all_down)": the state for people.
 std::string all_down_text(const Service& service);
 
 /// The choices of a plan that was made for other classes of clients, assigned to those of `model`. Unset:

@@ -1,11 +1,13 @@
 // A command of an operator's on its way: what it is about, whether a freeze forbids it, and what follows it.
 // Each is checked whole before anything changes (L19).
-#include "policies/engine/state.hpp"
 #include "config/sentence.hpp"
+#include "policies/engine/dry_run.hpp"
+#include "policies/engine/state.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace fairway::policies {
 
@@ -86,6 +88,47 @@ static bool is_dry_run(const Command& command) {
     return std::visit(asks, command.what);
 }
 
+/// The command that the dry run of a drain or a failover stands for. Unset: this is no such dry run.
+static std::optional<Command> rehearsed(Command command) {
+    auto* failover = std::get_if<Failover>(&command.what);
+    if (failover && std::exchange(failover->dry_run, false)) return command;
+    auto* set = std::get_if<SetOverride>(&command.what);
+    if (!set || set->kind != Override::Kind::drain || !std::exchange(set->dry_run, false))
+        return std::nullopt;
+    if (set->reason.empty()) set->reason = "dry run";
+    return command;
+}
+
+/// Gives the command to a copy of the engine, so that a dry run is refused exactly as the command would be.
+CommandResult Engine::rehearse(const Command& real, Now now) const {
+    Engine trial(std::make_unique<State>(*state_)); // copy() would leave the cluster
+    State& st = *trial.state_;
+    Effects discarded;
+    CommandResult result = trial.obey(real, discarded, now);
+    if (!result.accepted) return result;
+    const auto* failover = std::get_if<Failover>(&real.what);
+    const auto moved = failover && !failover->accept_claim ? st.moved_by(failover->service) : std::nullopt;
+    std::vector<std::string> lines;
+    if (in_drill()) lines.emplace_back("The drill ends.");
+    if (moved) {
+        std::ranges::move(failover_outlook(st.services[*moved], st.context(*moved, now)),
+                          std::back_inserter(lines));
+        // The first sentence reports the start, and the others are caveats.
+        if (const std::size_t end = result.message.find(". "); end != std::string::npos)
+            lines.push_back(result.message.substr(end + 2));
+    } else {
+        lines.push_back(result.message);
+        std::ranges::move(result.details, std::back_inserter(lines));
+        st.end_step(discarded, now);
+        for (const ServiceState& s : st.services) {
+            std::string change =
+                share_change(state_->services[s.index].plan, s.plan, st.context(s.index, now));
+            if (!change.empty()) lines.push_back(std::move(change));
+        }
+    }
+    return {true, "Dry run; nothing was changed. If you give this command:", std::move(lines)};
+}
+
 /// Under a freeze operators act only if they say that they know of it.
 CommandResult Engine::State::refuse_frozen(const Command& command, Now now) {
     using Kind = Override::Kind;
@@ -105,6 +148,7 @@ CommandResult Engine::State::refuse_frozen(const Command& command, Now now) {
 
 CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
     State& st = *state_;
+    if (const auto real = rehearsed(command)) return rehearse(*real, now);
     if (CommandResult frozen = st.refuse_frozen(command, now); !frozen.accepted) return frozen;
     // An operator acts on what is real.
     auto* set = std::get_if<SetOverride>(&command.what);

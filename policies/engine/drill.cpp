@@ -265,7 +265,7 @@ void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
                !other->is.waits();
     };
     if (std::ranges::any_of(m.services, is_fenced)) return;
-    end_drill(out, m.spec.target_text() + " has really failed: " + std::string(fairway::to_string(seen.reason)),
+    end_drill(out, m.spec.target_text() + " has really failed: " + reason_with_id(seen.reason),
               Severity::warning, now);
     drill->affected.clear(); // their recovery will be that of a real failure
 }

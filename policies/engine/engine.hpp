@@ -133,6 +133,7 @@ class Engine {
     friend class RecordSync;
     struct State;
     CommandResult obey(const Command& command, Effects& out, Now now);
+    CommandResult rehearse(const Command& real, Now now) const;
     explicit Engine(std::unique_ptr<State> state);
     std::unique_ptr<State> state_;
 };

@@ -279,7 +279,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (to && w.given_up.empty() && danger.data().empty() &&
         (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
         add_sentence(stake.loss, data_text(s, c, *to));
-    if (stake.loss.empty()) stake.loss = "No data: only the answer changes.";
+    if (stake.loss.empty()) stake.loss = "No data is lost: only the DNS answer changes.";
     if (auto ways = ways_on(w, danger); ways.size() > 1) stake.choices = std::move(ways);
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.

@@ -36,12 +36,6 @@ Moved Run::condemn(Instant at) {
 
 namespace {
 
-std::string failure_text(const Observation& seen) {
-    std::string text{to_string(seen.reason)};
-    if (!seen.detail.empty()) text += ": " + seen.detail;
-    return text;
-}
-
 /// The row of fresh claims is unbroken as long as no claim grows too old before the next.
 void claim(RoleTrack& t, const Observation& seen, const CheckTiming& timing) {
     const bool unbroken = t.primary_looks > 0 && seen.ended - t.claimed <= believed_for(timing);
@@ -225,7 +219,7 @@ void MemberHealth::fall(const Observation& seen, const CheckTiming& timing, Step
     if (silent && !silent_since) silent_since = seen.begun;
     if (works.fails == 0) recent_failures = {};
     std::rotate(recent_failures.begin(), recent_failures.begin() + 1, recent_failures.end());
-    recent_failures.back() = failure_text(seen);
+    recent_failures.back() = reason_with_id(seen.reason, seen.detail);
     step.works = works.fail(timing, seen.ended, !silent);
     step.judge = silent && works.at_the_brink(timing);
 }

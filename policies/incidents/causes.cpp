@@ -153,8 +153,7 @@ std::string Grouping::state_of(const MemberReport& m, const std::string& since) 
                (m.last ? ": " + m.last->facts.to_string() : "") + ".";
     if (!m.last || m.last->outcome != Outcome::fail)
         return " has been unhealthy since " + since + ", and is recovering.";
-    return " has been failing since " + since + ": " + std::string(to_string(m.last->reason)) +
-           (m.last->detail.empty() ? "" : ", " + m.last->detail) + ".";
+    return " has been failing since " + since + ": " + reason_with_id(m.last->reason, m.last->detail) + ".";
 }
 
 Incident& Grouping::target(const MemberReport& m) {

@@ -33,7 +33,7 @@ std::string member_text(const MemberState& m) {
                (last.reason == Reason::no_data
                     ? " has no result: "
                     : " has no result, because of a local fault or because it was refused: ") +
-               std::string(to_string(last.reason)) + (last.detail.empty() ? "" : ", " + last.detail);
+               reason_with_id(last.reason, last.detail);
     if (last.outcome != Outcome::fail) {
         const Run& works = m.health.works;
         if (works.verdict == Readiness::ready && m.health.verdict() == Readiness::unready)
@@ -46,8 +46,7 @@ std::string member_text(const MemberState& m) {
         return text + " is recovering; healthy in about " +
                brief(std::chrono::ceil<std::chrono::seconds>(left));
     }
-    return text + " fails: " + std::string(fairway::to_string(last.reason)) +
-           (last.detail.empty() ? "" : ", " + last.detail);
+    return text + " fails: " + reason_with_id(last.reason, last.detail);
 }
 
 /// What the members say that are not whole.
@@ -58,8 +57,7 @@ std::string degraded_text(const ServiceContext& c, EndpointIndex e) {
                 const MemberState& m = c.members[slot];
                 const Observation& last = m.health.last;
                 if (m.health.wholeness() == Readiness::unready)
-                    return check_text(m) + " reports: " + std::string(fairway::to_string(last.reason)) +
-                           (last.detail.empty() ? "" : ", " + last.detail);
+                    return check_text(m) + " reports: " + reason_with_id(last.reason, last.detail);
             }
     return {};
 }

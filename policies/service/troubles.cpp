@@ -143,7 +143,7 @@ std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
 
 std::string partial_failure_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     return "The application in " + c.datacenter(e) +
-           " is down. Traffic stays there with the primary database: " + unfit_reason(s, c, e);
+           " is unhealthy. Traffic stays there with the primary database: " + unfit_reason(s, c, e);
 }
 
 std::string all_excluded_text() {
@@ -201,13 +201,13 @@ static std::string outage_command(const ServiceState& s, const ServiceContext& c
 OperatorMessage outage_text(const ServiceState& s, const ServiceContext& c) {
     const Offer offer{"to send the traffic there", outage_command(s, c)};
     if (const Override* o = avoidable_drain(s, c))
-        return {"all sites that get traffic are down. The checks of " + o->scope.to_string() +
+        return {"all sites that get traffic are unhealthy. The checks of " + o->scope.to_string() +
                     " pass, but it is " +
                     (o->kind == Override::Kind::maintenance ? "under maintenance" : "drained"),
                 {offer}};
     const std::vector<std::string> idle = idle_sites(s, c);
     if (idle.empty()) return all_down_text(c.service);
-    const std::string text = "all sites that get traffic are down. " + listed(idle) +
+    const std::string text = "all sites that get traffic are unhealthy. " + listed(idle) +
                              (idle.size() == 1 ? " is healthy, but has" : " are healthy, but have") +
                              " weight 0";
     if (offer.command.empty()) return text + ". Raise the weight in the configuration, and reload";

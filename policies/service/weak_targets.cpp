@@ -63,10 +63,11 @@ std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceCont
     const std::size_t count = dead.size();
     constexpr std::size_t most_named = 4;
     if (count > most_named) dead.resize(most_named - 1), dead.push_back("others");
-    Alarm alarm = make_alarm(AlarmId::dead_address,
-                             std::to_string(count) + " of the " + std::to_string(all) + " addresses in " +
-                                 c.datacenter(e) + (count == 1 ? " is" : " are") + " down: " + listed(dead),
-                             since, c.service.title(), c.datacenter(e));
+    Alarm alarm =
+        make_alarm(AlarmId::dead_address,
+                   std::to_string(count) + " of the " + std::to_string(all) + " addresses in " +
+                       c.datacenter(e) + (count == 1 ? " is" : " are") + " unhealthy: " + listed(dead),
+                   since, c.service.title(), c.datacenter(e));
     alarm.quiet = state.kept < 1 || (2 * count <= all && c.now.mono - since < weak_target_pages_after);
     return alarm;
 }

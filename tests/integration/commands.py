@@ -52,6 +52,35 @@ def _(world):
     fairway.ctl("undrain", "--datacenter", "north", expect=2)
 
 
+@story("a dry run shows the shares and changes nothing, and history has the reason of a command")
+def _(world: World) -> None:
+    fairway = world.fairway
+    said = fairway.ctl("drain", "east", "--dry-run")
+    check(f"{WWW}: east 70%, west 30% -> west 100%" in said, said)
+    equal(fairway.status()["overrides"], [], "overrides")
+    for command in (("drain", "www"), ("failover", "batch", "--to", "west")):
+        equal(fairway.ctl(*command, "--dry-run", expect=1), fairway.ctl(*command, "--reason", "x", expect=1), "the refusal")
+    refused = ["undrain east", "maintenance east --end", "force off east", "unfreeze", "weight www --reset", "failover www --to west",
+               "failback www", "switch www --to west", "switch www --abort", "approve no:such", "rejoin www", "drill abort", "kubernetes accept east"]
+    for line in refused:
+        fairway.ctl(*line.split(), "--reason", f"to {line}", expect=1)
+    wait_until("history has each reason", lambda: (text := fairway.ctl("history")) and all(f"(to {line})" in text for line in refused), 5)
+
+
+@story("help is --help, check-config finds the running file, and status uses words")
+def _(world: World) -> None:
+    ctl = world.fairway.ctl
+    equal((ctl("help"), ctl("help", "drain")), (ctl("--help"), ctl("drain", "--help")), "help")
+    check("--- Steer traffic ---\n  drain " in ctl("help"), "the commands are grouped")
+    check("did you mean `drain`" in ctl("help", "drian", expect=2), "the nearest command")
+    equal(ctl("check-config"), ctl("check-config", world.fairway.config), "check-config without a file")
+    ctl("check-config", "--offline", expect=2)
+    ctl("check-config", "", expect=2)
+    said = ctl("status", "www", "--members")
+    check(" healthy " in said and " ready " not in said, said)
+    check("85 %" in ctl("what-if", "--lose", "west"), "east has the mean of 70 % and 100 %")
+
+
 @story("a good reload changes the answer; by fairwayctl and by SIGHUP")
 def _(world):
     fairway, east, west = world.fairway, world.east.address, world.west.address

@@ -48,6 +48,8 @@ def _(world):
     said = world.fairway.ctl("latency")
     check(world.here in said and "90 ms" in said and "8 ms" in said, said)
     check("Nothing has been measured" in world.fairway.ctl("latency", "--client", "203.0.113.1"), "of another client")
+    world.fairway.ctl("latency", "--add", str(world.file), "--reason", "new line")
+    wait_until("history has the reason", lambda: "(new line)" in world.fairway.ctl("history"), 5)
 
 
 @story("what was learned outlives a kill, and the first answer after it knows it")

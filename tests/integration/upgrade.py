@@ -110,7 +110,7 @@ def _(world):
     scraper.start()
     with Load(fairway.dns, WWW, world.sites) as load:
         for _ in range(2):
-            fairway.upgrade()
+            fairway.upgrade("--reason", "new release")
     stop.set()
     scraper.join()
     check(not backwards, f"went back: {backwards[:5]}")
@@ -118,6 +118,7 @@ def _(world):
     check(asked >= load.sent, f"{asked} counted of {load.sent}")
     entries = json.loads(fairway.ctl("history", "--kind", "upgrade", "--json"))["entries"]
     check(entries and entries[0]["operator"] and entries[0]["result"]["accepted"], f"history: {entries[:1]}")
+    equal(entries[0]["record"]["reason"], "new release", "the reason")
 
 
 FAILURES = {  # a program that ...: what it does, and what the old process says of it

@@ -176,9 +176,9 @@ class Fairwayd:
     def reload(self, expect=0):
         return self.ctl("reload", expect=expect, timeout=60 * PATIENCE)
 
-    def upgrade(self, timeout=160):
+    def upgrade(self, *options, timeout=160):
         """Hands over to a new process, and returns the old one's Popen once the new one is ours."""
-        self.ctl("upgrade", timeout=timeout)
+        self.ctl("upgrade", *options, timeout=timeout)
         return self.adopt()
 
     def adopt(self):

@@ -73,7 +73,7 @@ groups:
         expr: fairway_alarm{id="all_down"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "All datacenters of {{ $labels.service }} are down."
+          summary: "All datacenters of {{ $labels.service }} are unhealthy."
           description: "DNS answers as on_all_down specifies. To see which checks fail:\nfairwayctl status {{ $labels.service }}"
       - alert: FairwayAllExcluded
         expr: fairway_alarm{id="all_excluded"} == 1
@@ -103,7 +103,7 @@ groups:
         expr: fairway_alarm{id="partial_failure"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.service }}: the application in {{ $labels.datacenter }} is down. Traffic stays there, with the primary."
+          summary: "{{ $labels.service }}: the application in {{ $labels.datacenter }} is unhealthy. Traffic stays there, with the primary."
           description: "Repair the application, or move the primary:\nfairwayctl failover {{ $labels.service }}"
       - alert: FairwayApproval
         expr: fairway_alarm{id="approval"} == 1

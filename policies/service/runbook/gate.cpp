@@ -143,7 +143,7 @@ class Gate {
             if (application_is_down(target))
                 add(target_unhealthy, asks,
                     "the application in " + w_.to +
-                        " is down. Clients fail unless it recovers after the promotion",
+                        " is unhealthy. Clients fail unless it recovers after the promotion",
                     Flag::accept_unhealthy);
         } else if (target.superseded && claims_primary(c_, *to_)) {
             add(another_claim, waits, "the replaced primary in " + w_.to + " runs. Stop it");

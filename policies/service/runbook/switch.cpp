@@ -303,7 +303,7 @@ class Stage {
         if (o.kind != Outage::Kind::none && !asks && c_.now.mono < o.starts) return due(o.starts);
         begin(SwitchCause::site_down, *to,
               c_.datacenter(*s_.active) +
-                  (fails || group_fails(active) ? " is down: " : " asks to be left: ") +
+                  (fails || group_fails(active) ? " is unhealthy: " : " is out of rotation: ") +
                   unfit_reason(s_, c_, *s_.active),
               needs_operator(at_start(SwitchCause::site_down, *to, o.person)));
     }

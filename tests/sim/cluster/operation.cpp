@@ -384,3 +384,18 @@ TEST_CASE("L28: a person is asked about an interrupted fence whose reason cannot
     s.runs(22s); // the interrupted fence keeps its lock for 17 s
     CHECK(all_answer(s, "shop") == "west");
 }
+
+TEST_CASE("the dry run of a failover starts nothing on any node, and is refused as the command is") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), trio, with_etcd};
+    s.runs(30s);
+    const fairway::policies::Failover dry_run{
+        .service = "shop.gtm.example.com", .to = "west", .dry_run = true};
+    for (const char* node : {"ns1", "ns2", "ns3"})
+        CHECK(s.command(node, dry_run).message.starts_with("Dry run"));
+    REQUIRE(s.command("ns1", SetOverride{.scope = {"", "west"}, .reason = "work"}).accepted);
+    s.runs(30s);
+    for (const char* node : {"ns1", "ns2", "ns3"})
+        CHECK(s.command(node, dry_run).message == s.failover(node, "shop", "west").message);
+    CHECK(s.runbook().runs().empty());
+    CHECK(all_answer(s, "shop") == "east");
+}

@@ -76,7 +76,7 @@ TEST_CASE("messages: a setting is named by its key, because the file may differ 
     s.application("west", saying::status(503));
     s.runs(1min);
     CHECK(s.report("www").reason.starts_with(
-        "All sites are down. DNS keeps answering as if they were up (on_all_down)."));
+        "All sites are unhealthy. DNS keeps answering as if they were healthy (on_all_down)."));
 }
 
 TEST_CASE("messages: a command that gets a datacenter in place of a service says so") {

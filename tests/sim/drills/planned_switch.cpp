@@ -171,3 +171,35 @@ TEST_CASE("without a database a planned switch moves the latch, and it stays the
     s.runs(2min);
     CHECK(s.answers("www") == "east");
 }
+
+TEST_CASE("the dry run of a failover or a drain changes nothing, and is refused as the command is") {
+    using fairway::policies::Failover, fairway::policies::SetOverride, fairway::policies::Override;
+    Drill s{sites(3, {{"shop", runbook}, {"www", weighted}})};
+    s.runs(2min);
+    const Failover failover{.service = "shop.gtm.example.com", .to = "west", .dry_run = true};
+    const SetOverride drain{.scope = {"www.gtm.example.com", "west"}, .dry_run = true};
+    const auto has = [](const auto& result, const char* start) {
+        return std::ranges::any_of(result.details, [&](auto& line) { return line.starts_with(start); });
+    };
+    SUBCASE("during a drill") {
+        REQUIRE(s.loses("eu", 10min).accepted);
+        s.runs(1min);
+        CHECK(has(s.command(failover), "The promote hook runs"));
+        CHECK(has(s.command(drain), "The drill ends."));
+        CHECK(has(s.command(drain), "www.gtm.example.com: east 50%, west 50% -> east 50%, eu 50%"));
+        s.runs(2min);
+        CHECK(s.alarm("drill"));
+        CHECK(s.answers("www") == "east+west");
+    }
+    SUBCASE("during a freeze") {
+        REQUIRE(s.command(SetOverride{.reason = "audit", .kind = Override::Kind::freeze}).accepted);
+        CHECK(s.command(failover).message == s.failover("shop", "west").message);
+        CHECK(s.command(drain).message == s.drain("www", "west").message);
+        CHECK(s.command(failover, true).accepted);
+        CHECK(s.command(drain, true).accepted);
+        s.runs(2min);
+        CHECK(s.answers("www") == "east+eu+west");
+    }
+    CHECK_FALSE(s.report("shop").running);
+    CHECK(s.runbook().runs().empty());
+}

@@ -27,7 +27,7 @@ TEST_CASE("a dead address is a warning, and pages after ten minutes or with more
         for (const char* address : {"10.1.0.1:8080", "10.1.0.2:8080"}) s.target(address, saying::refused());
         s.runs(20s);
         CHECK(alarm_text(s, "dead_address") ==
-              "2 of the 4 addresses in east are down: 10.1.0.1 and 10.1.0.2.");
+              "2 of the 4 addresses in east are unhealthy: 10.1.0.1 and 10.1.0.2.");
         CHECK_FALSE(would_page(s));
         if (most) s.target("10.1.0.3:8080", saying::refused());
         s.runs(most ? 20s : 10min);

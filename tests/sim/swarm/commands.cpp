@@ -112,7 +112,8 @@ bool waives_guarantees(const Order& order) {
 /// Empty: the command has no dry run.
 std::optional<Order> dry_run_of(Order order) {
     const auto set_flag = [](auto& what) {
-        if constexpr (requires { what.weights; }) return what.dry_run = what.kind == Override::Kind::weight;
+        if constexpr (requires { what.weights; })
+            return what.dry_run = what.kind == Override::Kind::weight || what.kind == Override::Kind::drain;
         else if constexpr (requires { what.kind; }) return what.dry_run = what.kind == Override::Kind::weight;
         else if constexpr (requires { what.dry_run; }) return what.dry_run = true;
         else return false;
@@ -182,6 +183,11 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
         (!preview->accepted ||
          !announced_shares(result.message).starts_with(announced_shares(preview->message))))
         stage.violated("Preview", "the dry run of " + text + " has announced: " + preview->message);
+    const auto* set = std::get_if<policies::SetOverride>(&order);
+    const bool rehearsed =
+        set ? set->kind == Override::Kind::drain : std::holds_alternative<policies::Failover>(order);
+    if (preview && rehearsed && (result.accepted ? !preview->accepted : preview->message != result.message))
+        stage.violated("Preview", "the dry run of " + text + " has another result: " + preview->message);
     previews.commanded(server, order, result);
     return result;
 }

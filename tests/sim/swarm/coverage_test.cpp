@@ -57,6 +57,10 @@ const std::vector<Omission> omitted_keys{
 const std::vector<Omission> omitted_options{
     {below("", "freeze.datacenter freeze.tag unfreeze.datacenter unfreeze.tag"),
      "A freeze with them is always refused."},
+    {below("", "reset-weight.reason undrain.reason end-maintenance.reason unforce.reason unfreeze.reason "
+               "failover.reason failback.reason switch.reason abort.reason approve.reason rejoin.reason "
+               "preflight.reason abort-drill.reason"),
+     "Only the history has it. No decision reads it."},
 };
 
 bool covers(const std::string& name, const std::string& item) {

@@ -135,6 +135,20 @@ TEST_CASE("commands about a switch arrive as they were given, and so does what c
     CHECK(end.result.details == std::vector<std::string>{"one", "two"});
 }
 
+TEST_CASE("a forwarded dry run keeps its reason, and is no failover for an older node") {
+    const Order order{7,
+                      {Failover{.service = "shop", .to = "west", .accept_unknown = true, .dry_run = true},
+                       "ana", false, "test"}};
+    const Command arrived = sent(order).command;
+    const auto& f = std::get<Failover>(arrived.what);
+    CHECK((f.dry_run && f.accept_unknown && f.service == "shop" && f.to == "west"));
+    CHECK(arrived.reason == "test");
+    // The third byte is the kind of the command.
+    const auto kind = [](const Order& o) { return encode(o, now).at(2); };
+    CHECK(kind(order) == kind({7, {Approve{}}}));
+    CHECK(kind(order) != kind({7, {Failover{}}}));
+}
+
 TEST_CASE("what a later version says is passed over: other kinds, and what stands behind the known fields") {
     CHECK(std::holds_alternative<NotKnown>(*decode("\x63 anything", now)));
     CHECK(std::holds_alternative<Heartbeat>(*decode(encode(Heartbeat{.routing = 1}, now) + "more", now)));

@@ -352,10 +352,10 @@ TEST_CASE("the STATEFUL column is empty for a service without a database") {
         const std::string text = daemon.output("status " + service);
         const std::size_t head = text.find("STATEFUL");
         REQUIRE(head != text.npos);
-        return text.substr(text.find('\n', head) + head - text.rfind('\n', head), 5);
+        return text.substr(text.find('\n', head) + head - text.rfind('\n', head), 7);
     };
-    CHECK(cell("s300") == "ready");
-    CHECK(cell("s100") == "     ");
+    CHECK(cell("s300") == "healthy");
+    CHECK(cell("s100") == "       ");
     daemon.older = true;
-    CHECK(cell("s100") == "ready");
+    CHECK(cell("s100") == "healthy");
 }

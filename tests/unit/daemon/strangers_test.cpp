@@ -118,3 +118,12 @@ TEST_CASE("an incident tells strangers the reason of a failure, and not what the
     CHECK(for_strangers(report).incidents.at(0).text ==
           "The check x of 192.0.2.1 in east fails since 15:43 UTC: reported_down");
 }
+
+TEST_CASE("the detail of a reason is hidden with its marks, and by the rules of version 0.2 without them") {
+    for (int r = 0; r <= static_cast<int>(Reason::internal); ++r) {
+        const auto reason = static_cast<Reason>(r);
+        const std::string text = "the check fails: " + reason_with_id(reason, foreign_text("hunter2"));
+        CHECK(for_strangers(text).ends_with(std::string(to_string(reason)) + ")"));
+        CHECK(for_strangers(unmarked(text)).find("hunter2") == std::string::npos);
+    }
+}

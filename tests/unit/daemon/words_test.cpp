@@ -163,6 +163,7 @@ TEST_CASE("the history has every flag of every command") {
         REQUIRE(std::holds_alternative<Command>(read.value()));
         const JournalEntry entry = command_entry(std::get<Command>(*read));
         CHECK(entry.what == kind.recorded);
+        CHECK(parsed(entry.record).text("reason") == "x");
         for (const std::string& flag : given) CHECK(parsed(entry.record).flag(flag));
     }
     for (const char* flag : {"accept_two_primaries", "accept_unknown", "without_cluster", "while_frozen"})

@@ -1,0 +1,45 @@
+#include "policies/engine/dry_run.hpp"
+
+#include "config/sentence.hpp"
+#include "policies/engine/report_parts.hpp"
+#include "policies/engine/state.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/steps.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+std::string share_change(const AnswerPlan& before, const AnswerPlan& after, const ServiceContext& c) {
+    const auto division = [&](const AnswerPlan& plan) {
+        std::string text;
+        for (EndpointIndex e = 0; e < c.service.endpoints.size(); ++e)
+            if (const double share = share_of(plan, e); share > 0)
+                text += (text.empty() ? "" : ", ") + c.datacenter(e) + " " + percent(share);
+        return text.empty() ? "no datacenter" : text;
+    };
+    const std::string from = division(before), to = division(after);
+    return from == to ? "" : c.service.title() + ": " + from + " -> " + to;
+}
+
+std::vector<std::string> failover_outlook(const ServiceState& s, const ServiceContext& c) {
+    if (!s.running) return {};
+    const Switch& w = *s.running;
+    const Danger danger = danger_of(s, c, w, claims_of(s, c));
+    std::vector<std::string> lines;
+    const auto add = [&](const std::string& clause) {
+        if (!clause.empty()) lines.push_back(as_sentence(clause));
+    };
+    add(danger.text());
+    if (const auto to = c.endpoint_in(w.to)) {
+        if (danger.data().empty() && !w.by_positions) add(data_text(s, c, *to));
+        add(preflight_text(s, c, *to));
+    }
+    const auto asks = [](const Blocker& b) { return !b.accepted && b.hold == Blocker::Hold::asks; };
+    if (std::ranges::any_of(danger.blockers, asks)) add("the switch would need approval");
+    if (!danger.act().empty()) add("first " + danger.act());
+    std::ranges::move(steps_ahead(w, c.service), std::back_inserter(lines));
+    return lines;
+}
+
+} // namespace fairway::policies
