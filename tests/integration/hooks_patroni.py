@@ -138,7 +138,7 @@ def _(w: World) -> None:
         w.hooks.run("failback", "east", "west", 113, "paused", more=NO_SHELL)
         w.hooks.run("fence", "east", "west", more=NO_SHELL)
         check(not w.accepts_write(w.east), "east is fenced")
-        w.hooks.run("unfence", "east", "west", more=NO_SHELL)
+        w.hooks.run("unfence", "east", "west", more=NO_SHELL + "; api[west]=${api[west]%:*}:1 FAIRWAY_POWERED_OFF=west")
         writer.progress()
     w.has(w.east, writer)
     w.settle(w.east, w.west, w.west2, w.north)

@@ -348,6 +348,8 @@ def hung(world: World) -> None:
     equal([east.value(f"SHOW {name}") for name in ("transaction_read_only", "primary_conninfo", "restore_command")], ["on", "", ""], "east at boot")
     (world.lab.directory / "off-west").touch()
     world.hook("unfence", east, west, 1, "two primaries")
+    world.hook("unfence", east, west, 1, "two primaries", POWERED_OFF="east")
+    world.hook("unfence", east, west, 0, "accepts writes", POWERED_OFF="west")
     (world.lab.directory / "off-west").unlink()
     world.hook("unfence", east, west)
     equal(writer.lost_in(east), set(), "lost writes")
@@ -369,6 +371,7 @@ def final_position(world: World) -> None:
     world.hook("promote", east, west, NO_LOSS=1)
     equal(writer.lost_in(west), set(), "lost writes")
     world.hook("unfence", east, west, 1, "two primaries")
+    world.hook("unfence", east, west, 1, "two primaries", POWERED_OFF="west")
     world.hook("rejoin", east, west)
     east.replicates(west)
 
