@@ -71,10 +71,9 @@ void TsigKeys::add(const TransferKey& key) {
         keys_.push_back(std::make_shared<const Key>(key));
 }
 
-const TsigKeys::Key* TsigKeys::find(Bytes name, Bytes algorithm) const noexcept {
+std::shared_ptr<const TsigKeys::Key> TsigKeys::find(Bytes name, Bytes algorithm) const noexcept {
     for (const auto& k : keys_)
-        if (same_octets(k->name.wire(), name) && same_octets(bytes_of(k->hash.name), algorithm))
-            return k.get();
+        if (same_octets(k->name.wire(), name) && same_octets(bytes_of(k->hash.name), algorithm)) return k;
     return nullptr;
 }
 

@@ -19,7 +19,8 @@ class TsigKeys {
 
     void add(const TransferKey& key); ///< once, however many zones have it; throws std::runtime_error
     bool empty() const { return keys_.empty(); }
-    const Key* find(Bytes name, Bytes algorithm) const noexcept; ///< in lower case; null: there is none
+    /// Both are in lower case. Null: there is none.
+    std::shared_ptr<const Key> find(Bytes name, Bytes algorithm) const noexcept;
 
   private:
     std::vector<std::shared_ptr<const Key>> keys_;
@@ -63,7 +64,8 @@ class TsigExchange {
                        Digest& out) const noexcept;
 
     FoldedName key_name_{}, algorithm_{};
-    const TsigKeys::Key* key_ = nullptr; // null: nothing is signed
+    // It is shared, because a response may arrive after the keys were replaced. Null: nothing is signed.
+    std::shared_ptr<const TsigKeys::Key> key_;
     Error error_ = Error::none;
     std::uint64_t asked_at_ = 0;
     std::uint16_t fudge_ = 300;

@@ -155,6 +155,25 @@ TEST_CASE("a secondary that keeps refusing NOTIFY is reported, until it accepts 
     CHECK(w.notifies == notifies);
 }
 
+TEST_CASE("a signed response is verified after the keys of its query were replaced") {
+    const TransferKey key{.name = *Name::parse("key.example"), .secret = {1, 2, 3, 4}};
+    dns::TsigKeys ours, theirs;
+    ours.add(key), theirs.add(key);
+    const dns::ZoneQuestion question{dns::ZoneQuestion::Kind::changed, 7, *Name::parse("example")};
+    constexpr std::uint64_t now = 1'800'000'000;
+    std::optional<dns::TsigExchange> none, signature(std::in_place, key, ours);
+    auto response = question.write(none, now);
+    const std::size_t size = response.size();
+    dns::TsigExchange secondary(question.write(signature, now), size, theirs, now);
+    response[2] |= 0x80;
+    response.resize(size + secondary.size());
+    response.resize(secondary.sign(response, size, now));
+
+    ours = {};
+    ours.add({.name = key.name, .secret = {5, 6, 7, 8}});
+    CHECK(dns::read_reply(question, response, signature, now).has_value());
+}
+
 TEST_CASE("the lag counts from a decision, also while the rate limit holds it back") {
     Watched w;
     const std::set<Name> zone{*Name::parse("example")};
