@@ -38,7 +38,7 @@ class StandingService {
         for (EndpointIndex e = 0; e < service_.endpoints.size(); ++e)
             if (is_unresolved(e) && includes(service_.policy, e))
                 return service_.title() + " waits for the addresses of " + service_.endpoints[e].source() +
-                       " in " + model_.datacenter_of(service_, e).name;
+                       (service_.endpoints[e].object ? "" : " in " + model_.datacenter_of(service_, e).name);
         return {};
     }
 
