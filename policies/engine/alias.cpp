@@ -4,6 +4,7 @@
 #include "policies/engine/state.hpp"
 #include "policies/health/joins.hpp"
 #include "policies/incidents/alarms.hpp"
+#include "policies/service/frozen_addresses.hpp"
 #include "policies/service/objects.hpp"
 
 #include <algorithm>
@@ -351,6 +352,8 @@ OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasStat
 
 void Engine::State::report_aliases(Report& r) const {
     std::ranges::move(cnames.alarms(), std::back_inserter(r.alarms));
+    for (const ServiceState& s : services)
+        if (s.frozen) add_frozen_address_alarms(r.alarms, s, context(s.index, {}));
     for (const auto& [key, a] : aliases) {
         const ServiceState& s = services[a.service];
         const EndpointState& state = s.endpoints[a.endpoint];
@@ -395,6 +398,12 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
         out.transitions.push_back(about(
             key, Change::alias_failing, Severity::warning,
             a.alias.deleted ? "there is no " + key.name + " any more" : trouble_text(key, a).text(), now));
+    }
+    if (realiased.empty() && (!overrides.empty() || !binding->retired.empty())) {
+        std::set<RetiredAddress> unbound = retired_addresses(*model, services);
+        for (const auto& [address, checks] : binding->retired)
+            if (unbound.erase(address) == 0) realiased.push_back(address.service);
+        for (const RetiredAddress& address : unbound) realiased.push_back(address.service);
     }
     if (realiased.empty() || now.mono < rebound + rebind_every) return false;
     rebound = now.mono;

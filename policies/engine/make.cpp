@@ -3,6 +3,7 @@
 #include "policies/engine/state.hpp"
 #include "policies/health/probe_identities.hpp"
 #include "policies/service/answered_before.hpp"
+#include "policies/service/frozen_addresses.hpp"
 
 #include <algorithm>
 #include <unordered_set>
@@ -129,7 +130,7 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
 std::string place_in(const std::string& key) { return key.substr(0, key.find("\" host=\"")); }
 
 void Engine::State::bind_members(Now now) {
-    auto bound = std::make_shared<Binding>(bind(*model));
+    auto bound = std::make_shared<Binding>(policies::bind(*model, retired_addresses(*model, services)));
     auto tells = std::make_shared<std::vector<Member>>();
     ProbeIdentities identities;
     const auto same = [&](const MemberState& m, const ProbeSpec& spec) {
@@ -164,8 +165,12 @@ void Engine::State::bind_members(Now now) {
         if (m.health.works.verdict != Readiness::undecided)
             outdated.push_back(without_verdict(record_of(m, now)));
     }
-    for (ServiceIndex s = 0; s < model->services.size(); ++s)
+    auto retired = binding->retired.begin();
+    for (ServiceIndex s = 0; s < model->services.size(); ++s) {
         for (const BoundEndpoint& e : binding->services[s]) depend(members, e, s);
+        for (; retired != binding->retired.end() && retired->first.service == s; ++retired)
+            depend(members, retired->second, s);
+    }
 
     for (AboutToFall& b : std::exchange(about_to_fall, {})) {
         if (gone(b.slot)) continue;
@@ -183,9 +188,6 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
                           bool reload) {
     configured = std::move(next);
     adopt_aliases(restored, now);
-    bind_members(now);
-    forget_tracks();
-    convene(now);
     review_names();
     services.clear();
     services.reserve(model->services.size());
@@ -202,6 +204,9 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
             absent.erase(model->services[s].title());
         } else recall(services.back(), now);
     }
+    bind_members(now);
+    forget_tracks();
+    convene(now);
     if (models) take_over_names(services, *models, old_services);
     if (models) note_absent(*old_model, old_services, now);
     dues.clear();

@@ -66,7 +66,7 @@ void Engine::State::recall_names(const Restored& restored) {
 void Engine::State::review_names() {
     other_names.clear();
     if (!own_layout.empty()) other_layouts.insert_or_assign(hash_of_names(own_layout), own_layout);
-    if (!votes) return own_layout.clear(), other_layouts.clear();
+    if (!configured->cluster) return own_layout.clear(), other_layouts.clear();
     const Layout whole = layout_of(*configured);
     own_layout = abridged(whole);
     for (const auto& [key, layout] : other_layouts) other_names.merge(renamed(layout, whole));

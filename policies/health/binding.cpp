@@ -33,11 +33,12 @@ class Binder {
   public:
     explicit Binder(const Model& model) : model_(model) {}
 
-    Binding run() && {
+    Binding run(const std::set<RetiredAddress>& retired) && {
         for (const Service& s : model_.services) bind(s);
         for (const SocketAddress& r : model_.self_doubt.references)
             result_.references.push_back(
                 slot({.check = reference_check(r.port == 0), .target = r.ip, .port = r.port}));
+        for (const RetiredAddress& r : retired) result_.retired[r].application = bind(r);
         number_databases();
         return std::move(result_);
     }
@@ -66,6 +67,25 @@ class Binder {
                 b.members.push_back(slot(std::move(p)));
             }
             bound.push_back(std::move(b));
+        }
+        return bound;
+    }
+
+    /// An address whose endpoint is gone is probed like those of the first one, and has no datacenter.
+    std::vector<BoundCheck> bind(const RetiredAddress& r) {
+        const Service& s = model_.services[r.service];
+        Endpoint e = s.endpoints[r.endpoint.value_or(0)];
+        if (!s.application || !is_checked(s, e) || !e.unchecked_addresses.empty()) return {};
+        e.addresses = {r.address};
+        std::vector<BoundCheck> bound;
+        for (const CheckIndex c : checks_of(*s.application)) {
+            const CheckKind& kind = model_.checks[c]->kind;
+            if (e.targets.contains(c) || std::holds_alternative<PushCheck>(kind) ||
+                std::holds_alternative<PrometheusCheck>(kind))
+                continue;
+            ProbeSpec spec = probe_specs(model_, s, e, c).front();
+            if (!r.endpoint) spec.datacenter.clear();
+            bound.push_back({c, true, {slot(std::move(spec))}, should_pass(*s.application, c)});
         }
         return bound;
     }
@@ -129,7 +149,9 @@ std::string track_name(const ProbeSpec& spec) {
     return listens ? spec.target_text() : spec.key();
 }
 
-Binding bind(const Model& model) { return Binder(model).run(); }
+Binding bind(const Model& model, const std::set<RetiredAddress>& retired) {
+    return Binder(model).run(retired);
+}
 
 std::vector<CheckIndex> checks_of(const Expression& e) {
     std::vector<CheckIndex> checks;

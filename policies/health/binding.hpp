@@ -8,6 +8,7 @@
 #include "config/model.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,15 +29,25 @@ struct BoundEndpoint {
     std::vector<MemberSlot> load; ///< what reports its load: never judged
 };
 
+/// An address that a frozen answer has, and its service no longer does.
+struct RetiredAddress {
+    ServiceIndex service = 0;
+    IpAddress address;
+    std::optional<EndpointIndex> endpoint; ///< unset: that is gone too
+    auto operator<=>(const RetiredAddress&) const = default;
+};
+
 struct Binding {
     std::vector<ProbeSpec> probes;                    ///< unique by key
     std::vector<std::vector<BoundEndpoint>> services; ///< by service, by endpoint
     std::vector<MemberSlot> references;               ///< L4
     /// By service, sorted: a number for each database that its stateful checks probe, whoever asks it (L15).
     std::vector<std::vector<std::uint32_t>> databases;
+    /// Their application checks raise an alarm, and do not count for the health of an endpoint.
+    std::map<RetiredAddress, BoundEndpoint> retired{};
 };
 
-Binding bind(const Model& model);
+Binding bind(const Model& model, const std::set<RetiredAddress>& retired = {});
 
 /// Names a server in PrimaryTracks, however its check is configured.
 std::string track_name(const ProbeSpec& spec);

@@ -206,3 +206,36 @@ TEST_CASE("L19: a freeze of one service is no reason to refuse a drain where it 
     REQUIRE(s.sets(Kind::freeze, "api", "").accepted);
     CHECK(s.drain("", "east").accepted);
 }
+
+TEST_CASE("G7: a frozen address that fails is critical, also if the service no longer has it") {
+    const auto yaml = [](const std::string& east) {
+        return sites_with(2, {"www", weighted}, east + "west: {addresses: [10.2.0.1]}\n");
+    };
+    const auto ip = [](const char* text) { return *fairway::IpAddress::parse(text); };
+    std::string file = yaml("east: {alias: lb.example.net.}\n");
+    Drill s{file};
+    auto& resolved = s.world().names["lb.example.net"].addresses;
+    resolved = {ip("10.1.0.1"), ip("10.1.0.2")};
+    s.runs(1min);
+    REQUIRE(s.sets(Kind::freeze, "", "").accepted);
+    std::size_t members = 2;
+    SUBCASE("it is one of several") { members = 3; }
+    SUBCASE("the name has another address") { resolved = {ip("10.1.0.3")}; }
+    SUBCASE("a reload replaces it") { s.reload(file = yaml("east: {addresses: [10.1.0.3]}\n")); }
+    SUBCASE("a reload removes its endpoint") { s.reload(file = yaml("")), members = 1; }
+    s.runs(1min);
+    CHECK_FALSE(s.report("www").failing);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(15s);
+    CHECK(s.report("www").failing);
+    s.reload(file);
+    CHECK(s.report("www").failing);
+    s.restart();
+    s.runs(15s);
+    CHECK(s.report("www").failing);
+    CHECK(s.report().incidents.at(0).severity == fairway::policies::Severity::critical);
+    REQUIRE(s.ends(Kind::freeze, "").accepted);
+    s.runs(5s);
+    CHECK_FALSE(s.report("www").failing);
+    CHECK(s.members() == members);
+}

@@ -183,6 +183,7 @@ void Trial::recover() {
         else visit(waited);
     }
     ++stage.counts["G9: all is as it was"];
+    if (!stage.violation) replace_frozen_addresses(stage);
 }
 
 } // namespace fairway::sim::swarm

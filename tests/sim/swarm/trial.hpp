@@ -77,6 +77,8 @@ struct Happening {
 };
 
 void give_late_addresses(Stage& stage);
+/// The last event of a world that has recovered. No other judge may run after it.
+void replace_frozen_addresses(Stage& stage);
 void strike_world(Happening& h);
 void strike_node(Happening& h);
 void do_routine(Happening& h);
