@@ -1,5 +1,6 @@
 #include "policies/engine/record_sync.hpp"
 
+#include "policies/service/active_site.hpp"
 #include "policies/service/shared_claim.hpp"
 
 namespace fairway::policies {
@@ -26,6 +27,17 @@ void RecordSync::take(NodeIndex from, const RecordSet& records, bool whole) {
     // The names of the datacenters come first, because the other records use them.
     for (const SharedDocument& document : records.documents)
         if (document.key.starts_with("names/")) take_layout(document);
+    if (from != votes_.self()) {
+        auto& sites = votes_.peers[from].active_sites;
+        if (whole) sites.clear();
+        for (const SharedDocument& d : records.documents) {
+            if (!d.key.starts_with(active_site_key)) continue;
+            const std::string title = d.key.substr(active_site_key.size());
+            if (d.tag.empty()) sites.erase(title);
+            else sites[title] = {name_now(engine_.other_names, d.tag), d.order};
+            if (const auto s = model_.find_titled(title); s && !model_.unheard.empty()) engine_.mark(*s);
+        }
+    }
     take_overrides(records.overrides, whole);
     for (const SharedLatch& latch : records.latches) take_latch(from, latch);
     for (const SharedClaim& claim : records.claims) take_claim(claim);

@@ -1,6 +1,7 @@
 // The engine's part in a cluster (L22 to L26): what this node votes, what it makes of the votes of others,
 // and when it is the one that is cut off.
 #include "policies/engine/record_sync.hpp"
+#include "policies/service/active_site.hpp"
 
 #include <algorithm>
 
@@ -487,6 +488,9 @@ NodeMessage Engine::full_message(Now now) const {
             if (poll.casts[n].despite & only(st.votes.self()))
                 all.votes.objections.push_back({id, n, poll.casts[n].row});
     }
+    for (const ServiceState& s : st.services)
+        if (!s.site_told.empty())
+            all.records.documents.push_back(active_site_document(s, st.context(s.index, now)));
     st.tell_switches(all, now);
     st.tell_holds(all, now);
     if (st.votes) all.announcement = st.announcement(now);

@@ -93,6 +93,11 @@ struct Assembly {
         std::string version{};
         std::optional<Duration> clock{};
         std::optional<Announcement> announced{}; ///< unset: it has an older version
+        struct ActiveSite {
+            std::string datacenter;
+            std::uint64_t moves = 0;
+        };
+        std::map<std::string, ActiveSite> active_sites{}; ///< by service (policies/service/active_site.hpp)
     };
     Cluster cluster;
     Places places;

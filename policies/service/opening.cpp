@@ -7,6 +7,7 @@
 // and of which nothing can be seen, stays.
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
+#include "policies/service/active_site.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/shared_database.hpp"
@@ -376,7 +377,8 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
 }
 
 void open_service(Turn& t, bool claim_confirmed) {
-    if (t.s.served) return;
+    follow_active_site(t);
+    if (t.s.served || awaits_active_site(t.s, t.c)) return;
     if (t.s.frozen && !freezing_override(t.c)) { // it was restored, and has ended since
         t.s.frozen.reset();
         t.frozen = t.s.thawed = false;
@@ -434,7 +436,8 @@ AnswerPlan opening_plan(Turn& t) {
     AnswerPlan plan;
     const bool empty = t.s.plan.kind == AnswerPlan::Kind::servfail &&
                        t.c.service.on_all_down.mode != OnAllDown::Mode::servfail;
-    if (t.s.keeps_plan && !o.provisional && !empty && !answers_excluded(t)) plan = t.s.plan;
+    if (awaits_active_site(t.s, t.c)) plan = {};
+    else if (t.s.keeps_plan && !o.provisional && !empty && !answers_excluded(t)) plan = t.s.plan;
     else if (follows) plan = followers_plan(t);
     else if (const auto seat = seat_in_group(t)) plan = only(*seat);
     else { // what was chosen for a while may have failed since, and nothing else be judged

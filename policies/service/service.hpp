@@ -113,6 +113,7 @@ struct ServiceState : Lasting {
     std::vector<SwitchEnd> ends_untold; ///< likewise: switches that have ended here since the last turn
     Announcement::Hooks hooks_told;     ///< likewise
     std::string frozen_told;            ///< likewise: tag and order of the frozen plan
+    std::string site_told;              ///< likewise: the active site, if an object supplies it
     NodeSet backers = 0;                ///< they have made the same provisional move
     std::string
         orphan; ///< id of a switch whose target a reload removed while its hook ran: no other begins yet

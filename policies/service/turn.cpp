@@ -1,5 +1,6 @@
 // The turn itself: the stages in their order, and what of the result is new to the world.
 #include "config/fingerprint.hpp"
+#include "policies/service/active_site.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
@@ -257,6 +258,7 @@ Effects end_turn(Turn& t) {
     watch_commits(t);
     watch_redundancy(t);
     watch_divergence(t);
+    share_active_site(t);
     bool opened = !t.was_served && t.s.served;
     if (opened && freezing_override(t.c)) t.s.frozen = t.s.plan, t.s.frozen_order = 0;
     if (t.latched || t.noted || opened || !t.out.services.empty() || told(t.out)) {

@@ -60,6 +60,7 @@ struct ClusterStory::Node {
     ModelPtr configured, model; ///< without and with what it has learned and what has joined
     Learned learned;
     std::vector<Join> joins;
+    std::vector<UnheardSource> unheard;
     Eye eye;
     Disk disk;
     std::chrono::milliseconds stepped{};
@@ -288,6 +289,7 @@ void ClusterStory::configure(Node& n, const std::string& yaml, std::vector<Stand
 
 void ClusterStory::bind(Node& n) {
     auto model = std::make_shared<Model>(*n.configured);
+    model->unheard = n.unheard;
     if (!n.learned.empty()) model->clients = over(*n.configured, *n.configured->clients, n.learned);
     Diagnostics problems;
     if (!n.source->rules().all().empty()) n.source->join(*model, n.joins, problems);
@@ -542,6 +544,7 @@ void ClusterStory::drop_connections(const std::string& target) {
 }
 
 Eye& ClusterStory::eye(const std::string& name) { return node(name).eye; }
+std::vector<UnheardSource>& ClusterStory::unheard(const std::string& name) { return node(name).unheard; }
 Disk& ClusterStory::disk(const std::string& name) { return node(name).disk; }
 Now ClusterStory::clock(const std::string& name) const { return node(name).process->loop.now(); }
 

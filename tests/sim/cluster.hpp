@@ -117,6 +117,8 @@ class ClusterStory {
     /// As in Story. Both outlast a reload and a restart.
     void learns(const std::string& node, policies::Learned all);
     void joins(const std::string& node, std::vector<Join> all);
+    /// The sources that the node has never synchronized, from its next joins() on.
+    std::vector<UnheardSource>& unheard(const std::string& node);
     void push(const std::string& node, const std::string& check, const std::string& site, const Facts& facts);
     void drop_connections(const std::string& target); ///< those of all nodes
 

@@ -15,7 +15,7 @@ drill_dep = declare_dependency(dependencies: sim_dep,
 swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library('sim_swarm',
   'swarm/answer_judge.cpp', 'swarm/commands.cpp', 'swarm/exceptions.cpp', 'swarm/hook_judge.cpp', 'swarm/node_faults.cpp',
   'swarm/outage_judge.cpp', 'swarm/preview_judge.cpp', 'swarm/recovery.cpp', 'swarm/routine.cpp', 'swarm/schedule.cpp', 'swarm/served.cpp',
-  'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
+  'swarm/frozen_addresses.cpp', 'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
   cpp_args: no_doctest, dependencies: sim_dep))
 
 # One scenario a file, named by the rule or the situation that it shows.
@@ -42,7 +42,7 @@ scenarios = files(
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
   'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
   'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
-  'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
+  'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'

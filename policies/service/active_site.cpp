@@ -1,0 +1,98 @@
+#include "policies/service/active_site.hpp"
+
+#include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/unheard.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+using ActiveSite = Assembly::Peer::ActiveSite;
+
+std::uint64_t agreed_moves(const ServiceState& s) { return s.provisional ? s.provisional->moves : s.moves; }
+
+std::string own_active_site(const ServiceState& s, const ServiceContext& c) {
+    if (!std::holds_alternative<ActivePassive>(c.service.policy)) return {};
+    const auto e = s.provisional ? std::optional(s.provisional->agreed) : seat(s, c);
+    if (!e || (s.opening.unsure && s.moves == 0)) return {};
+    const Endpoint& endpoint = c.service.endpoints[*e];
+    return endpoint.object && !endpoint.addresses.empty() ? c.datacenter(*e) : "";
+}
+
+/// The latest report of a reachable node. Null: there is none, or this node does not need one.
+const ActiveSite* reported_active_site(const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || (c.model.unheard.empty() && c.now.mono >= s.opening.expects_until)) return nullptr;
+    if (s.frozen || s.running || s.followed || !std::holds_alternative<ActivePassive>(c.service.policy))
+        return nullptr;
+    const ActiveSite* latest = nullptr;
+    for (std::size_t n = 0; n < c.votes->peers.size(); ++n) {
+        const auto& sites = c.votes->peers[n].active_sites;
+        const auto site = sites.find(c.service.title());
+        if (c.votes->hears(static_cast<NodeIndex>(n)) && site != sites.end() &&
+            site->second.moves >= (latest ? latest->moves : agreed_moves(s)))
+            latest = &site->second;
+    }
+    return latest;
+}
+
+bool is_unlisted(const ActiveSite& site, const Model& model) {
+    return std::ranges::any_of(model.unheard,
+                               [&](const UnheardSource& u) { return u.source.cluster == site.datacenter; });
+}
+
+} // namespace
+
+SharedDocument active_site_document(const ServiceState& s, const ServiceContext& c) {
+    return {std::string(active_site_key) + c.service.title(), own_active_site(s, c), agreed_moves(s), {}};
+}
+
+void share_active_site(Turn& t) {
+    if (!t.c.votes) return;
+    std::string site = own_active_site(t.s, t.c);
+    if (!site.empty()) site += " " + std::to_string(agreed_moves(t.s));
+    if (std::exchange(t.s.site_told, site) != site)
+        t.out.message.records.documents.push_back(active_site_document(t.s, t.c));
+}
+
+bool awaits_active_site(const ServiceState& s, const ServiceContext& c) {
+    const ActiveSite* site = reported_active_site(s, c);
+    if (!site || (!is_unlisted(*site, c.model) && c.now.mono >= s.opening.expects_until)) return false;
+    const auto e = c.endpoint_in(site->datacenter);
+    if (!e) return true;
+    // A primary that can be probed is followed without its object.
+    if (c.service.follows_primary() && c.any_member(*e, [](const MemberState& m) { return m.spec.stateful; }))
+        return false;
+    const Endpoint& endpoint = c.service.endpoints[*e];
+    return endpoint.borrows() && endpoint.addresses.empty() && !endpoint.deleted;
+}
+
+void follow_active_site(Turn& t) {
+    ServiceState& s = t.s;
+    const ActiveSite* site = reported_active_site(s, t.c);
+    if (!site) return;
+    if (awaits_active_site(s, t.c)) {
+        const bool unlisted = is_unlisted(*site, t.c.model);
+        s.opening = {.expects_until =
+                         unlisted ? t.c.now.mono + objects_arrive_within : s.opening.expects_until};
+        t.due(unlisted ? t.c.now.mono + objects_arrive_within / 3 : s.opening.expects_until);
+        t.noted |= std::exchange(s.served, false);
+        s.keeps_plan = s.awaiting_failback = s.all_down = false;
+        s.active.reset();
+        s.moves = 0; // A site that it chooses alone must not compete with that of the others.
+        s.provisional.reset();
+        s.last_good.clear();
+        s.reason = t.why = "the other name servers serve it from " + site->datacenter +
+                           ", whose objects this one has not received yet";
+        return;
+    }
+    const auto e = t.c.endpoint_in(site->datacenter);
+    if (!e || s.served || t.c.service.follows_primary() || s.active.value_or(*e) != *e) return;
+    s.last_good = {*e};
+    if (std::exchange(s.active, e)) return;
+    s.active_since = t.c.now.mono;
+    s.moves = site->moves;
+}
+
+} // namespace fairway::policies
