@@ -155,9 +155,7 @@ std::string Table::to_string(std::string_view if_empty) const {
     for (const auto& h : head) out += "<th scope=\"col\" role=\"columnheader\">" + h + "</th>";
     out += "</tr></thead><tbody role=\"rowgroup\">";
     for (const auto& row : rows) {
-        const std::size_t number = static_cast<std::size_t>(&row - rows.data());
-        out +=
-            classes.empty() ? "<tr role=\"row\">" : "<tr role=\"row\" class=\"" + classes.at(number) + "\">";
+        out += "<tr role=\"row\">";
         for (std::size_t i = 0; i < row.size(); ++i) {
             std::string label; // of a heading that is a link, its words
             bool tag = false;

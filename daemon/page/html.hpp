@@ -50,7 +50,6 @@ struct Table {
     std::string caption; ///< for those who do not see it
     std::vector<std::string> head;
     std::vector<std::vector<std::string>> rows;
-    std::vector<std::string> classes{}; ///< of the rows, or none
     std::string to_string(std::string_view if_empty) const;
 };
 

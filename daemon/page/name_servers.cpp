@@ -15,9 +15,10 @@ std::string state_of_node(const ClusterReport& c, const ClusterReport::Node& n) 
                    : state(Mood::warn, "unreachable") + (n.why.empty() ? "" : ": " + escape(n.why));
 }
 
-Mood mood_of_vote(Vote v) {
-    if (v == Vote::pass) return Mood::good;
-    return v == Vote::none ? Mood::idle : Mood::bad;
+std::string vote_badge(Vote v) {
+    if (v == Vote::none) return "-";
+    if (v == Vote::pass) return state(Mood::good, "healthy");
+    return state(Mood::bad, v == Vote::silent ? "unreachable" : "unhealthy");
 }
 
 } // namespace
@@ -25,8 +26,8 @@ Mood mood_of_vote(Vote v) {
 std::string name_servers(const Facts& f) {
     if (!f.report.cluster) return "<div id=\"name-servers\" data-live></div>";
     const ClusterReport& c = *f.report.cluster;
-    Table nodes{"Name servers", {"Name", "Datacenter", "State", "Since"}, {}, {}};
-    Table seen{"Probe results by node", {"Target", "Datacenter"}, {}, {}};
+    Table nodes{"Name servers", {"Name", "Datacenter", "State", "Since"}, {}};
+    Table seen{"Probe results by node", {"Target", "Datacenter"}, {}};
     for (const ClusterReport::Node& n : c.nodes) {
         nodes.rows.push_back({escape(n.name),
                               link("datacenter", n.datacenter) + (n.witness ? ", witness" : ""),
@@ -37,8 +38,7 @@ std::string name_servers(const Facts& f) {
     for (const MemberReport& m : f.report.members) {
         if (m.votes.empty() || seen.rows.size() == most) continue;
         std::vector<std::string> row{escape(m.check + " " + m.target), link("datacenter", m.datacenter)};
-        for (const Vote v : m.votes)
-            row.push_back(v == Vote::none ? "-" : state(mood_of_vote(v), to_string(v)));
+        for (const Vote v : m.votes) row.push_back(vote_badge(v));
         seen.rows.push_back(std::move(row));
     }
     return section("name-servers", "Name servers",

@@ -22,6 +22,8 @@ std::string who(const JournalEntry& e) { return e.who.empty() ? e.from : e.who; 
 
 /// The id of an event, in words.
 std::string event_title(std::string what) {
+    if (what == "member-up") return "check healthy";
+    if (what == "member-down") return "check unhealthy";
     if (what == "endpoint-fit") return "endpoint healthy";
     if (what == "endpoint-unfit") return "endpoint unhealthy";
     if (what == "stale-claim" || what == "two-primaries") return "split brain";
@@ -45,7 +47,8 @@ std::string told(const JournalLine& l) {
         if (e.service.empty() && !record.text("subject").empty())
             text += ": " + escape(record.text("subject"));
         const std::string from = record.text("from"), to = record.text("to");
-        if ((!from.empty() || !to.empty()) && to != "fit" && to != "unfit") // the title says those
+        const bool in_title = to == "fit" || to == "unfit" || to == "up" || to == "down";
+        if ((!from.empty() || !to.empty()) && !in_title)
             text += ", " + escape(from.empty() ? "-" : from) + " → " + escape(to.empty() ? "-" : to);
         return text + "<br><span class=\"note\">" + message(as_sentence(record.text("reason"))) + "</span>";
     }
@@ -141,7 +144,7 @@ std::string frame(const Facts& f, std::string_view title, const std::string& mai
 }
 
 std::string overrides(const Facts& f) {
-    Table t{"Overrides", {"Override", "Scope", "Operator", "Expires", "Reason", "To end it"}, {}, {}};
+    Table t{"Overrides", {"Override", "Scope", "Operator", "Expires", "Reason", "To end it"}, {}};
     constexpr std::size_t most = 20;
     const auto& all = f.report.overrides;
     for (const Override& o : std::span(all).first(std::min(all.size(), most)))

@@ -76,6 +76,11 @@ std::string alarms(const Facts& f, const ServiceReport& s) {
            (items.empty() ? "" : "<ul class=\"alarms\" aria-label=\"Alarms\">" + items + "</ul>") + "</div>";
 }
 
+std::string endpoint_badge(const EndpointReport& e) {
+    const std::string id = endpoint_state(e);
+    return state(mood_of(e), id == "fit" && e.degraded ? "degraded" : site_state(id));
+}
+
 std::string tier(Readiness r) {
     return state(r == Readiness::ready     ? Mood::good
                  : r == Readiness::unready ? Mood::bad
@@ -88,8 +93,7 @@ std::string tier(Readiness r) {
 /// A second primary is wrong, however well its checks pass.
 std::string role(const ServiceReport& s, const EndpointReport& e) {
     if (!e.role) return "-";
-    const bool second = *e.role == Role::primary && s.followed && s.followed->datacenter != e.datacenter;
-    return (second                     ? state(Mood::bad, "second primary")
+    return (is_second_primary(s, e)    ? state(Mood::bad, "second primary")
             : *e.role == Role::primary ? "primary"
                                        : "standby") +
            (e.epoch ? "<small>epoch " + std::to_string(*e.epoch) + "</small>" : "");
@@ -103,8 +107,7 @@ std::string sites(const Facts& f, const ServiceReport& s) {
     for (const auto& e : s.endpoints)
         t.rows.push_back(
             {link("datacenter", e.datacenter),
-             state(mood_of(e), site_state(endpoint_state(e))) + "<small>" +
-                 ago(f.report.at.wall_at(e.since), f.report.at.wall) + "</small>",
+             endpoint_badge(e) + "<small>" + ago(f.report.at.wall_at(e.since), f.report.at.wall) + "</small>",
              share(e.share),
              e.observed_share
                  ? percents(*e.observed_share) + "<small>" + counted(e.answers, "answer") + "</small>"
@@ -124,13 +127,18 @@ std::string whose(const MemberReport& m) {
            (more == 0 ? "" : " and " + std::to_string(more) + " more") + "</small>";
 }
 
+std::string check_health(const MemberReport& m) {
+    const bool unmet = !m.held && m.verdict == Readiness::ready && m.requirements == Readiness::unready;
+    return unmet ? "requirements not met" : site_state(member_state(m));
+}
+
 std::vector<std::string> check_row(const Facts& f, const MemberReport& m) {
     std::string last = "not probed yet", took = "-";
     if (m.last) {
         const std::string reason(to_string(m.last->reason));
         const bool more =
             !m.last->detail.empty() && m.last->detail != reason; // strangers read the reason alone
-        last = m.last->outcome == Outcome::pass ? "passed" : escape(reason);
+        last = m.last->outcome == Outcome::pass ? "passed" : escape(in_words(m.last->reason));
         if (more) last += ": " + escape(m.last->detail);
         if (const auto known = m.last->facts.to_string(); !known.empty())
             last += "<small>" + escape(known) + "</small>";
@@ -139,7 +147,7 @@ std::vector<std::string> check_row(const Facts& f, const MemberReport& m) {
     return {escape(m.target) + "<small class=\"note\"> " + escape(m.check) + " (" + escape(m.kind) +
                 ")</small>" + whose(m),
             link("datacenter", m.datacenter),
-            state(mood_of(m), member_state(m)) + "<small>" +
+            state(mood_of(m), check_health(m)) + "<small>" +
                 ago(f.report.at.wall_at(m.since), f.report.at.wall) + "</small>",
             took, "<span class=\"why\">" + last + "</span>"};
 }
@@ -209,11 +217,10 @@ std::string datacenter(const Facts& f, const std::string& name) {
         for (const auto& e : s.endpoints)
             if (e.datacenter == name) here.emplace_back(&s, &e);
     std::ranges::stable_sort(here, std::greater<>(), [](const auto& one) { return mood_of(*one.second); });
-    Table t{
-        "Services in " + name, {"Service", "State here", "Share", "Role", "Overall state", "Reason"}, {}, {}};
+    Table t{"Services in " + name, {"Service", "State here", "Share", "Role", "Overall state", "Reason"}, {}};
     for (const auto& [s, e] : std::span(here).first(std::min(here.size(), Listing::size)))
         t.rows.push_back({link("service", s->name),
-                          state(mood_of(*e), site_state(endpoint_state(*e))) + "<small>" +
+                          endpoint_badge(*e) + "<small>" +
                               ago(f.report.at.wall_at(e->since), f.report.at.wall) + "</small>",
                           share(e->share),
                           s->active == name      ? "active"

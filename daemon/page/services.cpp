@@ -1,8 +1,8 @@
-// The list of services: what deviates first, what is well in a quiet line, and the filters above it.
-#include "config/counted.hpp"
+// The services of the overview: their filters, order and pages, and the reason for the state of each.
 #include "config/encoding.hpp"
 #include "config/sentence.hpp"
 #include "daemon/json/state_words.hpp"
+#include "daemon/page/service_groups.hpp"
 #include "daemon/page/status.hpp"
 #include "policies/incidents/incidents.hpp"
 
@@ -16,22 +16,22 @@ using namespace policies;
 
 namespace {
 
-bool only_one_site(const ServiceReport& s) { return s.survives == 0 && s.designed > 0; }
-
 struct Filter {
     std::string_view word, title;
     bool (*has)(const ServiceReport&);
 };
 
 constexpr std::array<Filter, 5> filters{
-    {{"waiting", "awaiting approval", waits_for_approval},
-     {"down", "down", [](const ServiceReport& s) { return is_down(s) && !waits_for_approval(s); }},
-     {"wrong", "degraded or down", [](const ServiceReport& s) { return mood_of(s) != Mood::good; }},
-     {"single", "without redundancy", only_one_site},
-     {"well", "healthy", [](const ServiceReport& s) { return mood_of(s) == Mood::good; }}}};
+    {{"waiting", "Needs approval", waits_for_approval},
+     {"down", "Down", [](const ServiceReport& s) { return is_down(s) && !waits_for_approval(s); }},
+     {"wrong", "Any problem", [](const ServiceReport& s) { return mood_of(s) != Mood::good; }},
+     {"single", "No redundancy", lacks_redundancy},
+     {"well", "No problem", [](const ServiceReport& s) { return mood_of(s) == Mood::good; }}}};
 
 bool is_asked_for(const ServiceReport& s, const Listing& l) {
     const auto filter = std::ranges::find(filters, l.state, &Filter::word);
+    const auto group = std::ranges::find(attention_groups, l.state, &AttentionGroup::id);
+    if (group != attention_groups.end() && group->attention != attention_of(s)) return false;
     return s.name.find(l.find) != s.name.npos && (filter == filters.end() || filter->has(s)) &&
            (l.site.empty() ||
             std::ranges::find(s.endpoints, l.site, &EndpointReport::datacenter) != s.endpoints.end()) &&
@@ -45,7 +45,7 @@ std::vector<const ServiceReport*> listed(const Report& r, const Listing& l) {
     for (const auto& s : r.services)
         if (is_asked_for(s, l)) all.push_back(&s);
     const auto weight = [](const ServiceReport* s) {
-        return std::tuple(-static_cast<int>(mood_of(*s)), !waits_for_approval(*s), std::string_view(s->name));
+        return std::tuple(attention_of(*s), !waits_for_approval(*s), std::string_view(s->name));
     };
     std::ranges::sort(all, {}, weight);
     return all;
@@ -84,6 +84,7 @@ std::string search(const Facts& f, const Listing& l) {
         policies.insert(s.policy);
     }
     std::string states = option("", "any", l.state);
+    for (const AttentionGroup& group : attention_groups) states += option(group.id, group.title, l.state);
     for (const Filter& one : filters) states += option(one.word, one.title, l.state);
     return "<form method=\"get\" action=\"/#services\" role=\"search\"><label>Name contains<input "
            "name=\"find\" "
@@ -96,65 +97,40 @@ std::string search(const Facts& f, const Listing& l) {
 
 // ---- the list
 
-/// "west 60 %, eu 40 %"; of a single one its name is enough.
-std::string answered_by(const ServiceReport& s) {
-    constexpr int enough = 3;
-    std::string all;
-    int sites = 0;
-    for (const EndpointReport& e : s.endpoints)
-        if (e.in_plan && ++sites <= enough)
-            all += (sites == 1 ? "" : ", ") + escape(e.datacenter) +
-                   (e.share < 1 ? " " + percents(e.share) : "");
-    if (sites > enough) all += " and " + std::to_string(sites - enough) + " more";
-    return all.empty() ? "none" : all;
-}
-
-/// Sentences to append. The page has no authentication, so it shows only the percentage of a hook's report.
-std::string hook_progress(const Facts& f, const ServiceReport& s) {
-    std::string text;
-    if (const auto& w = s.running; w && !w->progress_text.empty())
-        text += " The " + escape(to_string(w->step)) + " hook, running " +
-                since(w->step_since, f.report.at.wall) + ": " + escape(w->progress_text) + ".";
-    if (!s.rejoin_progress.empty()) text += " The rejoin hook: " + escape(s.rejoin_progress) + ".";
-    return text;
-}
-
-std::vector<std::string> row(const Facts& f, const ServiceReport& s) {
-    const Mood mood = mood_of(s);
-    if (mood == Mood::good)
-        return {link("service", s.name), escape(state_word(s)), answered_by(s), hook_progress(f, s), ""};
-    return {link("service", s.name), state(mood, state_word(s)), answered_by(s),
-            "<span class=\"why\">" + why(f, s) + "</span>",
-            s.state_since ? begun(f.report.at.wall_at(*s.state_since), f.report.at.wall) : ""};
-}
-
-std::string turn(const Listing& l, std::size_t page, const char* words) {
+std::string listing_url(const Listing& l, std::size_t page) {
     std::string query;
     for (const auto& [key, value] :
          {std::pair("find", &l.find), std::pair("state", &l.state), std::pair("site", &l.site),
           std::pair("tag", &l.tag), std::pair("policy", &l.policy)})
         if (!value->empty()) query += std::string(key) + "=" + percent_encode(*value) + "&amp;";
-    return "<a href=\"/?" + query + "page=" + std::to_string(page) + "#services\">" + words + "</a> ";
+    return "/?" + query + "page=" + std::to_string(page) + "#services";
 }
 
-std::string summary(const Report& r) {
-    std::string text = counted(r.services.size(), "service");
-    for (const Filter& one : filters)
-        if (const auto n = std::ranges::count_if(r.services, one.has); n > 0)
-            text += ", <a href=\"/?state=" + std::string(one.word) + "#services\">" + std::to_string(n) +
-                    " " + std::string(one.title) + "</a>";
-    return "<p id=\"summary\" data-live>" + text + "</p>";
+std::string turn(const Listing& l, std::size_t page, const char* words) {
+    return "<a href=\"" + listing_url(l, page) + "\">" + words + "</a> ";
+}
+
+/// A link to each group that has services. It keeps the other filters, and counts what it will show.
+std::string summary(const Report& r, const Listing& l) {
+    const auto item = [&](std::string_view id, std::string_view title) -> std::string {
+        Listing target = l;
+        target.state = id;
+        const auto n =
+            std::ranges::count_if(r.services, [&](const auto& s) { return is_asked_for(s, target); });
+        if (n == 0 && l.state != id) return "";
+        return "<a class=\"" + target.state + "\" href=\"" + listing_url(target, 1) +
+               (l.state == id ? "\" aria-current=\"true\">" : "\">") + std::string(title) + " <b>" +
+               std::to_string(n) + "</b></a> ";
+    };
+    std::string links = item("", "All");
+    for (const AttentionGroup& group : attention_groups) links += item(group.id, group.title);
+    return "<p id=\"summary\" data-live>" + links + "</p>";
 }
 
 std::string list(const Facts& f, const Listing& l) {
     const auto all = listed(f.report, l);
     const std::size_t begin = std::min((std::min(l.page, all.size() + 1) - 1) * Listing::size, all.size()),
                       end = std::min(begin + Listing::size, all.size());
-    Table t{"Services", {"Service", "State", "Served from", "Reason", "Since"}, {}, {}};
-    for (std::size_t i = begin; i < end; ++i) {
-        t.rows.push_back(row(f, *all[i]));
-        t.classes.emplace_back(mood_of(*all[i]) == Mood::good ? "quiet" : "");
-    }
     std::string pages;
     if (l.page > 1) pages += turn(l, l.page - 1, "Previous");
     if (end < all.size()) pages += turn(l, l.page + 1, "Next");
@@ -163,7 +139,9 @@ std::string list(const Facts& f, const Listing& l) {
             ? "No service is configured. Add one under <code>services:</code> in the configuration, then "
               "reload: <code class=\"own-line\">fairwayctl reload</code>"
             : "No service matches the filters.";
-    return "<div id=\"list\" data-live>" + t.to_string(none) +
+    return "<div id=\"list\" data-live>" +
+           (begin == end ? "<p class=\"note\">" + none + "</p>"
+                         : service_table(f, std::span(all).subspan(begin, end - begin))) +
            (pages.empty()
                 ? ""
                 : "<p>" + std::to_string(std::min(begin + 1, all.size())) + " to " + std::to_string(end) +
@@ -186,11 +164,20 @@ static std::string cause_of_state(const Facts& f, const ServiceReport& s) {
     std::string more;
     if (s.state == ServiceStatus::all_down) more = " No datacenter is healthy.";
     else if (s.state == ServiceStatus::partial_failure) more = " Traffic stays with the primary database.";
-    else if (only_one_site(s))
+    else if (lacks_redundancy(s))
         more = s.followed && std::ranges::count_if(s.endpoints, &EndpointReport::fit) > 1
                    ? " No standby is eligible for failover."
                    : " Only one datacenter is left.";
     return escape(as_sentence(cause->text)) + more;
+}
+
+std::string hook_progress(const Facts& f, const ServiceReport& s) {
+    std::string text;
+    if (const auto& w = s.running; w && !w->progress_text.empty())
+        text += " The " + escape(to_string(w->step)) + " hook, running " +
+                since(w->step_since, f.report.at.wall) + ": " + escape(w->progress_text) + ".";
+    if (!s.rejoin_progress.empty()) text += " The rejoin hook: " + escape(s.rejoin_progress) + ".";
+    return text;
 }
 
 std::string why(const Facts& f, const ServiceReport& s) { return cause_of_state(f, s) + hook_progress(f, s); }
@@ -198,7 +185,7 @@ std::string why(const Facts& f, const ServiceReport& s) { return cause_of_state(
 std::string services(const Facts& f, const Listing& l) {
     return "<section id=\"services\" aria-labelledby=\"services-title\"><h2 "
            "id=\"services-title\">Services</h2>" +
-           (f.report.services.empty() ? "" : summary(f.report)) + search(f, l) + list(f, l) + "</section>\n";
+           summary(f.report, l) + search(f, l) + list(f, l) + "</section>\n";
 }
 
 } // namespace fairway::daemon::page

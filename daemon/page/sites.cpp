@@ -1,6 +1,7 @@
 // The datacenters as cards: how each one stands, what it answers and what it bears.
 #include "config/counted.hpp"
 #include "daemon/page/status.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -18,7 +19,11 @@ std::string load(const Facts& f, const DatacenterReport& d) {
     if (std::ranges::find(all, incident_id(IncidentKind::datacenter, d.name), &Incident::id) != all.end())
         return "";
     if (d.use) return "Load: " + percents(*d.use) + " of its capacity";
-    return d.load ? "Load: " + std::to_string(std::lround(*d.load)) : "Load: not reported";
+    if (d.load) return "Load: " + std::to_string(std::lround(*d.load));
+    const auto is_missing = [&](const policies::Alarm& a) {
+        return a.id == AlarmId::load_unknown && a.datacenter == d.name;
+    };
+    return std::ranges::any_of(f.report.alarms, is_missing) ? "Load: not reported" : "";
 }
 
 /// Each service counts by its answers. Without any they count alike.
@@ -41,8 +46,9 @@ std::string share_text(const Facts& f, const DatacenterReport& d) {
 std::string card(const Facts& f, const DatacenterReport& d) {
     const SiteState is = state_of(f, d.name);
     const std::string bears = load(f, d);
-    return "<li><h2>" + link("datacenter", d.name) + "</h2>" + state(is.mood, is.words) + "<p>" +
-           share_text(f, d) + "</p>" + (bears.empty() ? "" : "<p class=\"note\">" + bears + "</p>") + "</li>";
+    return "<li><h2>" + link("datacenter", d.name) + "</h2>" + state(is.mood, is.words) +
+           "<p>Traffic: " + share_text(f, d) + "</p>" +
+           (bears.empty() ? "" : "<p class=\"note\">" + bears + "</p>") + "</li>";
 }
 
 /// What somebody ordered for the whole datacenter.
@@ -80,18 +86,21 @@ SiteState state_of(const Facts& f, const std::string& datacenter) {
     if (std::ranges::any_of(f.report.incidents, is_database))
         return {Mood::bad, "database needs an operator"};
     if (auto order = ordered(f, datacenter); !order.empty()) return {Mood::idle, std::move(order)};
-    std::size_t here = 0, unfit = 0, decided = 0;
+    std::size_t here = 0, unfit = 0, degraded = 0, decided = 0;
     for (const ServiceReport& s : f.report.services)
         for (const EndpointReport& e : s.endpoints) {
             if (e.datacenter != datacenter) continue;
             ++here;
             const Mood mood = mood_of(e);
-            unfit += mood == Mood::bad || mood == Mood::warn;
+            if (mood == Mood::bad || mood == Mood::warn)
+                ++(e.fit && e.degraded && !e.braked ? degraded : unfit);
             decided += mood != Mood::idle;
         }
     if (here == 0) return {Mood::idle, "no services"};
     if (unfit > 0)
         return {Mood::warn, std::to_string(unfit) + " of " + counted(here, "service") + " unhealthy"};
+    if (degraded > 0)
+        return {Mood::warn, std::to_string(degraded) + " of " + counted(here, "service") + " degraded"};
     return decided == 0 ? SiteState{Mood::idle, "not in use"} : SiteState{Mood::good, "healthy"};
 }
 

@@ -8,6 +8,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,7 @@ struct Facts {
 /// Which services are asked for; what is empty asks for nothing.
 struct Listing {
     std::string find;  ///< in the name
-    std::string state; ///< "waiting", "down", "wrong", "single", "well"
+    std::string state; ///< the id of an AttentionGroup, or "waiting", "down", "wrong", "single", "well"
     std::string site, tag, policy;
     std::size_t page = 1;                    ///< from 1
     static constexpr std::size_t size = 100; ///< services a page
@@ -64,6 +65,11 @@ std::string decision(const Facts& f,
 std::vector<std::string> decisions_shown(const policies::Report& report); ///< the ids of their switches
 std::string services(const Facts& f, const Listing& listing);             ///< filters and list
 std::string overrides(const Facts& f);                                    ///< with what ends each of them
+/// Has a column for each datacenter in which one of these services has an endpoint.
+std::string service_table(const Facts& f, std::span<const policies::ServiceReport* const> shown);
+/// Sentences to append. The page has no authentication, so it shows only the percentage of a hook's report.
+std::string hook_progress(const Facts& f, const policies::ServiceReport& s);
+bool is_second_primary(const policies::ServiceReport& s, const policies::EndpointReport& e);
 std::string state_word(const policies::ServiceReport& s);
 std::string why(const Facts& f,
                 const policies::ServiceReport& s); ///< it is not well: the cause, in a sentence
