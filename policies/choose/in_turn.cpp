@@ -42,22 +42,30 @@ struct Share {
     double part;
 };
 
-/// Down the order until everything is given away; what nobody has room for is borne by all that got some.
+/// Down the order until everything is given away; what nobody has room for is borne by those that are not
+/// held back, or else by all that got some. A partly drained endpoint takes nothing that others shed.
 Pool handed_down(std::optional<EndpointIndex> e, std::optional<EndpointIndex> home, const Chooser& first,
                  const Selecting& g) {
     std::vector<Candidate> left(g.candidates.begin(), g.candidates.end());
     std::vector<Share> shares;
-    double rest = 1;
+    double rest = 1, rest_unshed = 1, bearing = 0;
+    const auto bears = [&](EndpointIndex one) { return part_of(left[one], g.service) == 1; };
     for (; e && rest > 1e-9; e = first(left)) {
         if (!left[*e].usable) break;
-        const double limit =
-            std::min(part_of(left[*e], g.service), limit_of(left[*e], e == home ? 1 : 0, g.service));
-        const double part = std::min(rest * left[*e].kept, limit);
-        shares.push_back({*e, part});
+        const Candidate& next = left[*e];
+        const double most =
+            std::min(part_of(next, g.service), g.service.load && e != home ? g.service.load->max_share : 1);
+        const double offered = next.kept < 1 ? std::min(rest, rest_unshed) : rest;
+        const double part = std::min({offered * next.kept, most, g.service.load ? next.limit : 1});
+        if (offered > 1e-9) shares.push_back({*e, part});
+        if (bears(*e)) bearing += part;
         rest -= part;
+        rest_unshed -= std::min(rest_unshed * next.kept, most);
         left[*e].usable = left[*e].fit = false;
         for (Candidate& c : left) c.usable = c.fit; // who is not fit takes nothing over
     }
+    for (Share& s : shares)
+        if (bearing > 0 && bears(s.endpoint)) s.part += rest * s.part / bearing;
     Pool pool;
     for (const Share& s : shares) // limits are told in thousandths
         pool.members.push_back(
@@ -67,11 +75,6 @@ Pool handed_down(std::optional<EndpointIndex> e, std::optional<EndpointIndex> ho
 }
 
 } // namespace
-
-double limit_of(const Candidate& c, double natural, const Service& service) {
-    if (!service.load) return 1;
-    return std::min(c.limit, std::max(service.load->max_share, natural));
-}
 
 Pool in_turn(const Chooser& first, const Selecting& g) {
     const auto e = first(g.candidates);

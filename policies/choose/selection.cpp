@@ -137,7 +137,7 @@ std::string state_key(const Selecting& g) {
     for (const Candidate& c : g.candidates)
         put(s.endpoints[c.endpoint].datacenter, s.endpoints[c.endpoint].backup, c.kept, c.excluded, c.fit,
             c.usable, c.degraded, c.weight, c.part, c.share, c.limit, c.cname.has_value(), c.has(Family::v4),
-            c.has(Family::v6), c.held_by_group);
+            c.has(Family::v6), c.held_by_group, s.endpoints[c.endpoint].weight);
     return key;
 }
 
@@ -268,6 +268,15 @@ std::vector<double> shares(const AnswerPlan& plan) {
         for (std::size_t i = 0; i < share.size() && total > 0; ++i) share[i] = plan.choices[i].weight / total;
     }
     return share;
+}
+
+std::vector<double> endpoint_shares(const Selecting& g, std::optional<EndpointIndex> active) {
+    const AnswerPlan plan = select(g, active);
+    const std::vector<double> parts = shares(plan);
+    std::vector<double> by_endpoint(g.candidates.size(), 0);
+    for (std::size_t i = 0; i < parts.size(); ++i)
+        if (const EndpointIndex e = plan.choices[i].endpoint; e != no_endpoint) by_endpoint[e] += parts[i];
+    return by_endpoint;
 }
 
 std::vector<double> most_shares(const AnswerPlan& plan, std::size_t endpoints) {

@@ -76,9 +76,6 @@ using Chooser = std::function<std::optional<EndpointIndex>(std::span<const Candi
 /// that are fit.
 Pool in_turn(const Chooser& first, const Selecting& g);
 
-/// The most that the endpoint may get of what was not meant for it, and its own `natural` share.
-double limit_of(const Candidate& c, double natural, const Service& service);
-
 /// The smallest numbers in the same proportion.
 void reduce(Pool& pool);
 
@@ -111,6 +108,9 @@ bool has_family(const Service& service);
 
 /// The share of the answers that each choice of a plan gets, 0 to 1; client classes count alike.
 std::vector<double> shares(const AnswerPlan& plan);
+
+/// The same by endpoint, for the plan that select() makes.
+std::vector<double> endpoint_shares(const Selecting& g, std::optional<EndpointIndex> active);
 
 std::string to_string(const Policy& policy); ///< as in YAML: "active_passive"
 

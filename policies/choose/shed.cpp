@@ -23,6 +23,11 @@ constexpr int patience = 3;
 // Shares that differ by less are the same.
 constexpr double same = 0.01;
 
+/// Whether `to` can carry clients of `from`. An eligible site carries its own.
+bool carries(std::span<const LoadedSite> sites, EndpointIndex to, const LoadedSite& from) {
+    return sites[to].fit && std::ranges::count(from.closed, to) == 0;
+}
+
 struct Loop {
     Shedding& s;
     std::span<const LoadedSite> sites;
@@ -36,7 +41,7 @@ struct Loop {
     std::optional<double> least_used_besides(EndpointIndex e) const {
         std::optional<double> use;
         for (EndpointIndex o = 0; o < sites.size(); ++o)
-            if (o != e && sites[o].fit && sites[o].use)
+            if (o != e && carries(sites, o, sites[e]) && sites[o].use)
                 use = std::min(use.value_or(*sites[o].use), *sites[o].use);
         return use;
     }
@@ -45,6 +50,7 @@ struct Loop {
     double wanted(EndpointIndex e) const {
         const LoadedSite& site = sites[e];
         const double limit = s.limits[e];
+        if (site.fit && site.closed.size() + 1 == sites.size()) return 1; // A limit would move nothing.
         if (!site.fit || !site.use) return limit;
         const double use = *site.use;
         if (use > mark() && site.share == 0) return limit; // it is not our doing
@@ -64,11 +70,13 @@ struct Loop {
 
     /// Sites that are fit have room for everybody together, however little each of them should get.
     void stretch(std::vector<double>& limits) const {
-        double room = 0;
-        for (EndpointIndex e = 0; e < sites.size(); ++e) room += sites[e].fit ? limits[e] : 0;
-        if (room >= 1 || room == 0) return;
-        for (EndpointIndex e = 0; e < sites.size(); ++e)
-            if (sites[e].fit) limits[e] = std::min(1.0, limits[e] / room);
+        const std::vector<double> given = limits;
+        for (EndpointIndex e = 0; e < sites.size(); ++e) {
+            double room = 0;
+            for (EndpointIndex o = 0; o < sites.size(); ++o)
+                if (sites[o].fit) room += carries(sites, o, sites[e]) ? given[o] : sites[o].share;
+            if (sites[e].fit && room > 0 && room < 1) limits[e] = std::min(1.0, given[e] / room);
+        }
     }
 
     /// Notes how long it took until the last act was seen in the load.
@@ -145,13 +153,11 @@ ShedStep shed(Shedding& s, std::span<const LoadedSite> sites, const LoadSettings
 
 bool nowhere_to_go(std::span<const LoadedSite> sites, const LoadSettings& settings) {
     if (!settings.shed_above) return false;
-    bool above = false;
-    for (const LoadedSite& site : sites) {
-        if (!site.fit) continue;
-        if (!site.use || *site.use <= *settings.shed_above) return false;
-        above = true;
-    }
-    return above;
+    return std::ranges::any_of(sites, [&](const LoadedSite& site) {
+        for (EndpointIndex o = 0; o < sites.size(); ++o)
+            if (carries(sites, o, site) && sites[o].use.value_or(0) <= *settings.shed_above) return false;
+        return site.fit;
+    });
 }
 
 std::vector<double> within_limits(std::span<const double> wanted, std::span<const double> limits,

@@ -47,21 +47,85 @@ double scaled(double weight, const Candidate& c) {
     return weight == 0 ? 0 : std::max(1.0, std::round(weight * c.share * (c.degraded ? 50 : 100)));
 }
 
-/// What is beyond an endpoint's limit goes to those with room; the share it has of all is its own, and what
-/// `max_share` holds back is what it would take over from others.
-void keep_limits(Weights& weights, const Weights& own, const Selecting& g) {
-    const double all = std::accumulate(own.begin(), own.end(), 0.0);
-    Weights wanted, limits;
+/// The most that each endpoint may reach by taking over from lost ones. Its share among all is always
+/// allowed, also where that has grown because another is degraded or reports a lower weight.
+Weights takeover_limits(const Weights& own, const Selecting& g) {
+    Weights asked, limits;
+    for (const Candidate& c : g.candidates)
+        asked.push_back(scaled(own[c.endpoint], c.usable ? c : Candidate{}));
+    const double all = std::max(1.0, std::accumulate(own.begin(), own.end(), 0.0));
+    const double all_asked = std::max(1.0, std::accumulate(asked.begin(), asked.end(), 0.0));
+    for (std::size_t i = 0; i < own.size(); ++i)
+        limits.push_back(std::max({g.service.load->max_share, own[i] / all, asked[i] / all_asked}));
+    return limits;
+}
+
+/// The endpoints to which an operator has given less weight than the largest one has, in a proportion other
+/// than the configured one.
+std::vector<bool> canaries(const Weights& own, const Selecting& g) {
+    const Candidate& largest =
+        *std::ranges::max_element(g.candidates, {}, [&](auto& c) { return c.usable ? own[c.endpoint] : 0; });
+    const auto configured = [&](const Candidate& c) -> double {
+        return g.service.endpoints[c.endpoint].weight;
+    };
+    std::vector<bool> found;
+    for (const Candidate& c : g.candidates)
+        found.push_back(own[c.endpoint] < own[largest.endpoint] &&
+                        c.weight * configured(largest) != largest.weight * configured(c));
+    return found;
+}
+
+/// Adds the endpoints whose `part` is below 1, provided that another one carries the rest.
+std::vector<bool> with_reduced(std::vector<bool> held, double Candidate::*part, const Weights& own,
+                               const Selecting& g) {
+    const auto carries = [&](const Candidate& c) {
+        return c.usable && c.fit && own[c.endpoint] > 0 && c.*part == 1;
+    };
+    if (std::ranges::any_of(g.candidates, carries))
+        for (const Candidate& c : g.candidates)
+            if (c.*part < 1) held[c.endpoint] = true;
+    return held;
+}
+
+/// What exceeds `limit(candidate, share)` goes to the endpoints with room, but never to a `held` one.
+void keep_limits(Weights& weights, const std::vector<bool>& held, const Selecting& g, const auto& limit) {
     double sum = 0;
-    for (const Candidate& c : g.candidates) {
-        wanted.push_back(c.usable ? weights[c.endpoint] : 0);
-        limits.push_back(limit_of(c, all > 0 ? own[c.endpoint] / all : 0, g.service));
-        sum += wanted.back();
-    }
+    for (const Candidate& c : g.candidates) sum += c.usable ? weights[c.endpoint] : 0;
+    if (sum == 0) return;
+    Weights wanted, limits, fixed;
     bool beyond = false;
-    for (std::size_t i = 0; i < wanted.size() && sum > 0; ++i)
-        beyond |= (wanted[i] /= sum) > limits[i] + 1e-9;
-    if (beyond) weights = within_limits(wanted, limits, g.service.lost_share == Service::LostShare::next);
+    for (const Candidate& c : g.candidates) {
+        const double share = c.usable ? weights[c.endpoint] / sum : 0;
+        limits.push_back(limit(c, share));
+        beyond |= share > limits.back() + 1e-9;
+        wanted.push_back(held[c.endpoint] ? 0 : share);
+        fixed.push_back(held[c.endpoint] ? std::min(share, limits.back()) : 0);
+    }
+    const double open = std::accumulate(wanted.begin(), wanted.end(), 0.0);
+    const double rest = 1 - std::accumulate(fixed.begin(), fixed.end(), 0.0);
+    if (!beyond || open == 0) return;
+    for (double& share : wanted) share /= open;
+    for (double& most : limits) most /= rest;
+    weights = within_limits(wanted, limits, g.service.lost_share == Service::LostShare::next);
+    for (std::size_t i = 0; i < weights.size(); ++i) weights[i] = fixed[i] + rest * weights[i];
+}
+
+/// hold_back() for a service with `load`. No limit adds traffic to a canary or to a partly drained endpoint,
+/// and only a measured overload adds any to an endpoint on its ramp.
+void hold_back_within_limits(Weights& weights, const Weights& own, const Selecting& g) {
+    const Weights most = takeover_limits(own, g);
+    const std::vector<bool> canary = canaries(own, g);
+    const auto keep_max_share = [&](const std::vector<bool>& held) {
+        keep_limits(weights, held, g,
+                    [&](const Candidate& c, double) { return held[c.endpoint] ? 1 : most[c.endpoint]; });
+    };
+    keep_max_share(canary);
+    hold_back(weights, g.candidates);
+    keep_max_share(with_reduced(canary, &Candidate::part, own, g));
+    keep_limits(weights, with_reduced(canary, &Candidate::kept, own, g), g,
+                [&](const Candidate& c, double share) {
+                    return std::min(c.limit, std::max(most[c.endpoint], share));
+                });
 }
 
 } // namespace
@@ -80,8 +144,8 @@ Pool by_weight(Weights weights, const Selecting& g) {
         weights[i] = scaled(weights[i], g.candidates[i]);
     if (g.service.lost_share == Service::LostShare::next) hand_on(weights, g.candidates);
     const Weights given = weights;
-    hold_back(weights, g.candidates);
-    keep_limits(weights, own, g);
+    if (g.service.load) hold_back_within_limits(weights, own, g);
+    else hold_back(weights, g.candidates);
     // Parts need digits: of a sum of 10^9 they are exact enough, and fit 32 bits.
     const double sum = std::accumulate(weights.begin(), weights.end(), 0.0);
     const double digits = weights == given ? 1 : 1e9 / sum;

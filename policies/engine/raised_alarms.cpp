@@ -128,8 +128,16 @@ class Alarms {
 
   private:
     void overload(const std::vector<LoadedSite>& sites) {
-        std::string text =
-            nowhere_to_go(sites, *c_.service.load) ? "Every datacenter is overloaded. " + uses(sites) : "";
+        const auto has_room = [&](const LoadedSite& site) {
+            return site.fit && site.use <= c_.service.load->shed_above;
+        };
+        std::string text;
+        if (nowhere_to_go(sites, *c_.service.load))
+            text =
+                (std::ranges::any_of(sites, has_room)
+                     ? "A datacenter is overloaded, and the policy or an override lets no other take over. "
+                     : "Every datacenter is overloaded. ") +
+                uses(sites);
         each_strict_branch(c_.service.policy, [&](const Branch& branch) {
             std::vector<LoadedSite> own = sites;
             for (EndpointIndex e = 0; e < own.size(); ++e) own[e].fit &= includes(branch.policy, e);

@@ -51,6 +51,7 @@ class RecordSync {
     bool take_override(const Override& o, bool whole);
     void discard(const Override& o, const Override::Weights& in_favor_of);
     bool loses_to_reset(const Override& o) const;
+    bool loses_to_failure(const Override& o) const;
     bool drop_unsure(std::span<const Override> theirs);
     bool frozen_here(ServiceIndex s) const;
     void thaw_for(const Override& o);

@@ -121,6 +121,15 @@ bool RecordSync::loses_to_reset(const Override& o) const {
            });
 }
 
+/// Whether a minority has set weights that this node, which has had a majority since then, would refuse now,
+/// while the configured ones lead to a healthy site. A shift pauses instead.
+bool RecordSync::loses_to_failure(const Override& o) const {
+    return o.kind == Override::Kind::weight && o.instance.starts_with(of_minority) && !o.forced &&
+           o.step >= steps_of(o) && votes_.majority_since && *votes_.majority_since <= now_.at(o.since) &&
+           !engine_.judge_weights(o.scope, o.weights, false, now_).accepted &&
+           engine_.judge_weights(o.scope, {}, false, now_).accepted;
+}
+
 /// True: what is in force is another. `whole`: a node has sent it with all that it has in force.
 bool RecordSync::take_override(const Override& o, bool whole) {
     const auto same = [&](const Override& other) { return other.instance == o.instance; };
@@ -188,7 +197,7 @@ bool RecordSync::take_override(const Override& o, bool whole) {
         else engine_.begin_drill(o, out_, now_);
         return true;
     }
-    if (rival == overrides_.end() && loses_to_reset(o)) {
+    if (rival == overrides_.end() && (loses_to_reset(o) || loses_to_failure(o))) {
         discard(o, {});
         return false;
     }

@@ -293,7 +293,8 @@ struct Engine::State {
     std::optional<std::string> awaited_reload(const Override& o) const; ///< why it may not be reset yet
     bool must_stay(const Override& weights, Now now) const; ///< their end would be refused, or cannot be judged yet
     void report_weights(Report& r, Now now) const;
-    std::string hidden_weights(Now now) const; ///< a sentence; empty: no override hides configured weights
+    std::string hidden_weights(Now now) const; ///< for a reload: which weights have no effect; or empty
+    std::string void_weights(const Override& o, Now now) const; ///< why they do not apply; or empty
     std::string shift_obstacle(const Override& o, Now now) const;
     bool advance_shifts(Effects& out, Now now); ///< true: services have to take a turn
 

@@ -43,12 +43,7 @@ std::vector<Candidate> all_healthy(const ServiceContext& c, const std::vector<un
 
 /// The share of the answers that each endpoint gets among these candidates.
 std::vector<double> shares_among(const ServiceContext& c, const std::vector<Candidate>& list) {
-    const AnswerPlan plan = select({c.model, c.service, list, c.plans}, std::nullopt);
-    const std::vector<double> parts = shares(plan);
-    std::vector<double> by_endpoint(list.size(), 0);
-    for (std::size_t i = 0; i < parts.size(); ++i)
-        if (const EndpointIndex e = plan.choices[i].endpoint; e != no_endpoint) by_endpoint[e] += parts[i];
-    return by_endpoint;
+    return endpoint_shares({c.model, c.service, list, c.plans}, std::nullopt);
 }
 
 /// Where the answers will not be divided as the weights are, a sentence each.
@@ -71,6 +66,12 @@ std::vector<std::string> other_shares(const ServiceState& s, const ServiceContex
     else if (of_family != weights)
         lines.push_back("Not all datacenters have addresses for " + c.service.title() +
                         ", so it gets these weights: " + division_text(c, of_family) + ".");
+    if (!c.service.load || topological(c.service.policy)) return lines;
+    for (EndpointIndex e = 0; e < s.shedding.limits.size(); ++e) drained[e].limit = s.shedding.limits[e];
+    const std::string limited = shares_text(c, of_family, shares_among(c, drained));
+    if (lines.empty() ? limited != division_text(c, weights) : !lines.back().ends_with(limited + "."))
+        lines.push_back("Load limits apply to " + c.service.title() +
+                        ", so it gets these weights: " + limited + ".");
     return lines;
 }
 
@@ -122,13 +123,33 @@ bool awaits_configured_site(const ServiceState& s, const ServiceContext& c, cons
     return waits;
 }
 
-/// A reload has removed every datacenter to which the override gave traffic.
-bool is_void(const Model& model, const Service& service, const Override& o) {
-    const std::vector<unsigned> weights = weights_with(model, service, o.weights);
-    return std::ranges::count(weights, 0U) == std::ssize(weights) &&
-           std::ranges::any_of(o.weights, [&](const auto& one) {
-               return one.second > 0 && !model.endpoint_in(service, one.first);
-           });
+/// Why the override has had no effect on its service since a reload; empty: it has one, or is for another.
+std::string why_void(const ServiceContext& c, const Override& o) {
+    if (!means(o.scope.service, c.service.title())) return {};
+    const std::string subject = "the weights " + weights_text(o.weights) + " of " + o.scope.service;
+    if (!takes_weights(c.service.policy))
+        return subject + " no longer apply, because its policy " + to_string(c.service.policy) +
+               " is not divided by the weights of its endpoints alone. Traffic follows the configuration";
+    const std::vector<unsigned> weights = weights_with(c.model, c.service, o.weights);
+    const auto is_removed = [&](const auto& one) { return one.second > 0 && !c.endpoint_in(one.first); };
+    if (std::ranges::count(weights, 0U) < std::ssize(weights) || std::ranges::none_of(o.weights, is_removed))
+        return {};
+    return subject +
+           " give traffic only to datacenters that the service no longer has. The configured weights "
+           "apply: " +
+           division_text(c, weights_with(c.model, c.service, {}));
+}
+
+/// Overrides have taken out every endpoint with a weight, and have left one without.
+bool weighs_only_drained(const ServiceContext& c) {
+    const std::vector<unsigned> weights = weights_of(c.model, c.service, c.overrides, c.now.wall);
+    bool drained = false, idle = false;
+    for (EndpointIndex e = 0; e < weights.size(); ++e) {
+        if (excludes(ruling_override(c, e))) drained |= weights[e] > 0;
+        else if (named(c.service, e, weights[e])) return false;
+        else idle = true;
+    }
+    return drained && idle;
 }
 
 std::optional<std::string> invalid_weights(const SetOverride& set, const ServiceContext& c) {
@@ -206,8 +227,9 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
         for (EndpointIndex e = 0; e < weights.size(); ++e)
             if (weights[e] > 0 && services[s].served && named(c.service, e, 1) &&
                 (!could_serve(services[s], c, e) || services[s].endpoints[e].damping.suppressed))
-                result.details.push_back(c.datacenter(e) +
-                                         " is unhealthy or drained, and gets its share when it returns.");
+                result.details.push_back(
+                    c.datacenter(e) + " is unhealthy or drained, and gets its share when it returns" +
+                    (could_serve(services[s], c, e) ? ", or at once if no other site is left." : "."));
         std::ranges::move(other_shares(services[s], c, weights), std::back_inserter(result.details));
     }
     return result;
@@ -308,6 +330,13 @@ bool Engine::State::must_stay(const Override& o, Now now) const {
            !judge_weights(o.scope, {}, false, now).accepted;
 }
 
+std::string Engine::State::void_weights(const Override& o, Now now) const {
+    if (o.kind != Override::Kind::weight) return {};
+    for (const ServiceIndex s : in_scope(o.scope))
+        if (std::string why = why_void(context(s, now), o); !why.empty()) return why;
+    return {};
+}
+
 void Engine::State::report_weights(Report& r, Now now) const {
     constexpr Duration discarded_shown_for = 1h, verdicts_within = 10s;
     for (const Override& o : overrides) {
@@ -319,46 +348,43 @@ void Engine::State::report_weights(Report& r, Now now) const {
                                           ". They stay until a site with a configured weight is healthy",
                                       now.at(o.expires), o.scope.service));
     }
-    for (const Override& o : overrides) {
-        const auto s = o.kind == Override::Kind::weight ? in_scope(o.scope) : std::vector<ServiceIndex>();
-        const auto own = std::ranges::find_if(s, [&](ServiceIndex i) {
-            return means(o.scope.service, model->services[i].title()) &&
-                   is_void(*model, model->services[i], o);
-        });
-        if (own != s.end())
-            r.alarms.push_back(make_alarm(
-                AlarmId::weights_conflict,
-                "the weights " + weights_text(o.weights) +
-                    " give traffic only to datacenters that the service no longer has. The configured "
-                    "weights "
-                    "apply: " +
-                    division_text(context(*own, now), weights_with(*model, model->services[*own], {})),
-                now.at(o.since), o.scope.service));
-    }
+    for (const Override& o : overrides)
+        if (const std::string why = void_weights(o, now); !why.empty())
+            r.alarms.push_back(make_alarm(AlarmId::weights_conflict, why, now.at(o.since), o.scope.service));
     for (const auto& [id, lost] : discarded_weights)
         if (now.mono - lost.when.mono < discarded_shown_for)
-            r.alarms.push_back(make_alarm(AlarmId::weights_conflict,
-                                          "Conflicting overrides were set on name servers that could not "
-                                          "reach each other. The weights " +
-                                              weights_text(lost.is.weights) + " by " + lost.is.operator_name +
-                                              " were discarded.",
-                                          lost.when.mono, lost.is.scope.service));
+            r.alarms.push_back(
+                make_alarm(AlarmId::weights_conflict,
+                           "The weights " + weights_text(lost.is.weights) + " by " + lost.is.operator_name +
+                               " were discarded. They were set while the name servers could not reach each "
+                               "other, and conflict with another override or lead to no healthy site.",
+                           lost.when.mono, lost.is.scope.service));
 }
 
 std::string Engine::State::hidden_weights(Now now) const {
+    std::string text;
+    for (const Override& o : overrides)
+        if (const std::string why = void_weights(o, now); !why.empty()) add_sentence(text, why);
+    std::vector<std::string> stranded;
+    for (const ServiceState& s : services)
+        if (!overrides.empty() && weighs_only_drained(context(s.index, now)))
+            stranded.push_back(model->services[s.index].title());
+    if (!stranded.empty())
+        add_sentence(text, "An override keeps every datacenter with a weight out of rotation in " +
+                               listed(stranded));
     std::vector<const Override*> hiding;
     for (const Service& service : model->services) {
         const Override* o = weighing(*model, service, overrides, now.wall);
-        if (o && std::ranges::count(hiding, o) == 0 && !is_void(*model, service, *o) &&
+        if (o && std::ranges::count(hiding, o) == 0 && void_weights(*o, now).empty() &&
             weights_with(*model, service, o->weights) != weights_with(*model, service, {}))
             hiding.push_back(o);
     }
-    if (hiding.empty()) return {};
+    if (hiding.empty()) return text;
     std::vector<std::string> names;
     names.reserve(hiding.size());
     for (const Override* o : hiding)
         names.push_back(o->scope.service + " (" + weights_text(o->weights) + ")");
-    return "An override hides the configured weights of " + listed(names) +
+    return text + (text.empty() ? "" : " ") + "An override hides the configured weights of " + listed(names) +
            ". To apply them: fairwayctl weight " +
            (hiding.size() == 1 ? hiding.front()->scope.service : "SERVICE") + " --reset";
 }

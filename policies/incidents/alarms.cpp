@@ -76,8 +76,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "With `failback: manual`, run `fairwayctl failback SERVICE`.",
      {{C::awaiting_failback}}, {{C::failback, C::failover}}},
     {A::overloaded, "overloaded", critical,
-     "Every datacenter of the service is above its load threshold.",
-     "Add capacity, or reduce the load."},
+     "A datacenter is above its load threshold, and so is every other that may take over its traffic.",
+     "Add capacity, reduce the load, or change the weights or drains that keep traffic from a datacenter with room."},
     {A::shedding, "shedding", warning,
      "A datacenter is above its load threshold, and gets a smaller share of the answers.",
      "If this persists, add capacity there.", {{C::load_shed}}, {{C::load_shed}}},
@@ -167,9 +167,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "Weights have expired, and stay because no site with a configured weight is healthy.",
      "Restore such a site. The weights then end."},
     {A::weights_conflict, "weights_conflict", warning,
-     "An operator's weights do not apply. Either a reload has removed the datacenters that they gave traffic, or"
-     " a conflicting override was set on the other side of a network partition, which is reported for an hour. The next weights"
-     " end the alarm.",
+     "An operator's weights do not apply. Either a reload has changed the policy or removed their datacenters, or"
+     " they were discarded after a network partition, which is reported for an hour. The next weights end the alarm.",
      "Check the weights in `fairwayctl status SERVICE`."},
     {A::self_doubt, "self_doubt", critical,
      "Nearly all probes time out, so this name server may be isolated. Timeouts cause no failover.",

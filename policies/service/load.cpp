@@ -41,6 +41,34 @@ void tell_limit(Turn& t, EndpointIndex e, double before, const LoadedSite& site)
     said.to = percent(limit);
 }
 
+/// The sites that would get nothing of what `from` sheds, even if its receivers shed in turn: an idle backup,
+/// a canary, a site of another branch. The policy itself is asked. Each round costs a selection, so the
+/// search returns none as soon as a receiver has ample room.
+std::vector<EndpointIndex> closed_sites(const ServiceState& s, const ServiceContext& c,
+                                        std::span<const LoadedSite> sites, EndpointIndex from) {
+    constexpr double tiny_limit = 0.001, rounding = 1e-7, ample = 0.9;
+    std::vector<Candidate> list = candidates(s, c);
+    if (!list[from].fit) return {};
+    std::vector<EndpointIndex> closed;
+    for (EndpointIndex e = 0; e < list.size(); ++e)
+        if (e != from) closed.push_back(e);
+    list[from].limit = 1;
+    const auto before = endpoint_shares({c.model, c.service, list, c.plans}, s.active);
+    list[from].limit = tiny_limit;
+    while (!closed.empty()) {
+        const auto after = endpoint_shares({c.model, c.service, list, c.plans}, s.active);
+        const auto receives = [&](EndpointIndex e) { return after[e] > before[e] + rounding; };
+        for (const EndpointIndex e : closed) {
+            if (!receives(e)) continue;
+            const bool has_room = sites[e].use && *sites[e].use < ample * *c.service.load->shed_above;
+            if (has_room && sites[e].fit && list[e].limit == 1) return {};
+            list[e].limit = tiny_limit;
+        }
+        if (std::erase_if(closed, receives) == 0) break;
+    }
+    return closed;
+}
+
 } // namespace
 
 std::optional<double> capacity_of(const ServiceContext& c, EndpointIndex e) {
@@ -71,6 +99,13 @@ std::vector<LoadedSite> loaded_sites(const ServiceState& s, const ServiceContext
     for (EndpointIndex e = 0; e < sites.size(); ++e) {
         sites[e] = {.fit = s.endpoints[e].fit || s.endpoints[e].last_resort, .share = most[e]};
         if (auto known = load_of(c, e)) sites[e].use = known->use();
+    }
+    const auto mark = c.service.load->shed_above;
+    for (EndpointIndex e = 0; mark && s.served && e < sites.size(); ++e) {
+        const bool limited = e < s.shedding.limits.size() && s.shedding.limits[e] < 1;
+        // A site with hardly any answers has nothing to shed.
+        if (sites[e].share > 0.01 && (limited || sites[e].use > mark))
+            sites[e].closed = closed_sites(s, c, sites, e);
     }
     return sites;
 }

@@ -256,3 +256,49 @@ TEST_CASE("L27: weights are discarded if the other side of a partition has drain
         CHECK_FALSE(s.alarm(n.node, "weights_conflict").empty());
     }
 }
+
+TEST_CASE("L19: a reload to a policy that ignores an operator's weights says so, and raises an alarm") {
+    Drill s{sites(2, {{"www", weighted}})};
+    s.runs(1min);
+    REQUIRE(s.command(set_weights(0, 100)).accepted);
+    for (const std::string policy :
+         {"round_robin", "{type: geo, branches: [{policy: {type: sticky, weights: {east: 9, west: 1}}}]}"}) {
+        s.reload(sites(2, {{"www", "application: web\npolicy: " + policy + "\n"}}));
+        CHECK(s.engine().withheld(s.clock()).find("no longer apply") != std::string::npos);
+        s.runs(10s);
+        CHECK(s.alarm("weights_conflict"));
+        s.reload(sites(2, {{"www", weighted}}));
+        s.runs(10s);
+        CHECK(s.answers("www") == "west");
+        CHECK_FALSE(s.alarm("weights_conflict"));
+    }
+}
+
+TEST_CASE("L19: a reload that gives all weight to a drained site says so") {
+    Drill s{sites(2, {{"www", weighted}})};
+    s.runs(1min);
+    REQUIRE(s.drain("www", "east").accepted);
+    CHECK(s.engine().withheld(s.clock()).empty());
+    s.reload(sites_with(2, {"www", weighted}, west_is_idle));
+    CHECK(s.engine().withheld(s.clock()).find("out of rotation in " + www_name) != std::string::npos);
+}
+
+TEST_CASE("L27: the weights of a minority are discarded if their site has died before they arrive") {
+    for (const bool dies_first : {true, false}) {
+        ClusterStory s{sites_with(3, {"www", weighted}, west_is_idle), node_in_each};
+        s.runs(1min);
+        s.cut_streams_of("ns3");
+        s.runs(20s);
+        REQUIRE(s.command("ns3", set_weights(0, 100)).accepted);
+        if (dies_first) s.target("10.2.0.1:8080", saying::refused());
+        s.runs(20s);
+        s.cut_streams_of("ns3", false);
+        s.runs(30s);
+        s.target("10.2.0.1:8080", saying::refused());
+        s.runs(20s);
+        for (const Stands& n : node_in_each) {
+            CHECK(s.answers(n.node, "www") == (dies_first ? "east" : "west"));
+            CHECK(s.alarm(n.node, "weights_conflict").empty() != dies_first);
+        }
+    }
+}

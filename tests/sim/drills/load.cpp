@@ -251,3 +251,121 @@ TEST_CASE("load is shed in the same steps while latencies are learned") {
     CHECK(undisturbed < 0.2);
     CHECK(share_in_the_end(true) == doctest::Approx(undisturbed));
 }
+
+namespace {
+
+const std::string www_name = "www.gtm.example.com";
+const std::string sheds = "application: web\nload: {from: lb, shed_above: 80%, max_share: 60%}\n";
+const std::string east_then_west =
+    "policy: {type: geo, branches: [{policy: {type: active_passive, order: [east, west]}}]}\n";
+
+std::string two(const std::string& keys, const std::string& west = "weight: 30") {
+    return fed_by(sites_with(2, {"www", keys},
+                             "east: {addresses: [10.1.0.1], capacity: 1000, weight: 70}\n"
+                             "west: {addresses: [10.2.0.1], capacity: 1000, " +
+                                 west + "}\n"));
+}
+
+policies::SetOverride drain_most_of(const std::string& site) {
+    return {.scope = {www_name, site}, .reason = "cooling", .share = 0.9};
+}
+
+policies::SetOverride weights(policies::Override::Weights given) {
+    return {.scope = {.service = www_name},
+            .reason = "canary",
+            .kind = policies::Override::Kind::weight,
+            .weights = std::move(given)};
+}
+
+} // namespace
+
+TEST_CASE("max_share cancels neither a ramp nor a partial drain") {
+    for (const auto& [keys, share] : {std::pair{loaded, 0.07}, {east_then_west + sheds, 0.1}}) {
+        Drill s{two(keys + "ramp: {steps: [10%], hold: 5m}\n")};
+        s.runs(1min);
+        s.application("east", saying::refused());
+        s.runs(1min);
+        s.application_works("east");
+        s.runs(2min);
+        const double ramping = s.endpoint("www", "east").share, expected = share;
+        CHECK(ramping == doctest::Approx(expected));
+        s.runs(5min);
+        REQUIRE(s.command(drain_most_of("east")).accepted);
+        s.runs(1s);
+        CHECK(s.endpoint("www", "east").share == doctest::Approx(expected));
+    }
+}
+
+TEST_CASE("max_share does not cancel the relief of a degraded site") {
+    Drill s{two(loaded)};
+    s.runs(1min);
+    s.application("west", Sight{.outcome = fairway::Outcome::degraded});
+    s.runs(1min);
+    CHECK(s.endpoint("www", "west").share == doctest::Approx(15 / 85.0));
+}
+
+TEST_CASE("max_share adds nothing to an operator's canary when a site fails") {
+    Drill s{three(loaded)};
+    s.runs(1min);
+    REQUIRE(s.command(weights({{"east", 50}, {"west", 49}, {"eu", 1}})).accepted);
+    s.kill("east");
+    s.runs(30s);
+    CHECK(s.endpoint("www", "eu").share == doctest::Approx(0.02));
+}
+
+TEST_CASE("weights and partial drains take effect during shedding, which resumes when they end") {
+    struct Row {
+        std::string keys;
+        policies::SetOverride command;
+        double west;
+    };
+    for (const Row& row :
+         {Row{loaded, weights({{"east", 99}, {"west", 1}}), 0.01}, Row{loaded, drain_most_of("west"), 0.03},
+          Row{east_then_west + sheds, drain_most_of("west"), 0}}) {
+        Drill s{two(row.keys)};
+        s.runs(5s);
+        Clients c(s, "www", 1400);
+        c.live(5min);
+        REQUIRE(c.share("west") > 0.4);
+        REQUIRE(s.command(row.command).accepted);
+        for (const auto later : {1s, 120s}) {
+            c.live(later);
+            CHECK(c.share("west") == doctest::Approx(row.west));
+        }
+        CHECK(s.alarm("overloaded"));
+        CHECK_FALSE(s.alarm("shedding"));
+        REQUIRE(s.command(policies::EndOverride{row.command.scope, row.command.kind}).accepted);
+        c.live(5min);
+        CHECK(c.share("west") > 0.4);
+        CHECK_FALSE(s.alarm("overloaded"));
+    }
+}
+
+TEST_CASE("an overloaded canary sheds, and weights are announced with the effect of its limit") {
+    Drill s{three(loaded, "100")};
+    s.runs(5s);
+    const auto canary = weights({{"east", 20}, {"west", 40}, {"eu", 40}});
+    CHECK(s.command(canary).details.size() == 1); // the expiry
+    Clients c(s, "www", 1000);
+    c.live(5min);
+    CHECK(c.share("east") < 0.081);
+    CHECK_FALSE(s.alarm("overloaded"));
+    CHECK(s.command(canary).details.front().ends_with("east 8%, west 46%, eu 46%."));
+}
+
+TEST_CASE("an idle site that may not take over does not hide an overload") {
+    const std::string only_east =
+        "policy: {type: geo, branches: [{when: {networks: [192.0.2.0/24]}, policy: {type: active_passive, "
+        "order: [west]}}, {policy: {type: active_passive, order: [east]}}]}\n";
+    for (const std::string& yaml : {two(loaded, "backup: true"), two(only_east + sheds)}) {
+        Drill s{yaml};
+        s.runs(5s);
+        s.world().target("west").says = Sight{.facts = {.load = 0}};
+        for (const double load : {1500.0, 500.0}) {
+            s.world().target("east").says = Sight{.facts = {.load = load}};
+            s.runs(1min);
+            CHECK(static_cast<bool>(s.alarm("overloaded")) == (load > 800));
+        }
+        CHECK(s.count(Change::load_shed) == 0);
+    }
+}

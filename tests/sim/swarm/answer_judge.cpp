@@ -239,6 +239,23 @@ void AnswerJudge::audit(Server& server, const policies::Report& report) {
     for (const policies::Alarm& a : report.alarms)
         if (const std::string wrong = no_copy(a.text); !wrong.empty()) stage_.violated("wording", wrong);
     if (!stage_.setup.cluster && stage_.now() - server.started < 10s) judge_places(server, report);
+    for (const Subject& s : subjects_of(stage_, server))
+        if (s.service.load) judge_overload(s, report);
+}
+
+/// A backup takes nothing from an overloaded site, so it must not prevent the page (G7).
+void AnswerJudge::judge_overload(const Subject& s, const policies::Report& report) {
+    const auto& endpoints = report_of(report, s.title()).endpoints;
+    if (s.service.group || std::holds_alternative<Geo>(s.service.policy) || s.frozen()) return;
+    bool overloaded = false;
+    for (EndpointIndex e = 0; e < endpoints.size(); ++e) {
+        if (s.service.endpoints[e].backup || endpoints[e].excluded) continue;
+        overloaded = endpoints[e].fit && endpoints[e].share > 0.999 && endpoints[e].use > 1.0;
+        if (!overloaded) return;
+    }
+    const auto pages = [&](auto& a) { return a.id == "overloaded" && a.service == s.title(); };
+    if (overloaded && std::ranges::none_of(report.alarms, pages) && stage_.sees_clearly(s.server, 15s))
+        stage_.violated("G7", s.answers() + ", which is overloaded, and no critical alarm is raised");
 }
 
 /// No first place is stored at a start while a site that ranks higher has no verdict (L20).

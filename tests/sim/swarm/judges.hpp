@@ -80,6 +80,7 @@ class AnswerJudge {
     void judge_group(const Subject& s);
     void judge_move(const Subject& s, std::size_t from, std::size_t to);
     void judge_replaced(const Subject& s, bool fresh);
+    void judge_overload(const Subject& s, const policies::Report& report);
     void judge_places(Server& server, const policies::Report& report);
     /// True once this has been found at every look for so long.
     bool lasts(const std::string& finding, Duration d);
@@ -146,6 +147,8 @@ class PreviewJudge {
 
     Stage& stage_;
     std::map<std::string, Served> before_;
+    /// The load limits below 1 at the latest command, by server and service.
+    std::map<std::string, std::map<std::string, double>> limits_;
 };
 
 } // namespace fairway::sim::swarm

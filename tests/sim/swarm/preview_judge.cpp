@@ -15,6 +15,13 @@ namespace {
 /// Messages round to whole percents.
 constexpr double rounding = 0.0101;
 
+std::map<std::string, double> load_limits(const policies::ServiceReport& service) {
+    std::map<std::string, double> limits;
+    for (const policies::EndpointReport& e : service.endpoints)
+        if (e.limit < 1) limits[e.datacenter] = e.limit;
+    return limits;
+}
+
 } // namespace
 
 void PreviewJudge::compare(const Subject& s, Shares announced, const std::string& by, double tolerance) {
@@ -56,7 +63,13 @@ void PreviewJudge::audit(const Subject& s, const policies::ServiceReport& report
     compare(s, shares, "status", 0.002);
 }
 
-void PreviewJudge::before(Server& server) { before_ = server.served; }
+void PreviewJudge::before(Server& server) {
+    before_ = server.served;
+    if (std::ranges::none_of(stage_.setup.services, &DrawnService::reports_load)) return;
+    const policies::Report report = stage_.report(server);
+    for (const policies::ServiceReport& service : report.services)
+        limits_[server.name + service.name] = load_limits(service);
+}
 
 /// Judges the services of the server later, unless something else has happened by then.
 void PreviewJudge::expect(const std::string& server, Duration later,
@@ -83,9 +96,10 @@ bool PreviewJudge::is_adjusted(const Subject& s) {
             e.suppressed || s.excluded(stage_.site_of(e.datacenter)) || (!e.fit && counts) ||
             (s.service.group && !e.in_plan))
             return stage_.excused(Excuse::unhealthy_share);
-        if (e.limit < 1 || s.service.load || (ramp > 0s && report.at.mono - e.since < ramp + 5s))
-            return stage_.excused(Excuse::adjusted_share);
+        if (ramp > 0s && report.at.mono - e.since < ramp + 5s) return stage_.excused(Excuse::adjusted_share);
     }
+    if (load_limits(report_of(report, s.title())) != limits_[s.server.name + s.title()])
+        return stage_.excused(Excuse::adjusted_share);
     return false;
 }
 
@@ -117,6 +131,9 @@ void PreviewJudge::judge_partial_drain(const Subject& s, const policies::SetOver
         !drain.scope.tag.empty())
         return;
     if (!policies::divides_traffic(s.service.policy) || is_adjusted(s)) return;
+    // The share before was a limited one. For one family, `max_share` counts sites without addresses as lost.
+    const bool limited = !limits_[s.server.name + s.title()].empty() || (s.service.load && s.service.family);
+    if (limited && stage_.excused(Excuse::adjusted_share)) return;
     const auto* geo = std::get_if<Geo>(&s.service.policy);
     if (geo && !geo->branches.empty()) return; // Some branches cannot divide traffic.
     if (s.served.chosen[site] > 0.999 && stage_.excused(Excuse::kept_share)) return;
