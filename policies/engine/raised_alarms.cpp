@@ -317,8 +317,9 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
     };
     if (const Affected blind(members, &MemberHealth::unknown_since, local); blind.first) {
         std::string text =
-            "Fairway cannot check " + blind.first->spec.target_text() + ", by a fault of this machine: " +
-            std::string(fairway::to_string(blind.first->health.last.reason)) + "." + blind.others();
+            "Fairway cannot check " + blind.first->spec.target_text() +
+            ", by a fault of this machine: " + reason_with_id(blind.first->health.last.reason) + "." +
+            blind.others();
         if (std::ranges::any_of(members, lacks_ipv6_route))
             text +=
                 " IPv6 addresses without a route are not checked. They are answered while their datacenter "
@@ -328,7 +329,7 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
         const MemberState& m = *empty.first;
         const std::string& detail = m.health.last.detail;
         std::string text = as_sentence("the check " + m.spec.check->name + " of " + m.spec.target_text() +
-                                       " has no result: no_data" + (detail.empty() ? "" : ", " + detail));
+                                       " has no result: " + reason_with_id(Reason::no_data, detail));
         add_own_fault(text + empty.others(), empty);
     }
     if (const Affected late(members, &MemberHealth::delayed_since, [](auto&) { return true; }); late.first)

@@ -40,7 +40,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Check the IPv6 routes and listeners there."},
     {A::dead_address, "dead_address", warning,
      "An address fails its checks, and the other addresses of its datacenter get its clients. It pages after 10 minutes, or"
-     " when more than half of them are down, but not during a drain or maintenance.",
+     " when more than half of them are unhealthy, but not during a drain or maintenance.",
      "Fix the server that the alarm names, or drain its address."},
     {A::flaky_target, "flaky_target", warning,
      "A target has failed a third of its probes for 5 minutes, but never `fall` in a row. It stays in rotation. It pages"
@@ -111,7 +111,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Fix the cause that the alarm names, such as the login.",
      {{C::database_unreadable}}, {{C::database_readable}}},
     {A::partial_failure, "partial_failure", critical,
-     "The application is down in the datacenter of the primary. Traffic stays there.",
+     "The application is unhealthy in the datacenter of the primary. Traffic stays there.",
      "Repair the application, or move the primary with `fairwayctl failover`.", {{C::partial_failure}}},
     {A::cannot_commit, "cannot_commit", critical,
      "The primary responds, but completes no write. No failover starts automatically.",
@@ -178,7 +178,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Correct the references.", {{C::references_silent}}, {{C::references_answer}}},
     {A::own_fault, "own_fault", warning,
      "Some checks have no result. This machine has a fault, such as a missing route, or Prometheus or a program has no data.",
-     "Fix the fault that the alarm names. `local_limit` is a lack of CPU time, memory or descriptors. "
+     "Fix the fault that the alarm names. Exhausted local resources (`local_limit`) are CPU time, memory or descriptors. "
      "`fairwayctl status --members` has the details."},
     {A::probes_delayed, "probes_delayed", warning,
      "A check waits for other probes and misses its interval, so failures are detected later.",
