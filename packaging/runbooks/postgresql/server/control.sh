@@ -34,7 +34,7 @@ is_serving() {
 # wrong. Otherwise the volume is lost, and may return with a primary that has no fence, so the machine has to be cut off.
 unreadable() { # MESSAGE
     local own=''
-    [[ ! $settings ]] || own=$("$bin/postgres" -C data_directory -c config_file="$settings" 2>/dev/null) || true
+    [[ ! $settings ]] || own=$("$bin/postgres" -C data_directory -D "${settings%/*}" -c config_file="$settings" 2>/dev/null) || true
     [[ ! -O $own/PG_VERSION || $own -ef $data ]] || fail "$1 According to $settings it is $own."
     if [[ $step == fence ]] && ! is_serving; then fail "no database answers, and the fence cannot be stored: $1" hung; fi
     fail "$1"
