@@ -18,11 +18,16 @@ bool needs_switch_to_leave(const ServiceState& s, const ServiceContext& c, Endpo
     return service.outlives_objects() && by_switch && seat(s, c).value_or(e) == e;
 }
 
-/// An endpoint without a verdict counts unless `drained` is answered now, so that a start ends no drain.
+/// An endpoint without a verdict counts unless `drained` is answered now, so that a start ends no drain. One
+/// that cannot be probed may never get a verdict.
 bool can_replace(const ServiceState& s, const ServiceContext& c, EndpointIndex other, EndpointIndex drained) {
     const EndpointState& state = s.endpoints[other];
     if (drain_depends_on_others(s, c, other) || state.excluded) return false;
     if (could_serve(s, c, other)) return true;
+    const auto is_unknown = [](const MemberState& m) {
+        return looked_at(m) && (m.health.unknown_since || m.health.last.about_us());
+    };
+    if (!state.fit && c.any_needed_member(other, is_unknown)) return false;
     return state.readiness == Readiness::undecided && !c.service.endpoints[other].addresses.empty() &&
            (s.plan.undecided || std::ranges::count(s.plan.choices, drained, &Choice::endpoint) == 0);
 }

@@ -174,7 +174,7 @@ void forget_absence(PrimaryPresence& d, const ServiceContext& c, const SiteClaim
 /// of our own, and while the database only answers about us.
 void end_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext& c, bool blind,
                  const SiteClaim* site) {
-    if (!s.claimed && blind && !c.doubt) forget_absence(d, c, site);
+    if (!s.claimed && blind && !c.doubt && !s.site.database_down) forget_absence(d, c, site);
     if (s.claimed) {
         if (d.no_primary)
             d.notes.say(c, Change::no_primary_over, Severity::info, "a database accepts writes again");
@@ -278,6 +278,8 @@ FollowedSiteHealth judge_followed_site(const ServiceState& s, const ServiceConte
     judge_partial_failure(d, s, c, site);
     judge_unreadable(d, s, c, site);
     d.site = watched_site(s, c, site);
+    // Probe errors that last end the failure, and cause no turn themselves.
+    if (s.site.database_down && site.mute) d.notes.due.push_back(c.now.mono + 1s);
     return d;
 }
 

@@ -81,7 +81,8 @@ void World::build(const Model& model) {
             for (auto index : checks)
                 for (const auto& name : looks_at(*model.checks[index], index, service.endpoints[e])) {
                     auto& target = add(name, model.datacenter_of(service, e).name);
-                    if (std::holds_alternative<PostgresCheck>(model.checks[index]->kind))
+                    if (std::holds_alternative<PostgresCheck>(model.checks[index]->kind) ||
+                        std::holds_alternative<PatroniCheck>(model.checks[index]->kind))
                         serve(target, model.checks[index]->name == "shard" ? shard : cluster);
                 }
         if (cluster) cluster_by_service_[service.name.to_string()] = cluster;

@@ -103,6 +103,26 @@ bool yields_hooks(const ServiceState& s, const ServiceContext& c, const Announce
     return false;
 }
 
+/// A hook has failed on this node, perhaps for a local cause such as an ssh key, and another node could retry
+/// it. That node takes the switch over and adds to the trail, so the switch moves once for each failure.
+bool yields_retry(const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes->cluster.etcd || !s.running || !s.running->waits() || s.running->trail.empty()) return false;
+    const Switch& w = *s.running;
+    const std::string failure = "the " + std::string(to_string(w.resume)) + " hook failed";
+    if (!w.failure.starts_with(failure) ||
+        w.trail.back().find(" " + c.model.node.name + ": " + failure) == std::string::npos)
+        return false;
+    const NodeSet others = c.votes->present() & ~only(c.votes->self()) & ~c.votes->nodes_in(w.from);
+    const auto next = first_in_line(s, c, others, w.from, w.to);
+    if (!next || !c.votes->peers[*next].announced) return false;
+    const Announcement::Hooks its = hooks_of(*next, s, c);
+    bool reaches_target = true;
+    if (const auto to = c.endpoint_in(w.to))
+        c.each_stateful(
+            *to, [&](const MemberState& m) { reaches_target &= (outvoted_nodes(c, m) & only(*next)) == 0; });
+    return its.ability == Ability::able && !its.preflights.contains(w.to) && reaches_target;
+}
+
 NodeSet absent_nodes(const Assembly& votes, bool witnesses) {
     NodeSet away = 0;
     for (NodeIndex n = 0; n < votes.peers.size(); ++n)
@@ -123,7 +143,7 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
         return {Ability::paused, automatic};
     const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
     Announcement::Hooks own{Ability::asks, automatic, own_preflights(s, c)};
-    if (writes)
+    if (writes && !yields_retry(s, c))
         own.ability = has_seen_primary(s, c) && !yields_hooks(s, c, own) ? Ability::able : Ability::unsure;
     return own;
 }

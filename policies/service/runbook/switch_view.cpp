@@ -133,7 +133,7 @@ std::optional<bool> primary_stays_gone(const Switch& running, const ServiceState
     const bool seen = seen_since_last_step(running, s, c);
     if (o.loses_primary() && seen && (!by_itself(running) || c.now.mono >= o.starts)) return true;
     // Its database answers, and nothing says that it is no primary: that is none of the reasons (L15).
-    if (stays_unreadable(c, s.followed->endpoint) && seen) return false;
+    if (stays_unreadable(c, s.followed->endpoint) && seen && !s.site.database_down) return false;
     return std::nullopt;
 }
 

@@ -5,6 +5,7 @@
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
+#include "policies/service/unreadable.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -127,6 +128,20 @@ const MemberState* only_inconclusive(const ServiceContext& c, EndpointIndex e) {
 bool all_users_down(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     return !c.users || std::ranges::none_of(c.users->served[c.service.endpoints[e].datacenter],
                                             [&](ServiceIndex o) { return share_database(s, c, c.all[o]); });
+}
+
+/// A probe error soon after a reported failure is no recovery if nothing else can use the database either. In
+/// a crash loop, Patroni reports the state "unknown" from each crash until its next cycle.
+bool is_between_failures(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const MemberState* m = unreadable_member(c, e);
+    if (!m || c.any_member(e, serves_as_primary)) return false;
+    const RoleTrack& last = m->health.claim;
+    if (!last.unclaimed || last.ended < *last.unclaimed ||
+        c.now.mono - last.ended >= c.service.no_primary_hold)
+        return false;
+    const bool patroni_fails = std::holds_alternative<PatroniCheck>(m->spec.check->kind) &&
+                               m->health.last.reason == Reason::not_admitted;
+    return patroni_fails || (application_fails(c, e) && !may_be_ours(c, e) && all_users_down(s, c, e));
 }
 
 /// So long the others may take to see what this node sees, before a person is asked.
@@ -307,6 +322,7 @@ Outage judged_outage(Outage seen, const ServiceContext& c, EndpointIndex e) {
 Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
     const EndpointIndex e = s.followed->endpoint;
     if (site_gone(c, e)) return gone(c, e);
+    if (s.site.database_down && unreadable_member(c, e) && !database_fails(c, e)) return {};
     if (s.site.database_down) return database_down(s, c, claims[e]);
     // The site is watched before the services of a group are joined, so one of them may have recovered since.
     const bool fails = s.endpoints[e].group_verdict == Readiness::unready || application_fails(c, e);
@@ -345,7 +361,7 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
         else if (!since) since = c.now.mono;
     };
     const bool failed = w.database_down.has_value();
-    note(w.database_down, database_fails(c, e));
+    note(w.database_down, database_fails(c, e) || (failed && is_between_failures(s, c, e)));
     if (failed && !w.database_down) w.application_down.reset(); // It could not work without its database.
     const bool others_fail =                                    // others of its group
         s.endpoints[e].group_verdict == Readiness::unready &&

@@ -148,6 +148,27 @@ TEST_CASE("L28: a node whose preflight fails leaves the failover to one whose pr
     CHECK(s.answers("ns2", "shop") == "west");
 }
 
+TEST_CASE("L28: the retry of a failed hook runs on another node") {
+    for (const auto step : {fairway::Hook::Step::fence, fairway::Hook::Step::promote}) {
+        ClusterStory s{sites(3, {{"shop", automatic}}, with_references), three_nodes, with_etcd};
+        s.runbook().programs[step].failure = "Permission denied";
+        s.runs(1min);
+        s.kill("east");
+        const fairway::policies::Approve approval{.switch_id = "shop.gtm.example.com:e1:west"};
+        for (const std::string node : {"ns2", "ns3", "ns2"}) {
+            s.runs(1min);
+            REQUIRE_FALSE(s.runbook().runs().empty());
+            CHECK(s.runbook().runs().back().node == node);
+            if (node == "ns3") s.runbook().programs[step].fails_on = "ns2";
+            REQUIRE(s.command("ns2", approval).accepted);
+        }
+        s.runs(30s);
+        CHECK(s.answers("ns2", "shop") == "west");
+        CHECK(s.runbook().runs().size() == 5);
+        CHECK(s.runbook().collisions() == "");
+    }
+}
+
 TEST_CASE("G6: failover is not ready if the loss would leave half of the locations and no reference") {
     std::vector<Stands> nodes = three_nodes;
     nodes.push_back({"eye", "orbit", true});

@@ -151,6 +151,23 @@ TEST_CASE("a drain by annotation waits while no other datacenter can serve, and 
     }
 }
 
+TEST_CASE("a datacenter that cannot be probed does not replace one that is drained by annotation") {
+    JoinDrill s;
+    s.teams.publish("mail", "east", "10.1.9.2", 0);
+    s.teams.publish("mail", "west", "10.2.9.2");
+    s.runs(1min);
+    s.teams.publish("mail", "eu", "10.3.9.2");
+    s.target("10.3.9.2:8080", saying::about_us(Reason::bad_response));
+    s.runs(1min);
+    REQUIRE(s.answers("mail") == "west");
+    s.target("10.2.9.2:8080", saying::refused());
+    s.runs(15s);
+    CHECK(s.answers("mail") == "east");
+    s.target_works("10.3.9.2:8080");
+    s.runs(1min);
+    CHECK(s.answers("mail") == "eu");
+}
+
 TEST_CASE("a stream of joins does not delay the failover of another service") {
     const auto time_to_leave = [](bool joins) {
         JoinDrill s;

@@ -238,3 +238,36 @@ TEST_CASE(
         CHECK_FALSE(s.waiting_switch("shop").empty());
     }
 }
+
+TEST_CASE("L15: the probe errors of a crash loop neither restart the hold nor withdraw the approval") {
+    std::string yaml = sites(2, {{"shop", automatic}});
+    bool patroni = true, holds_lock = false;
+    SUBCASE("Patroni") {}
+    SUBCASE("Patroni keeps the leader lock") { holds_lock = true; }
+    SUBCASE("another check, and the application fails") { patroni = false; }
+    const std::size_t check = yaml.find("type: postgres");
+    if (patroni)
+        yaml.replace(check, yaml.find('}', check) - check, "type: patroni, port: 5432, max_lag: 10s");
+    Drill s{yaml};
+    s.runs(1min);
+    s.database("east").crash();
+    if (!patroni) s.application("east", saying::status(503));
+    Sight crashed{.outcome = Outcome::fail, .reason = Reason::reported_down};
+    if (holds_lock) crashed.facts.role = Role::primary;
+    const auto begun = s.now();
+    for (int cycle = 0; cycle < 5; ++cycle) {
+        CHECK((cycle > 3 || s.runbook().runs().empty()));
+        s.target(db_east, crashed);
+        s.runs(10s);
+        s.target(db_east, saying::about_us(Reason::not_admitted));
+        s.runs(9s);
+    }
+    CHECK(s.count(Change::switch_obsolete, begun, "shop") == 0);
+    CHECK(s.runbook().text() == (holds_lock ? "" : "fence east, promote west"));
+    if (!holds_lock) return;
+    CHECK(s.count(Change::no_primary_over, begun, "shop") == 0);
+    CHECK_FALSE(s.waiting_switch("shop").empty());
+    // Probe errors that last are no reason for a failover.
+    s.runs(1min);
+    CHECK(s.waiting_switch("shop").empty());
+}

@@ -106,6 +106,18 @@ void fail_database(Happening& h, Database& d) {
     const auto how = h.random.below(4);
     if (how == 0) d.freeze();
     else how == 1 ? d.starts_up() : d.crash();
+    // In a crash loop, probe errors alternate with the failures.
+    if (how == 1 && h.trial.schedule.steps == 0 && h.random.chance(0.5)) {
+        stage.hold(stage.probe_errors, h.event.lasts);
+        for (Duration at = 10s; at + 9s < std::min<Duration>(h.event.lasts, 3min); at += 19s) {
+            stage.after(at, [&stage, &d] {
+                if (d.state() != Database::State::starting) return;
+                stage.note(d.address + " crashes again");
+                stage.target(d.address).says = saying::about_us(Reason::not_admitted);
+                stage.after(9s, [&stage, &d] { stage.target(d.address).says.reset(); });
+            });
+        }
+    }
     h.fault(d.address + (how == 0   ? " hangs"
                          : how == 1 ? " is starting"
                                     : " crashes"),
