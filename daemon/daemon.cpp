@@ -1,6 +1,7 @@
 #include "daemon/daemon.hpp"
 
 #include "config/load/probe_demand.hpp"
+#include "config/system/text_file.hpp"
 #include "daemon/adoption.hpp"
 #include "daemon/alerts/alerts.hpp"
 #include "daemon/base/clock.hpp"
@@ -56,7 +57,9 @@ constexpr auto reap_every = 2s;
 /// Tells this process from all others in the records of the cluster.
 std::string process_word() {
     std::random_device random;
-    return std::to_string(getpid()) + "-" + std::to_string(random()) + std::to_string(random());
+    const std::string machine = read_text_file("/etc/machine-id").text + read_text_file("/etc/hostname").text;
+    return std::to_string(getpid()) + "-" + std::to_string(random()) + std::to_string(random()) + "@" +
+           std::to_string(std::hash<std::string>{}(machine));
 }
 
 Engine first_answers(const Loaded& loaded, const Restored& restored) {

@@ -25,6 +25,7 @@ struct NodeMessage {
     std::vector<SharedHold> holds{};
     std::vector<SharedSwitch> switches{}; ///< those of the sender; with `whole` it has no others
     std::optional<Announcement> announcement{};
+    std::optional<std::vector<HeldLock>> locks{}; ///< all that etcd has; never sent to another node
 
     bool empty() const {
         return !whole && votes.empty() && records.empty() && holds.empty() && switches.empty() &&

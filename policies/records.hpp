@@ -54,6 +54,12 @@ struct RunbookRecord {
     bool runs = false;       ///< its end is not known
 };
 
+/// A lock of another process, whose hook may still be running.
+struct HeldLock {
+    RunbookRecord holder;
+    Instant expires{};
+};
+
 struct RecordSet {
     std::vector<Override> overrides; ///< set or ended
     std::vector<SharedLatch> latches;

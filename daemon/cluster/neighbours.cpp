@@ -44,7 +44,11 @@ void Neighbours::share() {
             },
             [this](const std::string& problem) { records(problem); },
             [this] { callbacks_.right.hear_of(callbacks_.right.token() + RunbookRight::tokens_lost); },
-            [this](const SharedStore::Failing& failing) { callbacks_.controller.etcd_members(failing); }});
+            [this](const SharedStore::Failing& failing) { callbacks_.controller.etcd_members(failing); },
+            [this, self = c.self](const auto& locks) {
+                const Model& model = callbacks_.controller.engine().model();
+                callbacks_.controller.told(self, {.locks = callbacks_.right.review(locks, model)});
+            }});
 }
 
 void Neighbours::records(const std::string& problem) {

@@ -12,7 +12,7 @@ using namespace policies;
 
 namespace {
 
-const std::string records = "runbook/";
+const std::string records = RunbookRight::key_prefix;
 /// Beside the records, so that one answer has both. No service has such a name.
 const std::string token_key = records + ".token";
 
@@ -51,6 +51,44 @@ void RunbookRight::run(const Hook& hook, const Service& service, const HookReque
     hear_of(token_ + 1); // a person has said that nobody else is at work
     wish->token = token_;
     begin(wish);
+}
+
+const RunbookRight::Seen& RunbookRight::observe(const std::string& key, const SharedStore::Entry& entry) {
+    Seen& seen = seen_[key];
+    if (seen.changed != entry.changed || seen.value != entry.value)
+        seen = {entry.changed, loop_.now().mono, entry.value, runbook_record(entry.value)};
+    if (seen.record) hear_of(seen.record->token);
+    return seen;
+}
+
+bool RunbookRight::needs(const std::string& key) const {
+    const auto has_key = [&](const WishPtr& wish) { return std::ranges::count(wish->keys, key) > 0; };
+    return std::ranges::any_of(waiting_, has_key) || std::ranges::any_of(running_, has_key);
+}
+
+std::vector<HeldLock> RunbookRight::review(const std::map<std::string, SharedStore::Entry>& locks,
+                                           const Model& model) {
+    constexpr std::size_t most_releases = 100; // etcd takes 128 operations in a transaction
+    const Instant now = loop_.now().mono;
+    std::vector<HeldLock> held;
+    std::vector<SharedStore::Write> releases;
+    for (const auto& [key, entry] : locks) {
+        if (key == token_key) continue;
+        const Seen& seen = observe(key, entry);
+        if (!seen.record || !seen.record->runs || (seen.record->process == process_ && needs(key))) continue;
+        RunbookRecord record = *seen.record;
+        const Duration left = may_run_for(record, process_, now - seen.since);
+        if (left > Duration{}) {
+            if (std::ranges::none_of(held, [&](const HeldLock& h) { return h.holder.token == record.token; }))
+                held.push_back({record, now + left});
+            if (!ended_with_predecessor(record, {process_, stored_token_, now - started_}, model)) continue;
+        }
+        record.runs = false;
+        if (releases.size() < most_releases) releases.push_back({key, shared_json(record), entry.changed});
+    }
+    if (SharedStore* store = callbacks_.store(); store && !releases.empty())
+        store->write(std::move(releases), [](const SharedStore::Answer&) {});
+    return held;
 }
 
 /// Of the question that is put now.
@@ -95,10 +133,8 @@ void RunbookRight::judge(const WishPtr& wish, const SharedStore::Answer& answer)
     Duration wait{};
     for (const std::string& key : wish->keys) {
         const SharedStore::Entry there = entry(key);
-        const auto record = runbook_record(there.value);
-        if (record) hear_of(record->token);
-        Seen& seen = seen_[key];
-        if (seen.changed != there.changed) seen = {there.changed, now};
+        const Seen& seen = observe(key, there);
+        const auto& record = seen.record;
         wait = std::max(wait, may_run_for(record, process_, now - seen.since));
         const std::uint64_t foreign = record && record->process != process_ ? there.changed : 0;
         wish->contended |= wish->found.try_emplace(key, foreign).first->second != foreign && foreign != 0;
@@ -146,16 +182,20 @@ void RunbookRight::take(const WishPtr& wish, std::vector<SharedStore::Write> wri
 void RunbookRight::begin(const WishPtr& wish) {
     wish->timer.reset();
     waiting_.erase(wish);
+    running_.insert(wish);
     HookRequest request = wish->request;
     request.token = wish->token;
     runner_.run(wish->hook, wish->service, request,
                 [this, wish, alive = std::weak_ptr(alive_)](HookResult result) {
-                    if (alive.lock()) give_back(*wish);
+                    if (alive.lock()) {
+                        running_.erase(wish);
+                        give_back(*wish);
+                    }
                     wish->done(std::move(result));
                 });
 }
 
-/// Others need not wait then until the hook's limit is over. If this is lost, they do.
+/// Others need not wait then until the hook's limit is over. If this is lost, review() repeats it.
 void RunbookRight::give_back(const Wish& wish) {
     SharedStore* store = callbacks_.store();
     if (wish.token == 0 || wish.request.alone || !store) return;

@@ -19,6 +19,7 @@ namespace fairway::daemon {
 
 class RunbookRight : public HookRunner {
   public:
+    static constexpr const char* key_prefix = "runbook/";
     /// The store may be electing a leader, because a datacenter has just died.
     static constexpr Duration tries_for = 10s;
     static constexpr Duration tries_again_after = 500ms;
@@ -49,6 +50,7 @@ class RunbookRight : public HookRunner {
         : loop_(loop),
           runner_(runner),
           process_(std::move(process)),
+          stored_token_(token),
           token_(token),
           callbacks_(std::move(callbacks)) {}
 
@@ -58,6 +60,11 @@ class RunbookRight : public HookRunner {
 
     std::uint64_t token() const { return token_; }
     void hear_of(std::uint64_t token); ///< another node knows it: the next one here is higher
+
+    /// Releases the locks whose hooks cannot be running any more, and returns those that other processes
+    /// still hold. It is called after each poll, so that a lock expires even if no hook waits for it.
+    std::vector<policies::HeldLock> review(const std::map<std::string, SharedStore::Entry>& locks,
+                                           const Model& model);
 
   private:
     struct Wish {
@@ -80,8 +87,12 @@ class RunbookRight : public HookRunner {
     struct Seen { ///< a record of another process, and since when it has stood so
         std::uint64_t changed = 0;
         Instant since{};
+        std::string value{}; ///< a restored store repeats revisions
+        std::optional<policies::RunbookRecord> record{};
     };
 
+    const Seen& observe(const std::string& key, const SharedStore::Entry& entry);
+    bool needs(const std::string& key) const;
     void ask(const WishPtr& wish);
     void read_locks(const WishPtr& wish);
     void judge(const WishPtr& wish, const SharedStore::Answer& answer);
@@ -98,9 +109,12 @@ class RunbookRight : public HookRunner {
     Loop& loop_;
     HookRunner& runner_;
     const std::string process_;
+    const Instant started_ = loop_.now().mono;
+    const std::uint64_t stored_token_;
     std::uint64_t token_;
     const Callbacks callbacks_;
     std::set<WishPtr> waiting_;        ///< for the right to begin
+    std::set<WishPtr> running_;        ///< their hooks have begun
     std::map<std::string, Seen> seen_; ///< by key
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

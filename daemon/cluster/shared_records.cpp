@@ -1,5 +1,6 @@
 #include "daemon/cluster/shared_records.hpp"
 
+#include "daemon/cluster/runbook_right.hpp"
 #include "daemon/json/serialize.hpp"
 #include "daemon/json/shared_records.hpp"
 #include "policies/service/shared_claim.hpp"
@@ -47,10 +48,14 @@ SharedRecords::SharedRecords(Loop& loop, SharedStore& store, Callbacks callbacks
     : loop_(loop),
       store_(store),
       callbacks_(std::move(callbacks)),
-      follower_(loop, store, prefix, full_read_every, [this](const auto& update) { take(update); }) {}
+      follower_(loop, store, prefix, full_read_every, [this](const auto& update) { take(update); }),
+      locks_(loop, store, RunbookRight::key_prefix, full_read_every, [this](const auto& update) {
+          if (update.problem.empty() && callbacks_.locks) callbacks_.locks(locks_.entries());
+      }) {}
 
 void SharedRecords::start() {
     follower_.start([this] { owes_ = true; });
+    locks_.poll_soon(); // They need no watch: a hook reads them itself.
     check_members();
 }
 
@@ -99,6 +104,7 @@ void SharedRecords::take(const Follower::Update& update) {
         }
     }
     if (!news.empty()) callbacks_.told(news);
+    if (!update.full && !news.documents.empty()) locks_.poll_soon(); // A hook may have begun or ended.
     // The engine has the records before it learns that the store answers, because it may act on that.
     if (refuses_.empty() && (std::exchange(fails_, false) || update.first)) callbacks_.answers("");
     if (!refuses_.empty() || loop_.now().mono >= trial_due_) try_to_write();

@@ -22,6 +22,8 @@ class SharedRecords {
         std::function<void()> restored{};                        ///< it has lost its latest records
         std::function<void(const SharedStore::Failing&)>
             members{}; ///< after each check: those that keep failing
+        /// Receives all locks of the runbook after each poll.
+        std::function<void(const std::map<std::string, SharedStore::Entry>&)> locks{};
     };
     SharedRecords(Loop& loop, SharedStore& store, Callbacks callbacks);
 
@@ -44,7 +46,7 @@ class SharedRecords {
     Loop& loop_;
     SharedStore& store_;
     const Callbacks callbacks_;
-    Follower follower_;
+    Follower follower_, locks_;
     bool fails_ = false;
     /// The store may lack a record of this node.
     bool owes_ = false;

@@ -103,7 +103,7 @@ class Helping {
     /// The daemon is gone: a step that is interrupted is run again with its id (L17), so none may run on
     /// unseen.
     void end_all() {
-        for (auto& c : children_) c.abandon(SIGTERM);
+        for (auto& c : children_) c.overdue(); // What a hook leaves in its group is then killed, too.
         const auto patience = HookChild::Clock::now() + HookChild::grace;
         while (!children_.empty() && HookChild::Clock::now() < patience) {
             pollfd fd{child_signal_.fd(), POLLIN, 0};

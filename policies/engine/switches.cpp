@@ -2,6 +2,7 @@
 // node an operator's command is for.
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/switch_end.hpp"
@@ -127,6 +128,21 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
         mark(*index);
         for (const ServiceIndex other : sharing_database(services[*index], context(*index, now))) mark(other);
     };
+    if (message.locks) {
+        std::map<ServiceIndex, HeldLock> locked;
+        for (const HeldLock& lock : *message.locks) {
+            const auto index = service_of(lock.holder, *model);
+            if (!index) continue;
+            std::vector<ServiceIndex> sharing = sharing_database(services[*index], context(*index, now));
+            sharing.push_back(*index);
+            for (const ServiceIndex user : sharing) locked.emplace(user, lock);
+        }
+        for (ServiceState& s : services) {
+            const auto found = locked.find(s.index);
+            if (s.lock || found != locked.end()) mark(s.index);
+            s.lock = found == locked.end() ? std::nullopt : std::optional(found->second);
+        }
+    }
     // What the node still has follows. Another node continues what it has lost without an end.
     const auto forget = [&](auto& all, const auto& has_acted) {
         std::erase_if(all, [&](auto& entry) {

@@ -86,7 +86,10 @@ struct ClusterStory::Node::Process {
                        [&p, self = c.self](const RecordSet& r) { p.controller->told(self, {.records = r}); },
                        [&p](const std::string& problem) { p.records_problem(problem); },
                        [&p] { p.right.hear_of(p.right.token() + daemon::RunbookRight::tokens_lost); },
-                       [&p](const auto& failing) { p.controller->etcd_members(failing); }}) {
+                       [&p](const auto& failing) { p.controller->etcd_members(failing); },
+                       [&p, self = c.self](const auto& locks) {
+                           p.controller->told(self, {.locks = p.right.review(locks, *p.n.model)});
+                       }}) {
             shared.cut = p.n.no_etcd || !p.n.eye.uplink;
         }
         void start() {

@@ -1,5 +1,6 @@
 // Whether an automatic failover would complete if the followed datacenter were lost now (G6).
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -54,7 +55,9 @@ std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
     const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};
     Blockers all = blockers(GateStep::start, draft, e);
     if (all.empty()) all = blockers_after_loss(draft, e);
-    return all.empty() ? left_behind_by_another(s, c) : all.front().text;
+    if (!all.empty()) return all.front().text;
+    const std::string lock = held_lock(s, c);
+    return lock.empty() ? left_behind_by_another(s, c) : lock;
 }
 
 } // namespace fairway::policies

@@ -4,6 +4,7 @@
 #include "policies/service/objects.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
@@ -42,7 +43,7 @@ class Gate {
         switch (step) {
         case GateStep::start: check_start(); break;
         case GateStep::preflight: add_if(no_runner, waits, never_runs_hooks(c_)); break; // it changes nothing
-        case GateStep::lock: check_current(); break;
+        case GateStep::lock: check_current(), check_lock(); break;
         case GateStep::routine_preflight: check_routine(); break;
         case GateStep::rejoin: check_rejoin(); break;
         case GateStep::after_failover: check_hooks(), check_sole_runner(); break;
@@ -113,9 +114,8 @@ class Gate {
                            : w_.to + " can take over, but the failover needs approval");
         check_other_runner();
         if (e_.assumed) check_standstill();
-        else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false))
-            add(no_runner, asks, "no name server that may run the hooks automatically is reachable");
-        if (!e_.assumed) check_records();
+        else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false)) add(no_runner, asks, why_no_runner());
+        if (!e_.assumed) check_records(), check_lock();
         if (w_.cause == SwitchCause::application_down && !requires_fence(c_.service))
             add(no_required_fence, asks, database_runs_on());
         if (c_.forgetful && hooks)
@@ -133,6 +133,20 @@ class Gate {
         check_first_answer();
         add_if(outage_unproved, asks, e_.unproved);
         check_target(asks);
+    }
+
+    std::string why_no_runner() const {
+        for (NodeIndex n = 0; n < c_.votes->peers.size(); ++n) {
+            const auto& announced = c_.votes->peers[n].announced;
+            if (!announced || !c_.votes->is_present(n) || c_.votes->cluster.nodes[n].datacenter == w_.from)
+                continue;
+            const auto hooks = announced->hooks.find(c_.service.title());
+            if (hooks != announced->hooks.end() && hooks->second.ability == Ability::unsure)
+                return "the name servers outside of " + w_.from +
+                       " have not seen the primary since they started, so they cannot verify the replication "
+                       "lag";
+        }
+        return "no name server that may run the hooks automatically is reachable";
     }
 
     /// What has to work in the target before its promotion: the application, or a cold standby's copy.
@@ -258,6 +272,13 @@ class Gate {
             add(without_cluster, asks, std::move(why), Flag::without_cluster).accepted = w_.alone;
     }
 
+    /// Once the target is the primary, the remaining hooks wait for the lock without an operator.
+    void check_lock() {
+        if (!to_ || seat(s_, c_) == to_ || w_.step >= SwitchStep::await_role) return;
+        if (std::string why = abandoned_lock(s_, c_); !why.empty())
+            add(without_cluster, asks, std::move(why), Flag::without_cluster).accepted = w_.alone;
+    }
+
     /// Without an etcd nothing but its name keeps two nodes apart. With one the lock does.
     void check_sole_runner() {
         if (!c_.votes || c_.votes->cluster.etcd) return;
@@ -304,6 +325,7 @@ class Gate {
         check_reason();
         if (by_itself(w_) && !w_.approved && !w_.fence_begun) check_deletion();
         check_hooks();
+        check_lock();
         check_source_probed();
         check_sole_runner();
         if (step == GateStep::promote) check_fence(), check_old_primary();
@@ -531,6 +553,7 @@ class Gate {
         expect(!w_.promotion_begun, "a promotion that may have happened is not rolled back");
         check_hooks();
         check_sole_runner();
+        check_lock();
         check_claims();
         if (!to_ || c_.bound[*to_].stateful.empty()) return;
         const Instant since = w_.stepped ? c_.now.at(*w_.stepped) : c_.now.at(w_.started);

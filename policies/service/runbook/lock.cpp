@@ -1,5 +1,8 @@
 #include "policies/service/runbook/lock.hpp"
 
+#include "policies/service/service.hpp"
+#include "policies/service/when.hpp"
+
 #include <algorithm>
 
 namespace fairway::policies {
@@ -8,6 +11,24 @@ namespace {
 /// Beyond its limit a hook gets two seconds to end before it is killed, and it began up to two seconds after
 /// the record was written. Clocks differ by a hundredth at most.
 constexpr Duration margin = 7s;
+/// An operator would hardly be faster than this, which is the timeout of the shipped `promote`.
+constexpr Duration short_lock = 2min;
+/// A node that only restarts is back by then, and releases its lock.
+constexpr Duration holder_returns_within = 20s;
+
+std::string_view machine_of(std::string_view process) {
+    return process.substr(std::min(process.find('@'), process.size()));
+}
+
+const HeldLock* current_lock(const ServiceState& s, const ServiceContext& c) {
+    const bool applies = s.lock && c.votes && c.votes->cluster.etcd && !c.service.hooks.empty();
+    return applies && s.lock->expires > c.now.mono ? &*s.lock : nullptr;
+}
+
+std::string lock_text(const HeldLock& lock, const ServiceContext& c) {
+    return "the " + lock.holder.step + " hook on " + lock.holder.node + " holds the database's lock until " +
+           when(c.now.wall_at(lock.expires), c.now.wall) + " at the latest";
+}
 } // namespace
 
 Duration may_run_for(const std::optional<RunbookRecord>& record, std::string_view process, Duration stood) {
@@ -15,6 +36,39 @@ Duration may_run_for(const std::optional<RunbookRecord>& record, std::string_vie
     if (!record || !record->runs || record->process == process) return {};
     const Duration longest = record->limit + record->limit / 100 + margin;
     return std::max(longest - stood, Duration{});
+}
+
+bool ended_with_predecessor(const RunbookRecord& record, const LockOwner& self, const Model& model) {
+    // A replacement may have the name of a node that still runs, but not its machine and its disk.
+    if (record.node != model.node.name || record.process == self.process ||
+        machine_of(record.process) != machine_of(self.process) || record.token > self.stored_token)
+        return false;
+    // The receiver of an HTTP hook continues without its caller.
+    const auto is_program = [](const auto& hook) { return hook.second.http.empty(); };
+    const auto service = service_of(record, model);
+    return self.uptime >= margin && service &&
+           std::ranges::all_of(model.services[*service].hooks, is_program);
+}
+
+std::optional<ServiceIndex> service_of(const RunbookRecord& record, const Model& model) {
+    for (ServiceIndex index = 0; index < model.services.size(); ++index)
+        if (record.switch_id.starts_with(model.services[index].title() + ":")) return index;
+    return std::nullopt;
+}
+
+std::string held_lock(const ServiceState& s, const ServiceContext& c) {
+    const HeldLock* lock = current_lock(s, c);
+    return lock ? lock_text(*lock, c) : "";
+}
+
+std::string abandoned_lock(const ServiceState& s, const ServiceContext& c) {
+    const HeldLock* lock = current_lock(s, c);
+    if (!lock || lock->holder.limit <= short_lock) return {};
+    for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
+        if (c.votes->cluster.nodes[n].name == lock->holder.node &&
+            (c.votes->is_present(n) || c.now.mono < c.votes->peers[n].since + holder_returns_within))
+            return {};
+    return lock_text(*lock, c) + ". That name server is unreachable, and may still be running the hook";
 }
 
 } // namespace fairway::policies

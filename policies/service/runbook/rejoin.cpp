@@ -178,6 +178,9 @@ void run_rejoin(Turn& t) {
         left && !has_ended(*left, t.s)) {
         t.s.rejoin = *left;
         t.noted = true;
+        // If it ended in this turn, the orphaned copy would stay, and be taken over again and again.
+        const auto site = t.c.endpoint_in(left->datacenter);
+        if (site && a_standby(t, *site)) return t.due(t.c.now.mono + looks_again_after);
     }
     take_owed_rejoin(t);
     if (!t.s.rejoin || t.s.rejoin_running) return;

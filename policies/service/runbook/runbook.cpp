@@ -88,6 +88,9 @@ class Walk {
             // could lose them.
             const bool touched = s_.fence_begun || s_.promotion_begun;
             if (!touched || view_.source_serves || can_roll_back(s_, view_.service)) return give_up(std::move(why));
+            if (s_.promotion_begun && view_.service.hooks.contains(Hook::Step::unfence))
+                why += ", and may have been promoted. To return to " + s_.from +
+                       ", see \"When the target is lost\" in runbook.md";
             if (!s_.waits()) return wait(s_.step, std::move(why)), true;
         }
         // A promote hook that was interrupted may have more to do, such as letting the new primary commit.
@@ -218,6 +221,7 @@ class Walk {
         const bool lives = b.id == Blocker::Id::old_primary;
         wait(s_.step, lives ? b.first + ", then the switch continues automatically" : b.text);
         s_.by_primary = lives;
+        s_.by_records = b.id == Blocker::Id::without_cluster && view_.needs_lock;
         return false;
     }
 

@@ -4,6 +4,7 @@
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -168,8 +169,9 @@ class Stage {
     /// A hook did not begin because nobody could say that it was the only one.
     void go_on_with_records() {
         if (!waits() || !d_.running->by_records || !c_.votes || !c_.votes->records_answer) return;
+        if (!abandoned_lock(s_, c_).empty()) return;
         d_.running->by_records = false;
-        resume("etcd responds again: the switch continues");
+        resume("the lock in etcd can be requested again: the switch continues");
     }
 
     /// One that only waits for an approval ends when another service's switch moves the database.

@@ -302,3 +302,154 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
     CHECK(s.runbook().runs().back().ok);
     for (const std::string& node : s.running()) CHECK_FALSE(has_alarm(node));
 }
+
+namespace {
+
+using Step = fairway::Hook::Step;
+
+/// With the timeouts of the shipped hooks.
+const std::string long_hooks =
+    follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence], timeout: 60s}, "
+             "promote: {exec: [/srv/promote], timeout: 120s}, rejoin: {exec: [/srv/rejoin], timeout: 600s}, "
+             "failback: {exec: [/srv/failback], timeout: 600s}}\n";
+
+/// Switches to west, and back for the failback hook. Returns the node on which the hook then hangs.
+std::string hang_in(ClusterStory& s, Step step) {
+    s.hooks_end_with_process = s.runbook().verifies = true;
+    s.runbook().programs[step].hangs = true;
+    s.runs(1min);
+    REQUIRE(s.failover("ns3", "shop", "west").accepted);
+    s.runs(2min);
+    if (step == Step::failback) {
+        REQUIRE(s.failback("ns3", "shop").accepted);
+        s.runs(1min);
+    }
+    REQUIRE(s.runbook().runs().back().step == step);
+    s.runbook().programs[step].hangs = false;
+    return s.runbook().runs().back().node;
+}
+
+Database& database_in(ClusterStory& s, const std::string& site) {
+    return *std::ranges::find(s.world().clusters().begin()->servers(), site, &Database::site);
+}
+
+std::string automatic_off(const ClusterStory& s) { return s.report("ns3").services.front().automatic_off; }
+
+} // namespace
+
+TEST_CASE("L28: a node that restarts during a hook releases its lock, unless it has another disk") {
+    for (const std::string how : {"restart", "power cycle", "replacement"}) {
+        CAPTURE(how);
+        ClusterStory s{sites(3, {{"shop", long_hooks}}), three_nodes, with_etcd};
+        const std::string runner = hang_in(s, Step::failback);
+        how == "restart" ? s.stop_node(runner) : s.power_off(runner);
+        s.runs(how == "restart" ? 1s : 60s);
+        if (how == "replacement") s.lose_disk(runner);
+        s.start_node(runner);
+        s.runs(25s);
+        INFO(s.journal());
+        CHECK(s.answers("ns3", "shop") == (how == "replacement" ? "west" : "east"));
+        check_one_at_a_time(s);
+    }
+}
+
+TEST_CASE("G6: the lock of an interrupted rejoin is reported, and does not wait for the next failover") {
+    for (const bool loses_disk : {false, true}) {
+        CAPTURE(loses_disk);
+        ClusterStory s{sites(3, {{"shop", long_hooks}}), three_nodes, with_etcd};
+        const std::string runner = hang_in(s, Step::rejoin);
+        database_in(s, "east").rejoin();
+        s.runs(1min);
+        s.stop_node(runner);
+        if (loses_disk) s.lose_disk(runner);
+        s.start_node(runner);
+        s.runs(1min);
+        INFO(s.journal());
+        if (loses_disk) {
+            CHECK(
+                automatic_off(s).starts_with("the rejoin hook on " + runner + " holds the database's lock"));
+            s.runs(7min);
+        }
+        CHECK(automatic_off(s) == "");
+        for (const Stands& n : three_nodes) CHECK(s.count(n.node, Change::rejoin_ended) <= 1);
+        s.kill("west");
+        s.runs(30s);
+        CHECK(s.answers("ns3", "shop") != "west");
+        check_one_at_a_time(s);
+    }
+}
+
+TEST_CASE("L28: a lock that could not be released is released when etcd returns") {
+    ClusterStory s{sites(3, {{"shop", long_hooks}}), three_nodes, with_etcd};
+    s.runbook().begun = [&](const Run& run) { s.etcd().stopped = run.step == Step::rejoin; };
+    s.runs(1min);
+    REQUIRE(s.failover("ns3", "shop", "west").accepted);
+    s.runs(2min);
+    REQUIRE(std::exchange(s.etcd().stopped, false));
+    s.runs(30s);
+    s.kill("west");
+    s.runs(30s);
+    INFO(s.journal());
+    CHECK(s.answers("ns3", "shop") != "west");
+}
+
+TEST_CASE("L28: the long lock of a lost node pages, and ends by an approval or by its timeout") {
+    for (const bool approves : {false, true}) {
+        CAPTURE(approves);
+        ClusterStory s{sites(3, {{"shop", long_hooks}}), three_nodes, with_etcd};
+        const auto lost = s.power_off(hang_in(s, Step::failback));
+        s.runs(45s);
+        INFO(s.journal());
+        CHECK(s.alarm("ns3", "approval").find("holds the database's lock until") != std::string::npos);
+        CHECK(s.alarm("ns3", "approval").find("--without-cluster") != std::string::npos);
+        CHECK_FALSE(s.approve("ns3", waiting_id(s, "ns3")).accepted);
+        s.runs(7min);
+        CHECK(s.runbook().text(lost) == "");
+        if (approves) CHECK(s.approve("ns3", waiting_id(s, "ns3"), true).accepted);
+        s.runs(approves ? 15s : 170s);
+        CHECK(s.answers("ns3", "shop") == "east");
+        check_one_at_a_time(s);
+    }
+}
+
+TEST_CASE("L28: a failover that needs approval after a rolling restart names that cause") {
+    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, with_etcd};
+    s.runs(1min);
+    database_in(s, "east").crash();
+    for (const char* node : {"ns2", "ns3"}) {
+        s.runs(12s);
+        s.stop_node(node);
+        s.start_node(node);
+    }
+    s.runs(1min);
+    INFO(s.journal());
+    CHECK(s.alarm("ns3", "approval").find("since they started") != std::string::npos);
+    CHECK(s.approve("ns3", waiting_id(s, "ns3")).accepted);
+    s.runs(30s);
+    CHECK(s.answers("ns3", "shop") != "east");
+}
+
+TEST_CASE("G1: after the loss of a failback's target, the manual's steps return to the old primary") {
+    for (const bool promoted : {false, true}) {
+        CAPTURE(promoted);
+        std::string service = long_hooks;
+        service.insert(service.find("fence:"), "unfence: {exec: [/srv/unfence]}, ");
+        ClusterStory s{sites(3, {{"shop", service}}), three_nodes, with_etcd};
+        hang_in(s, Step::failback);
+        database_in(s, "west").fence();
+        if (promoted) database_in(s, "east").promote();
+        const auto lost = s.kill("east");
+        s.runs(1min);
+        CHECK(s.alarm("ns3", "approval").find("When the target is lost") != std::string::npos);
+        CHECK(s.runbook().text(lost) == "");
+        database_in(s, "west").unfence();
+        s.runs(1min);
+        CHECK_FALSE(s.report("ns3").services.front().running);
+        s.revive("east");
+        s.runs(2min);
+        INFO(s.journal());
+        CHECK(s.answers("ns3", "shop") == "west");
+        CHECK(s.equal("shop"));
+        CHECK(s.alarm("ns3", "two_primaries").empty() != promoted);
+    }
+}

@@ -87,6 +87,9 @@ std::string joined_sites_differ(Stage& stage, Server& server) {
 std::string Trial::unrecovered() {
     for (Cluster& database : stage.story.world().clusters())
         if (std::string wrong = disorder_of(database, stage.now()); !wrong.empty()) return wrong;
+    for (const auto& [key, value] : stage.story.etcd().backup().all)
+        if (value.text.find(R"("runs":true)") != std::string::npos)
+            return "the lock " + key + " is still held";
     const std::vector<Server*> servers = stage.running();
     for (Server* server : servers) {
         const policies::Report report = stage.report(*server);

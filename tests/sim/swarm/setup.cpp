@@ -83,7 +83,10 @@ class ServiceDraw {
         return all;
     }
     std::string hook(const std::string& step, const std::string& more = "") {
-        return step + ": {exec: [/srv/" + step + "], timeout: 8s" + more + "}";
+        // As with the shipped hooks, the lock of a lost node may outlast everything else.
+        const bool slow = setup_.etcd && (step == "rejoin" || step == "failback") &&
+                          Random(setup_.hooks_take.count()).chance(0.5);
+        return step + ": {exec: [/srv/" + step + "], timeout: " + (slow ? "130s" : "8s") + more + "}";
     }
 
     /// The same for all services of the database. A cold standby cannot be in a group.

@@ -118,7 +118,7 @@ void Trial::on_published(const std::string& node, const policies::Engine& engine
 void Trial::on_hook(const Run& run) {
     hooks.begun(run);
     std::erase_if(awaiting_hook_, [&](const Event& e) {
-        if (e.during != run.step) return false;
+        if (e.during != (run.step == Hook::Step::failback ? Hook::Step::promote : run.step)) return false;
         stage.after(e.at, [this, e, server = &stage.servers.at(run.node)] { happen(e, server); });
         return true;
     });

@@ -23,6 +23,20 @@ TEST_CASE("a hook of another process may run until its limit, its end and a slow
     CHECK(may_run_for(ended, "b", 0s) == 0s);
 }
 
+TEST_CASE("only a successor on the same machine and disk knows that a program has ended") {
+    Model model;
+    model.node.name = "ns2";
+    Service& service = model.services.emplace_back();
+    const RunbookRecord left{"ns2", "a@m", service.title() + ":e1:west", "rejoin", 5, 600s, true};
+    CHECK(ended_with_predecessor(left, {"b@m", 5, 7s}, model));
+    CHECK_FALSE(ended_with_predecessor(left, {"b@m", 5, 2s}, model));
+    CHECK_FALSE(ended_with_predecessor(left, {"b@m", 4, 7s}, model));
+    CHECK_FALSE(ended_with_predecessor(left, {"b@other", 5, 7s}, model));
+    CHECK_FALSE(ended_with_predecessor(left, {"a@m", 5, 7s}, model));
+    service.hooks[Hook::Step::rejoin].http = "http://127.0.0.1/rejoin";
+    CHECK_FALSE(ended_with_predecessor(left, {"b@m", 5, 7s}, model));
+}
+
 TEST_CASE("records are read as they were written, and keep what a later version has added") {
     const RunbookRecord r{"ns1", "p", "shop:e1:west", "promote", 12, 30s, true};
     const auto back = daemon::runbook_record(daemon::shared_json(r));
