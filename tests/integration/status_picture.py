@@ -15,7 +15,7 @@ from world import ROOT, Lab, wait_until
 from lab.chromium import Chromium
 
 PICTURE = ROOT / "docs" / "images" / "status-page.png"
-WIDTH, SERVICE_ROWS = 1200, 6
+WIDTH, SERVICE_ROWS = 1200, 13
 
 
 def main() -> None:
