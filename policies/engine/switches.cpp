@@ -116,6 +116,8 @@ void Engine::State::take_hold(const SharedHold& hold, Now now) {
     const auto e = index ? model->endpoint_in(model->services[*index], name_now(other_names, hold.datacenter))
                          : std::nullopt;
     if (!e || hold.left <= Duration{}) return;
+    // A simulated failure extends no hold. Each node sends its own again when the drill has ended.
+    if (drilling() && drill->report.datacenter == name_now(other_names, hold.datacenter)) return;
     std::optional<Instant>& until = services[*index].endpoints[*e].held_until;
     until = std::max(until.value_or(Instant{}), now.mono + std::min(hold.left, calm_after));
     mark(*index);

@@ -317,3 +317,20 @@ TEST_CASE("L27: a freeze that ends a drill holds the same answer on every node")
         for (const Stands& n : outside) CHECK(s.answers(n.node, "www") == all);
     }
 }
+
+TEST_CASE("L5: a drill does not extend the damping of its datacenter") {
+    ClusterStory s{sites(2, {{"www", weighted}}), outside};
+    for (int failure = 0; failure < 2; ++failure) {
+        s.runs(1min);
+        s.target(web_east, saying::refused());
+        s.runs(1min);
+        s.target_works(web_east);
+    }
+    s.runs(5min);
+    REQUIRE(s.answers("ns1", "www") == "west");
+    REQUIRE(s.lose("ns1", "east").accepted);
+    s.runs(1min);
+    REQUIRE(s.command("ns1", policies::EndOverride{.kind = Kind::drill}).accepted);
+    s.runs(5min);
+    CHECK(s.answers("ns1", "www") == "east+west");
+}
