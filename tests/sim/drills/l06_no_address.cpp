@@ -146,3 +146,14 @@ TEST_CASE("a drill ends when a cname in its datacenter is really deleted") {
     CHECK_FALSE(s.engine().in_drill());
     CHECK(s.alarm("partial_failure"));
 }
+
+TEST_CASE("L8: on_all_down: all returns a cname if no other endpoint has an address") {
+    Drill s{sites_with(2, {"www", weighted + "on_all_down: all\n"},
+                       "east: {cname: east.example.net., targets: {web: [10.1.0.1]}}\nwest: {alias: " + lb +
+                           ".}\n")};
+    s.runs(1min);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(1min);
+    REQUIRE(s.alarm("all_down"));
+    CHECK(s.answers("www") == "east");
+}
