@@ -212,6 +212,21 @@ bool would_be_isolated(const ServiceContext& c, EndpointIndex e) {
     return !votes.are_majority(reached & ~votes.nodes_in(c.datacenter(e)));
 }
 
+/// All references time out, so a node that probes no third datacenter would doubt itself and not vote (L4).
+bool too_many_would_doubt(const ServiceContext& c, EndpointIndex e) {
+    const auto times_out = [&](MemberSlot slot) {
+        const MemberHealth& h = c.members[slot].health;
+        return h.works.verdict == Readiness::unready && !h.last.heard();
+    };
+    if (!c.binding || c.binding->references.empty() || !std::ranges::all_of(c.binding->references, times_out))
+        return false;
+    NodeSet sure = 0;
+    for (const MemberState& m : c.members)
+        if (m.datacenter && m.spec.datacenter != c.datacenter(e) && m.health.last.heard())
+            sure |= c.votes->present() & ~c.votes->nodes_in(m.spec.datacenter);
+    return !c.votes->are_majority(sure, c.datacenter(e));
+}
+
 Outage gone(const ServiceContext& c, EndpointIndex e) {
     Outage o{.kind = Outage::Kind::site_gone, .starts = c.now.mono, .asks = c.now.mono};
     o.what = "nothing in " + c.datacenter(e) + " responds any more";
@@ -438,10 +453,14 @@ std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
         if (c.votes->places.names.size() - c.votes->places.find(site).has_value() < 2)
             return "only one datacenter besides " + site +
                    " has a name server, and a network partition would look like a dead site";
-        if (c.votes->are_majority(c.votes->present(), site))
-            return would_be_isolated(c, e) ? "the name servers outside of " + site +
-                                                 " would reach only half of the locations, and no reference"
-                                           : lacks_quorum(c, e, Loss::site);
+        if (c.votes->are_majority(c.votes->present(), site)) {
+            if (would_be_isolated(c, e))
+                return "the name servers outside of " + site +
+                       " would reach only half of the locations, and no reference";
+            if (too_many_would_doubt(c, e))
+                return "no reference responds, so too few name servers could confirm the loss of " + site;
+            return lacks_quorum(c, e, Loss::site);
+        }
         const auto all = static_cast<NodeSet>((std::uint64_t{1} << c.votes->peers.size()) - 1);
         return "too few of the other name servers are reachable. Without " +
                c.votes->names(all & ~c.votes->present() & ~c.votes->nodes_in(site)) +

@@ -191,3 +191,17 @@ TEST_CASE("G6, L28: every node knows that the one that would run the hooks lacks
     s.runs(20s);
     CHECK(s.report("ns1").services.front().automatic_off == "");
 }
+
+TEST_CASE("G6: failover between two datacenters is not ready while all references time out") {
+    ClusterStory s{sites(2, {{"shop", automatic}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}},
+                   with_etcd};
+    s.runs(1min);
+    REQUIRE(why_not_ready(s) == "");
+    s.references(saying::nothing());
+    s.runs(20s);
+    CHECK(why_not_ready(s).starts_with("no reference responds"));
+    s.target_works("198.51.100.1:53");
+    s.runs(10s);
+    CHECK(why_not_ready(s) == "");
+}
