@@ -147,7 +147,9 @@ bool keeps_its_place(const Turn& t, EndpointIndex e) {
 bool may_choose_for_a_while(const Turn& t) {
     const Service& s = t.c.service;
     const bool guarded = t.s.active && (s.failover == Service::Failover::approval || !s.hooks.empty());
-    return !s.stateful && !s.group && !s.follows_primary() && !guarded;
+    // The object of the cluster's active site has just arrived, and is yet to be probed.
+    const bool arrives = t.c.votes && t.s.active && t.c.now.mono < t.s.opening.expects_until;
+    return !s.stateful && !s.group && !s.follows_primary() && !guarded && !arrives;
 }
 
 /// From when on what has passed is answered although something better may still come.

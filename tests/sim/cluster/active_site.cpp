@@ -41,6 +41,7 @@ struct NewVolume : ClusterStory {
         for (const char* site : {"east", "west"}) unheard(name).push_back({{site}, {*Name::parse(shop)}});
         joins(name, {});
         start_node(name);
+        runs(0s);
         list(name, listed);
         answered = [this](const std::string& by, const std::string& title, const std::string& answer) {
             if (by == "ns1" && title == shop) served.insert(answer);
