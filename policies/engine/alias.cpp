@@ -352,8 +352,6 @@ OperatorMessage Engine::State::trouble_text(const AliasKey& key, const AliasStat
 
 void Engine::State::report_aliases(Report& r) const {
     std::ranges::move(cnames.alarms(), std::back_inserter(r.alarms));
-    for (const ServiceState& s : services)
-        if (s.frozen) add_frozen_address_alarms(r.alarms, s, context(s.index, {}));
     for (const auto& [key, a] : aliases) {
         const ServiceState& s = services[a.service];
         const EndpointState& state = s.endpoints[a.endpoint];

@@ -5,6 +5,7 @@
 #include "policies/engine/state.hpp"
 #include "policies/incidents/alarms.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/frozen_addresses.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
@@ -124,6 +125,7 @@ class Alarms {
         if (!s_.group_held.empty()) add(AlarmId::group_held, s_.group_held, s_.group_held_since);
         if (!s_.missed.empty()) add(AlarmId::objectives, s_.missed, s_.missed_since);
         for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) endpoint(e);
+        if (s_.frozen) add_frozen_address_alarms(out_, s_, c_);
     }
 
   private:

@@ -40,7 +40,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "Check the IPv6 routes and listeners there."},
     {A::dead_address, "dead_address", warning,
      "An address fails its checks, and the other addresses of its datacenter get its clients. It pages after 10 minutes, or"
-     " when more than half of them are unhealthy, but not during a drain or maintenance.",
+     " when more than half of them are unhealthy, but not during a drain or maintenance."
+     " It is critical if a freeze keeps the address in the answers.",
      "Fix the server that the alarm names, or drain its address."},
     {A::flaky_target, "flaky_target", warning,
      "A target has failed a third of its probes for 5 minutes, but never `fall` in a row. It stays in rotation. It pages"
