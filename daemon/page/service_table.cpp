@@ -17,6 +17,8 @@ SiteState checked_health(const EndpointReport& e) {
     if (e.cold && e.fit && !e.in_plan) return {Mood::idle, "cold standby"};
     if (any_tier(Readiness::unready)) return {Mood::bad, "unhealthy"};
     if (any_tier(Readiness::undecided)) return {Mood::idle, "no verdict yet"};
+    // The override replaces the verdict of the checks, which may be failing.
+    if (!e.ordered.empty() && !e.excluded) return {Mood::warn, "forced up"};
     if (e.suppressed) return {Mood::warn, "flapping"};
     return e.degraded ? SiteState{Mood::warn, "degraded"} : SiteState{Mood::good, "healthy"};
 }
@@ -27,7 +29,8 @@ std::string detail_line(const std::string& html) {
 
 std::string role_and_lag(const ServiceReport& s, const EndpointReport& e) {
     if (is_second_primary(s, e)) return state(Mood::bad, "second primary");
-    if (e.role == Role::primary) return e.stateful == Readiness::unready ? "last seen as primary" : "primary";
+    if (e.role == Role::primary) return "primary";
+    if (!e.role && s.followed && s.followed->datacenter == e.datacenter) return "last known primary";
     std::string text = e.role ? "standby" : "";
     if (e.lag) text += (e.role ? ", lag&nbsp;" : "lag&nbsp;") + brief(*e.lag);
     return text;
