@@ -42,6 +42,23 @@ def _(world):
     fairway.ctl("force", "off", "--service", SERVICES["shop"], "--datacenter", "west")
 
 
+@story("the selected group and a half-typed filter survive updates, while services enter and leave the group")
+def _(world: World) -> None:
+    def wait_for(*names: str) -> None:
+        shown = "[...document.querySelectorAll('#list [scope=row], #summary [aria-current]')].map((e) => e.textContent)"
+        wait_until(f"only {names} are listed", lambda: world.browser.js(shown) == [f"Moved {len(names)}", *(SERVICES[n] for n in names)], 20)
+
+    world.go("/?state=moved")
+    wait_for("shop", "www")
+    world.browser.js("document.querySelector('[name=find]').value = 'sta'")
+    scope = ("--datacenter", "west", "--service", SERVICES["static"])
+    world.fairway.ctl("drain", *scope, "--reason", "while filtered")
+    wait_for("shop", "static", "www")
+    world.fairway.ctl("undrain", *scope)
+    wait_for("shop", "www")
+    equal(world.browser.js("document.querySelector('[name=find]').value"), "sta", "what was typed")
+
+
 @story("what is typed into a service's page is not lost while it lives")
 def _(world):
     browser = world.browser

@@ -81,7 +81,8 @@ def _(world: World) -> None:
     approve = f"fairwayctl approve {world.fairway.service(SHOP)['switch']['id']}"
     equal(page.commands()[:1], [approve], "command of the decision")
     for words in ("1 pending approval", "Situation", "west can take over, but the failover needs approval.", "Possible data loss",
-                  "the database in west had caught up", "Steps after approval", "Traffic goes to west instead of east.", "down since"):
+                  "the database in west had caught up", "Steps after approval", "Traffic goes to west instead of east.", "down since",
+                  "Needs an operator 3", "Moved 9", "last known primary", "standby, lag"):
         check(words in page.text, f"{words!r} in: {page.text}")
     dry = [line.strip() for line in world.fairway.ctl("approve", "shop", "--dry-run").splitlines()]
     equal([line for line in dry[1:] if line not in page.text], [], "what the dry run tells, and the page does not")

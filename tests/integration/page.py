@@ -2,11 +2,12 @@
 """The status page without a browser: well-formed, escaped, complete, and nothing in it from elsewhere."""
 
 import json
+import re
 import urllib.parse
 import urllib.request
 
 from page_world import EVIL, SERVICES, Page, PageWorld
-from world import check, equal, story, tell
+from world import check, equal, story, tell, wait_until
 
 
 class World(PageWorld):
@@ -24,7 +25,7 @@ def _(world):
         for landmark in ("header", "nav", "main", "footer", "h1", "title"):
             equal(len(page.all(landmark)), 1, f"{path}: {landmark}")
         equal(page.all("html")[0].get("lang"), "en", "language")
-        check(all(h.get("scope") in ("col", "row") for h in page.all("th")), f"{path}: heads of tables have their scope")
+        check(all(h.get("scope") in ("col", "row", "rowgroup") for h in page.all("th")), f"{path}: heads of tables have their scope")
         check(len(page.all("table")) == len(page.all("caption")), f"{path}: each table has its caption")
         ids = [a["id"] for _, a in page.elements if "id" in a]
         equal(len(ids), len(set(ids)), f"{path}: ids, each once")
@@ -89,7 +90,7 @@ def _(world):
     check("Answer for 192.0.2.7" in page.text and fairway.words["west"] in page.text and "100\xa0%" in page.text, "an explanation")
     east = world.page("/datacenter/east")
     check(SERVICES["shop"] in east.text and SERVICES["api"] not in east.text and "Eligible here: 1 of 3 services" in east.text, "services of east")
-    check("member down" in east.text, "what happened there")
+    check("check unhealthy" in east.text, "what happened there")
 
 
 @story("services are searched and filtered without JavaScript, and what was asked for stays in the fields")
@@ -99,7 +100,8 @@ def _(world):
     page = world.page("/?state=wrong&site=east&policy=weighted")
     equal([o["value"] for o in page.all("option") if "selected" in o], ["wrong", "east", "weighted"], "what was chosen")
     check("No service matches" in world.page("/?find=nothing&page=7").text, "nothing found")
-    for query in ("find=" + urllib.parse.quote(EVIL), "tag=" + urllib.parse.quote(EVIL), "policy=" + urllib.parse.quote(EVIL), "page=-1", "page=99999999999999999999"):
+    for query in ("state=" + urllib.parse.quote(EVIL), "site=" + urllib.parse.quote(EVIL),
+                  "find=" + urllib.parse.quote(EVIL), "tag=" + urllib.parse.quote(EVIL), "policy=" + urllib.parse.quote(EVIL), "page=-1", "page=99999999999999999999"):
         check("<script>alert" not in world.fairway.get("/?" + query), f"{query} stays text")
 
 
@@ -109,6 +111,26 @@ def _(world):
     icon = next(a["href"] for a in page.all("link") if a["rel"] == "icon")
     check(icon in ("/icon.svg?state=bad", "/icon.svg?state=warn") and world.fairway.get(icon) != world.fairway.get("/icon.svg"), icon)
     check("<title>▲ east has been down since" in world.fairway.get("/") or "<title>✕ east has been down since" in world.fairway.get("/"), "the title")
+
+
+@story("the table shows where traffic is, and a service counts as moved until its traffic has returned")
+def _(world: World) -> None:
+    def rows(group: str) -> list[str]:
+        found = re.findall(r'<tr role="row"><th scope="row".*?</tr>', world.fairway.get(f"/?state={group}").partition('id="list"')[2])
+        return [" ".join(Page(row.replace("<td", " | <td")).text.replace(".gtm.example.com", "").split()) for row in found]
+
+    shop, www = rows("moved")
+    check(shop.startswith("shop | ✕unhealthy | ●healthy | ●healthy 100 % | moved from east "), shop)
+    check(www.startswith("www | ✕unhealthy | ●healthy out of rotation | ●healthy 100 % | moved from east, eu "), www)
+    equal(rows("normal"), ["api | | ●healthy | ●healthy 100 % | serving", "static | ●healthy 50 % | | ●healthy 50 % | serving"], "the others")
+    check("Load" not in world.page("/").text, "no load is configured")
+    scope = ("--datacenter", "east", "--service", SERVICES["www"])
+    world.fairway.ctl("force", "up", *scope, "--reason", "its checks fail")
+    wait_until("a forced endpoint is not called healthy", lambda: "www | ▲forced up" in " ".join(rows("operator")), 10, every=0.2)
+    world.fairway.ctl("force", "off", *scope)
+    world.sites["east"].start()
+    world.fairway.ctl("undrain", "--datacenter", "eu", "--service", SERVICES["www"])
+    wait_until("www is normal", lambda: "www | ●healthy 50 % | ●healthy 20 % | ●healthy 30 % | serving" in rows("normal"), 30, every=0.2)
 
 
 tell(World)

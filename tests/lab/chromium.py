@@ -44,6 +44,7 @@ class Chromium:
         with open(lab.directory / "chromium.log", "ab") as log:
             self.process = subprocess.Popen(
                 ["chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--hide-scrollbars", "--remote-debugging-pipe",
+                 "--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync",
                  f"--user-data-dir={home}", "about:blank"], preexec_fn=descriptors, close_fds=False, stdout=log, stderr=log, start_new_session=True,
                 env={**os.environ, "HOME": str(home)})
         os.close(to_it)

@@ -1,4 +1,5 @@
 // The status page in the worst moment: 2,000 services, and a datacenter dies.
+#include "daemon/page/service_groups.hpp"
 #include "daemon/page/status.hpp"
 #include "policies/incidents/alarms.hpp"
 #include "policies/incidents/incidents.hpp"
@@ -34,6 +35,7 @@ Report worst_moment() {
             EndpointReport e{.datacenter = site, .fit = site != "east", .share = site == "east" ? 0 : 0.5};
             e.application = e.fit ? Readiness::ready : Readiness::unready;
             e.in_plan = e.fit;
+            if (!e.fit && i % 10 > 3) e.left_answer = fault;
             s.endpoints.push_back(std::move(e));
             MemberReport m{.id = static_cast<MemberId>(r.members.size()), .check = "web", .kind = "http"};
             m.target = "192.0.2.1:" + std::to_string(r.members.size());
@@ -124,6 +126,79 @@ TEST_CASE("2,000 services are searched and filtered by the daemon, a hundred a p
     CHECK(down.find("1 to 100 of 200") != down.npos);
     CHECK(down.find("/?state=down&amp;site=eu&amp;policy=latency&amp;page=2#services") != down.npos);
     CHECK(down.find("<option value=\"latency\" selected>") != down.npos);
+}
+
+TEST_CASE("services that need an operator are listed first, then those that moved") {
+    const Report r = worst_moment();
+    const page::Facts facts{r, "ns1", false, {}, {}};
+    const std::string first = page::services(facts, {});
+    CHECK(times(first, "Needs an operator <b>400</b>") == 1);
+    CHECK(times(first, "Moved <b>1200</b>") == 1);
+    CHECK(times(first, "Not moved, with warnings <b>400</b>") == 1);
+    const auto moved = [&](const page::Listing& l) {
+        return times(page::services(facts, l), "moved from east");
+    };
+    CHECK(moved({.page = 4}) == 0);
+    CHECK(moved({.page = 5}) == 100);
+    CHECK(moved({.page = 17}) == 0);
+    CHECK(moved({.state = "moved"}) == 100);
+    CHECK(times(page::services(facts, {.find = "service-199"}),
+                "/?find=service-199&amp;state=moved&amp;page=1#services\">Moved <b>7</b>") == 1);
+}
+
+TEST_CASE("a service has moved only while its traffic is away from where it belongs") {
+    using page::Attention;
+    ServiceReport s{.name = "shop.test", .preferred = "west", .followed = ClaimRecord{"west", "sys", 2}};
+    s.endpoints = {{.datacenter = "east", .since = Instant(1h), .left_answer = Instant(1h + 30s)},
+                   {.datacenter = "west", .fit = true, .in_plan = true}};
+    s.trouble = Severity::warning;
+    CHECK(page::attention_of(s) == Attention::moved);
+    SUBCASE("the old primary fails again as a standby") {
+        s.endpoints[0].since = Instant(5h);
+        CHECK(page::attention_of(s) == Attention::warning);
+    }
+    SUBCASE("the old primary has rejoined") {
+        s.endpoints[0].fit = true;
+        s.trouble = Severity::info;
+        CHECK(page::attention_of(s) == Attention::normal);
+        s.preferred = "east";
+        CHECK(page::attention_of(s) == Attention::moved);
+        s.endpoints[0].left_answer.reset();
+        CHECK(page::attention_of(s) == Attention::normal);
+    }
+    SUBCASE("a switchover needs an operator only if clients fail") {
+        s.state = policies::ServiceStatus::no_primary;
+        s.running = Switch{.step = SwitchStep::promote};
+        CHECK(page::attention_of(s) == Attention::moved);
+        s.failing = true;
+        CHECK(page::attention_of(s) == Attention::needs_operator);
+    }
+}
+
+TEST_CASE("a cell has health, share, role and lag, and load only where it is configured") {
+    Report r;
+    r.datacenters = {{.name = "<east>"}};
+    r.services = {{.name = "shop.test"}};
+    r.services[0].endpoints = {{.datacenter = "<east>",
+                                .application = Readiness::ready,
+                                .stateful = Readiness::ready,
+                                .fit = true,
+                                .degraded = true,
+                                .in_plan = true,
+                                .share = 0.25,
+                                .role = Role::standby,
+                                .lag = 3s}};
+    const auto shown = [&](std::string_view text) {
+        return times(page::overview({r, "ns1", false, {}, {}}, {}), text);
+    };
+    CHECK(shown("degraded</span> <b>25&nbsp;%</b> <small>standby, lag&nbsp;3s</small></div>") == 1);
+    CHECK(shown("1 of 1 service degraded") == 1);
+    CHECK(shown("<east>") == 0);
+    CHECK(shown("Load") == 0);
+    r.alarms = {{"load_unknown", Severity::warning, "shop.test", "<east>", "no load", {}}};
+    CHECK(shown("Load: not reported") == 1);
+    r.services[0].endpoints[0].use = 0.8;
+    CHECK(shown("load 80&nbsp;%") == 1);
 }
 
 TEST_CASE("two databases that take writes never look well") {
