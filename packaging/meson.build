@@ -80,7 +80,7 @@ endforeach
 # Names of pages that other people's files and notes may hold.
 pages = {
   '1-from-zero': 'getting-started',
-  '2-ttl-and-thresholds': 'ttl-and-thresholds',
+  '2-ttl-and-thresholds': 'failover-times',
   '3-failover-times': 'failover-times',
   '4-drills': 'drills',
   '5-runbook': 'runbook',
@@ -90,3 +90,14 @@ foreach name, page : pages
   install_symlink(name + '.md', pointing_to: '../docs' / page + '.md', install_dir: doc / 'guide')
 endforeach
 install_symlink('README.md', pointing_to: '../README.md', install_dir: doc / 'guide')
+moved = {
+  'rules': 'internals/rules',
+  'releasing': 'internals/releasing',
+  'ttl-and-thresholds': 'failover-times',
+  'receivers': 'incidents',
+  'incident-reports': 'incidents',
+  'disasters': 'performance',
+}
+foreach name, page : moved
+  install_symlink(name + '.md', pointing_to: page + '.md', install_dir: doc / 'docs')
+endforeach

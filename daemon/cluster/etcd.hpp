@@ -19,7 +19,8 @@ namespace fairway::daemon {
 
 class Etcd : public SharedStore {
   public:
-    /// All entries are below /fairway/`cluster`/1/. The number is that of their format (docs/upgrading.md).
+    /// All entries are below /fairway/`cluster`/1/. The number is that of their format
+    /// (docs/internals/formats.md).
     Etcd(client::Client& client, EtcdAccess access, const std::string& cluster);
     ~Etcd() override;
 

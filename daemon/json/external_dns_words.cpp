@@ -14,7 +14,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// Of the texts that are kept; docs/upgrading.md lists what each number means.
+/// Of the texts that are kept; docs/internals/formats.md lists what each number means.
 constexpr int format = 1;
 
 /// Throws std::runtime_error.

@@ -1,4 +1,4 @@
-// Builds the JSON of GET /v1/incidents and GET /v1/report from the journal (docs/incident-reports.md).
+// Builds the JSON of GET /v1/incidents and GET /v1/report from the journal (docs/incidents.md).
 //
 // Memory and the size of a report depend on the number of services, and not on the number of entries. Any
 // thread may call these functions, which throw as JournalReader does.

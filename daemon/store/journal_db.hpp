@@ -20,7 +20,7 @@ struct JournalBounds {
 
 class JournalDb {
   public:
-    /// Of this version; docs/upgrading.md lists what each number means.
+    /// Of this version; docs/internals/formats.md lists what each number means.
     static constexpr std::int64_t format = 1;
 
     JournalDb(const std::filesystem::path& file, JournalBounds bounds);

@@ -21,7 +21,7 @@ struct Remembered {
 
 class StateDb {
   public:
-    /// Of this version; docs/upgrading.md lists what each number means.
+    /// Of this version; docs/internals/formats.md lists what each number means.
     static constexpr std::int64_t format = 1;
 
     StateDb(const std::filesystem::path& file, WallTime now); ///< throws SqliteError

@@ -10,7 +10,7 @@ from markdown_text import NOTICE, guide_links, wrapped
 GUIDES = {
     "incidents": "status",
     "cluster": "cluster",
-    "incident-reports": "history incidents report",
+    "incidents": "history incidents report",
     "troubleshooting": "explain zone",
     "latency": "latency",
     "real-user-measurement": "latency-map",

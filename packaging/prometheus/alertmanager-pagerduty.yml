@@ -1,7 +1,7 @@
 # Fairway's pages in PagerDuty, by the Events API v2. Needs Alertmanager 0.25 or later.
 #
 # Write the service's integration key into the file of routing_key_file.
-# Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/receivers.md the setup.
+# Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/incidents.md the setup.
 # In an Alertmanager cluster, start each member with --cluster.peer-timeout=1s.
 templates: [fairway.tmpl]
 route:

@@ -1,7 +1,7 @@
 # Fairway's pages in a Slack channel. Needs Alertmanager 0.25 or later.
 #
 # Write the URL of a Slack app's incoming webhook into the file of api_url_file.
-# Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/receivers.md the setup.
+# Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/incidents.md the setup.
 # In an Alertmanager cluster, start each member with --cluster.peer-timeout=1s.
 templates: [fairway.tmpl]
 route:

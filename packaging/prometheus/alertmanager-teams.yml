@@ -1,7 +1,7 @@
 # Fairway's pages in a Microsoft Teams channel. Needs Alertmanager 0.28.1 or later: msteamsv2_configs of 0.28.0 does not wrap the text.
 #
 # Write the URL of a Workflows webhook into the file of webhook_url_file. Microsoft has retired the connectors that msteams_configs uses.
-# Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/receivers.md the setup.
+# Copy fairway.tmpl beside this file. alertmanager.yml explains the routes, and docs/incidents.md the setup.
 # In an Alertmanager cluster, start each member with --cluster.peer-timeout=1s.
 templates: [fairway.tmpl]
 route:

@@ -177,7 +177,7 @@ def draw_companion(rng: random.Random, setup: Setup, main: Event) -> Event:
 
 
 FIXED = {schedule.name: schedule for schedule in (
-    # With Fairway's default settings, for docs/disasters.md.
+    # With Fairway's default settings, for docs/performance.md.
     Schedule("power-loss", Setup(timing=DEFAULT), (Event("power", "primary", 0, 60),)),
     Schedule("switchover", Setup(timing=DEFAULT), (Event("switchover", "standby"),)),
     Schedule("database-crash", Setup(timing=DEFAULT, deep_check=True), (Event("crash", "primary", 0, 120),)),

@@ -38,7 +38,7 @@ def unlisted_pages(root: pathlib.Path, pages: list[Page]) -> Iterator[str]:
     index = root / "docs" / "README.md"
     listed = {index} | {resolved(page, link) for page in pages if page.path == index for _, link in page.links()}
     for page in pages:
-        if page.path.parent == index.parent and page.path not in listed:
+        if page.path.is_relative_to(index.parent) and page.path not in listed:
             yield f"docs/README.md: does not list {page.path.name}"
 
 

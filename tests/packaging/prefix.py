@@ -67,6 +67,7 @@ def _(world):
     for file in ("lib/sysusers.d/fairway.conf", "lib/tmpfiles.d/fairway.conf", "share/fairway/fairway.yaml", "share/man/man8/fairwayd.8",
                  "share/doc/fairway/examples/fairwayd.socket", "share/doc/fairway/docs/getting-started.md",
                  "share/doc/fairway/docs/images/status-page.png", "share/doc/fairway/SECURITY.md",
+                 "share/doc/fairway/docs/rules.md", "share/doc/fairway/docs/receivers.md",
                  "share/doc/fairway/guide/1-from-zero.md", "share/doc/fairway/guide/README.md", "share/doc/fairway/packaging/recipes/README.md"):
         check((world.prefix / file).exists(), file)
     run(world.programs["fairwayd"], "--config", world.prefix / "share/fairway/fairway.yaml", "--check")

@@ -1,7 +1,7 @@
 // What must hold of a cluster at every moment, whatever happens to it. ClusterStory checks it in every story.
 //
-// The numbers are those of "What the simulator checks" in docs/rules.md. Invariant 1 needs a world with a
-// single fault, and 10 to 12 compare two worlds, so tests/sim/swarm has these four.
+// The numbers are those of "What the simulator checks" in docs/internals/rules.md. Invariant 1 needs a world
+// with a single fault, and 10 to 12 compare two worlds, so tests/sim/swarm has these four.
 #pragma once
 
 #include "tests/sim/story.hpp"
