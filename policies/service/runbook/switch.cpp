@@ -154,6 +154,15 @@ class Stage {
         if (d_.running) return;
         d_.running = left->is;
         d_.running->alone = false;
+        // A switch from etcd's record waits for an operator, but not to complete a promotion that took
+        // effect.
+        if (Switch& w = *d_.running;
+            w.waits() && w.resume == SwitchStep::promote && w.promotion_begun &&
+            seat(s_, c_) == c_.endpoint_in(w.to) && !w.trail.empty() &&
+            w.trail.back().find("the promote hook was requested") != std::string::npos) {
+            w.step = SwitchStep::promote;
+            w.failure.clear();
+        }
         d_.hook_running = false;
         d_.durable = true;
         const std::string why = c_.votes->cluster.nodes[left->node].name + " had this switch and " +
