@@ -278,8 +278,8 @@ Outage database_silent(const ServiceContext& c, EndpointIndex e) {
 Outage application_down(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     Outage o{.kind = Outage::Kind::application_down, .asks = c.now.mono};
     o.starts = *s.site.application_down + c.service.no_primary_hold;
-    o.what =
-        "the application in " + c.datacenter(site.endpoint) + " is down, and the primary database there runs";
+    o.what = "the application in " + c.datacenter(site.endpoint) +
+             " is unhealthy, and the primary database there runs";
     if (!requires_fence(c.service)) o.person = database_runs_on();
     else if (has_not_started(s)) // It might not start in the other site either, and move back and forth.
         o.person =
