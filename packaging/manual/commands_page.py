@@ -8,9 +8,8 @@ from descriptions import Help, Row, commands_of
 from markdown_text import NOTICE, guide_links, wrapped
 
 GUIDES = {
-    "incidents": "status",
+    "incidents": "status history incidents report",
     "cluster": "cluster",
-    "incidents": "history incidents report",
     "troubleshooting": "explain zone",
     "latency": "latency",
     "real-user-measurement": "latency-map",

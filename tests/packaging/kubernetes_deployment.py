@@ -207,7 +207,7 @@ for index, location in enumerate(("east", "west", "north")):
 def _(world: World) -> None:
     world.shell(*world.page.commands("Keys in Secrets"))
     world.shell("cd fairway-kubernetes", "sed -i 's/^secrets: ./&zone, /' files/ns?/values.yaml",
-                "sed -i 's|^    nameservers:.*|&\\n    dnssec: {key: /etc/fairway-secrets/zone/zone.key}|' files/name-servers/common.yaml",
+                "sed -i 's|^  gtm.example.com:$|&\\n    dnssec: {key: /etc/fairway-secrets/zone/zone.key}|' files/name-servers/common.yaml",
                 "sh -e steps/04-releases.sh")
     for site in world.sites:  # no kubelet confirms the end of the old pod, so the controller waits for ever
         site.pod.process.stop()

@@ -2,10 +2,11 @@
 """Checks that the manual quotes the files of packaging/deployments as they are, and leaves none out. Needs no build.
 
 A code block that follows the line `<!-- listing: PATH -->` must equal that file. Each step of a deployment and each file of its machines
-must be quoted in a guide to which the deployment's README.md links. One listing covers all files that differ from it only in the names,
-locations and addresses of the machines, and in `runbook`.
+must be quoted or linked in a guide to which the deployment's README.md links. That covers all files that differ from it only in the
+names, locations and addresses of the machines, and in `runbook`.
 """
 
+import itertools
 import pathlib
 import re
 import sys
@@ -39,7 +40,7 @@ def masked(text: str, folder: pathlib.Path) -> str:
     words = {word for line in (folder / "machines").read_text().splitlines() for word in line.partition("#")[0].split()}
     pattern = "|".join(rf"\b{re.escape(word)}\b" for word in words)
     if text.startswith("node:"):  # of fairway.yaml, whose other lines are the same on every name server
-        return text.partition("\n")[2]
+        return re.sub(r"\Anode:\n(  .*\n)+", "", text)
     return re.sub(rf"{pattern}|runbook: (true|false)", "*", text)
 
 
@@ -47,6 +48,8 @@ def unquoted_files(root: pathlib.Path, folder: pathlib.Path, pages: dict[pathlib
     readme = pages[folder / "README.md"]
     guides = {resolved(readme, link) for _, link in readme.links()} & {path for path in pages if path.parent == root / "docs"}
     quoted = {masked(text, folder) for guide in guides for _, _, text in listings_of(pages[guide])}
+    linked = {resolved(pages[guide], link) for guide in guides for _, link in pages[guide].links()}
+    quoted |= {masked(file.read_text(), folder) for file in linked if file.is_relative_to(root / DEPLOYMENTS) and file.is_file()}
     for file in sorted([*folder.glob("steps/*"), *folder.glob("files/**/*")]):
         if file.is_file() and masked(file.read_text(), folder) not in quoted:
             yield f"{file.relative_to(root)}: no guide of the deployment quotes it"
@@ -64,21 +67,22 @@ def problems(root: pathlib.Path) -> list[str]:
 
 
 def readme_problems() -> Iterator[str]:
-    """The README quotes the file of one name server, and the first line of the other."""
+    """The README quotes the file of one name server, and the section `node` of the other."""
     readme = Page(ROOT / "README.md")
     if README_FILE not in [path for _, path, _ in listings_of(readme)]:
         yield f"README.md: does not quote {README_FILE}"
-    other = (ROOT / README_FILE.replace("/ns2/", "/ns1/")).read_text().partition("\n")[0]
-    if f"`{other}`" not in readme.text:
-        yield f"README.md: does not quote `{other}`"
+    other = (ROOT / README_FILE.replace("/ns2/", "/ns1/")).read_text().splitlines()
+    for line in itertools.takewhile(lambda line: line.startswith(" "), other[1:]):
+        if f"`{line.strip()}`" not in readme.text:
+            yield f"README.md: does not quote `{line.strip()}`"
 
 
 def check_the_checker() -> None:
     folder = f"{DEPLOYMENTS}/a"
     files = {f"{DEPLOYMENTS}/README.md": "", f"{folder}/README.md": "[guide](../../../docs/a.md#x)\n", f"{folder}/machines": "m1 east\nm2 west\n",
              f"{folder}/files/m1/name": "m1 in east\n", f"{folder}/files/m2/name": "m2 in west\n", f"{folder}/files/m2/other": "m2 in north\n",
-             f"{folder}/steps/01.sh": "one\n", f"{folder}/steps/02.sh": "two\n",
-             "docs/a.md": f"1. x\n\n   <!-- listing: {folder}/files/m1/name -->\n   ```text\n   m1 in east\n   ```\n"
+             f"{folder}/steps/01.sh": "one\n", f"{folder}/steps/02.sh": "two\n", f"{folder}/steps/03.sh": "three\n",
+             "docs/a.md": f"1. [x](../{folder}/steps/03.sh)\n\n   <!-- listing: {folder}/files/m1/name -->\n   ```text\n   m1 in east\n   ```\n"
                           f"<!-- listing: {folder}/steps/01.sh -->\n```sh\nOne\n```\n<!-- listing: gone -->\n```\nx\n```\n",
              "docs/b.md": f"<!-- listing: {folder}/steps/02.sh -->\n```sh\ntwo\n```\n<!-- listing: {folder}/steps/02.sh -->\nProse\n"}
     with tempfile.TemporaryDirectory() as directory:

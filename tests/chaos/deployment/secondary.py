@@ -61,7 +61,7 @@ def update_returned_node(scenario: "Scenario") -> None:
     files = {name: node.machine.path(CONFIGURATION) for name, node in scenario.nodes.items()}
     newest = max(files, key=lambda name: files[name].stat().st_size)
     for name, file in files.items():
-        wanted = re.sub(r"(?m)^node: .*$", f"node: {{name: {name}}}", files[newest].read_text())
+        wanted = re.sub(r"(?m)^node:\n  name: .*$", f"node:\n  name: {name}", files[newest].read_text())
         if file.read_text() == wanted:
             continue
         scenario.expect("SECONDARY", f"{newest} reports that {name} has other records",

@@ -1,12 +1,16 @@
 service:
-  spec: {loadBalancerIP: 192.0.2.53}
+  spec:
+    loadBalancerIP: 192.0.2.53
 controlService:
   type: LoadBalancer
-  spec: {loadBalancerIP: 10.1.0.9, loadBalancerSourceRanges: [10.0.0.0/8]}
+  spec:
+    loadBalancerIP: 10.1.0.9
+    loadBalancerSourceRanges: [10.0.0.0/8]
 secrets: [node, west]
 files:
   node.yaml: |
-    node: {name: ns1}
+    node:
+      name: ns1
     kubernetes:
       east:
         server: https://kubernetes.default.svc.cluster.local

@@ -1,12 +1,16 @@
 service:
-  spec: {loadBalancerIP: 198.51.100.53}
+  spec:
+    loadBalancerIP: 198.51.100.53
 controlService:
   type: LoadBalancer
-  spec: {loadBalancerIP: 10.2.0.9, loadBalancerSourceRanges: [10.0.0.0/8]}
+  spec:
+    loadBalancerIP: 10.2.0.9
+    loadBalancerSourceRanges: [10.0.0.0/8]
 secrets: [node, east]
 files:
   node.yaml: |
-    node: {name: ns2}
+    node:
+      name: ns2
     kubernetes:
       west:
         server: https://kubernetes.default.svc.cluster.local

@@ -1,13 +1,18 @@
 service:
-  spec: {loadBalancerIP: 203.0.113.53}
+  spec:
+    loadBalancerIP: 203.0.113.53
 controlService:
   type: LoadBalancer
-  spec: {loadBalancerIP: 10.3.0.9, loadBalancerSourceRanges: [10.0.0.0/8]}
-rbac: {create: false}
+  spec:
+    loadBalancerIP: 10.3.0.9
+    loadBalancerSourceRanges: [10.0.0.0/8]
+rbac:
+  create: false
 secrets: [node, east, west]
 files:
   node.yaml: |
-    node: {name: ns3}
+    node:
+      name: ns3
     kubernetes:
       east:
         server: https://10.1.0.10:6443
