@@ -47,7 +47,7 @@ std::string refuses(const ServiceState& s, const ServiceContext& c, const std::s
                     bool with_hooks) {
     const std::string name = c.service.title();
     if (!answers_in(c.service, c.model, datacenter) || s.frozen || !s.served) return {};
-    if (s.running) return name + ": a switch is in progress.";
+    if (s.running || switch_elsewhere(s, c)) return name + ": a switch is in progress.";
     const auto here = [&](EndpointIndex e) { return c.datacenter(e) == datacenter; };
     if (c.service.follows_primary()) {
         if (!s.followed || !here(s.followed->endpoint)) return {};

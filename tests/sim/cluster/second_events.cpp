@@ -334,3 +334,11 @@ TEST_CASE("L5: a drill does not extend the damping of its datacenter") {
     s.runs(5min);
     CHECK(s.answers("ns1", "www") == "east+west");
 }
+
+TEST_CASE("drills: every node refuses one while a switch needs approval") {
+    ClusterStory s{sites(3, {{"shop", by_approval}}), outside, with_etcd};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(1min);
+    for (const Stands& n : outside) CHECK_FALSE(s.lose(n.node, "eu").accepted);
+}
