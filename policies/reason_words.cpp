@@ -1,8 +1,7 @@
 // The reasons of a probe's result, as people read them.
 #include "config/message.hpp"
+#include "config/text.hpp"
 #include "policies/observation.hpp"
-
-#include <strings.h>
 
 namespace fairway {
 
@@ -54,8 +53,7 @@ std::optional<Reason> parse_reason(std::string_view id) {
 /// another node of the cluster or after a downgrade.
 std::string reason_with_id(Reason r, const std::string& detail) {
     const std::string words(in_words(r)), id(to_string(r));
-    if (detail.empty() || strcasecmp(unmarked(detail).c_str(), words.c_str()) == 0)
-        return words + " (" + id + ")";
+    if (detail.empty() || lower_case(unmarked(detail)) == lower_case(words)) return words + " (" + id + ")";
     return words + " (reason " + id + ": " + detail + ")";
 }
 
