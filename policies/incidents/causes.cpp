@@ -219,7 +219,7 @@ Incident& Grouping::cause_of(const Alarm& a) {
 
 Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
     const ServiceReport& r = *s.report;
-    if (a.id == AlarmId::frozen)
+    if (a.id == AlarmId::frozen && a.severity != Severity::critical) // An outage is no planned work.
         for (std::size_t o = 0; o < r_.overrides.size(); ++o)
             if (r_.overrides[o].kind == Override::Kind::freeze && r_.at.at(r_.overrides[o].since) == a.since)
                 return act(o);

@@ -157,3 +157,15 @@ TEST_CASE("L8: on_all_down: all returns a cname if no other endpoint has an addr
     REQUIRE(s.alarm("all_down"));
     CHECK(s.answers("www") == "east");
 }
+
+TEST_CASE("G7: a freeze that holds SERVFAIL is an unplanned incident") {
+    Drill s{sites_with(2, {"www", follow}, primary_by_alias)};
+    s.runs(1min);
+    REQUIRE(s.sets(Kind::freeze, "www", "").accepted);
+    resolve_to(s, "10.1.0.1");
+    s.runs(2min);
+    REQUIRE(s.answers("www") == "SERVFAIL");
+    CHECK(std::ranges::any_of(s.report().incidents, [](const policies::Incident& i) {
+        return !i.planned && i.severity == policies::Severity::critical;
+    }));
+}
