@@ -11,6 +11,6 @@ def message_ids() -> set[str]:
     ids = {"messages-left-out", *re.findall(r'"([a-z-]+)"', changes[1])}
     ids.update(re.findall(r'"(incident-[a-z]+)"', (ROOT / "daemon" / "log" / "incidents.cpp").read_text()))
     for file in (ROOT / "daemon").rglob("*.cpp"):
-        for call in re.findall(r"\b(?:(?:log_?(?:\.write)?|write)\(\s*[\w:]*Severity::\w+|log_json\([^\"]*),\s*([^;{]*)", file.read_text()):
+        for call in re.findall(r"\b(?:(?:log_?(?:\.write)?|write)\([^,;]*Severity::\w+|log_json\([^\"]*),\s*([^;{]*)", file.read_text()):
             ids.update(re.findall(r'"([a-z-]+)"', call))
     return ids
