@@ -10,6 +10,9 @@ tests/compat/RELEASE has the state directory that the release left behind, its e
     programs.json       the words of these fields, metrics, log messages, events, and what hooks, checks and webhooks are given
     commands.json       the options of each command
     configuration.json  every key with what it takes
+    cluster.json        for compat_cluster.py: what nodes report after they have read cluster/etcd.json
+
+From 056eac3 (0.2.0) on, the records omit most questions, fields, options and keys that an earlier release has in the same form.
 
 This version runs on that state and is asked the same. What is new breaks nobody; whatever is gone or changed its type fails here, in a line
 of its own. Do not edit the records to make a story pass: somebody's program fails likewise. verdicts.py holds what checks make
@@ -27,8 +30,8 @@ import threading
 import typing
 from concurrent.futures import ThreadPoolExecutor
 
-from compat_world import (OTHER, OWN, RELEASES, SHOP, WEST, Json, Sites, copy_configuration, copy_state, enter_namespace, external_dns_records,
-                          fail_for_each, refuse_names)
+from compat_world import (OTHER, OWN, RELEASES, SHOP, TOKEN, WEST, Json, Sites, copy_configuration, copy_state, enter_namespace,
+                          external_dns_records, fail_for_each, refuse_names, remote_control, shares_of)
 from world import Failure, Fairwayd, Lab, equal, story, tell, wait_until
 from lab.fairwayd import SANITIZERS, ControlSocket, program
 from lab.fields import fields_of, lost_fields, words_at
@@ -99,12 +102,19 @@ class World:
                 yield f"{name}: {lost}"
 
     def request(self, question: Json) -> tuple[Json, str]:
-        if "post" in question:
-            connection: http.client.HTTPConnection = ControlSocket(self.fairway.socket)
-            connection.request("POST", question["post"], json.dumps(question["body"]), {"Content-Type": "application/json"})
+        """A question with `token` uses remote control. The value is the token's prefix in config/control.tokens.in."""
+        headers = {}
+        if "token" in question:
+            connection = remote_control(self.home)
+            headers["Authorization"] = f"Bearer {question['token']}{TOKEN}"
+        elif "post" in question:
+            connection = ControlSocket(self.fairway.socket)
         else:
             connection = http.client.HTTPConnection(*self.fairway.http, timeout=20)
-            connection.request("GET", question["get"])
+        if "post" in question:
+            connection.request("POST", question["post"], json.dumps(question["body"]), {**headers, "Content-Type": "application/json"})
+        else:
+            connection.request("GET", question["get"], headers=headers)
         reply = connection.getresponse()
         text = reply.read().decode()
         connection.close()
@@ -148,14 +158,21 @@ def lost_state(world: World) -> typing.Iterator[str]:
     for name, answer in was["answers"].items():
         yield from different(f"answer of {name}", answer, world.names_answered(name))
     for name, shares in was.get("shares", {}).items():
-        sites = json.loads(world.fairway.get(f"/v1/explain?name={name}&client=192.0.2.1"))["answer"]
-        yield from different(f"shares of {name}", shares, {site["datacenter"]: round(site["probability"], 2) for site in sites})
+        yield from different(f"shares of {name}", shares, shares_of(world.fairway, name))
     for zone, serial in was.get("serials", {}).items():
         yield from different(f"serial of {zone}", serial, serial_of(world, zone))
     for zone, keys in was.get("keys", {}).items():
         yield from different(f"keys of {zone}", keys, keys_of(world, zone))
     if "external_dns" in was:
         yield from different("records of ExternalDNS", was["external_dns"], external_dns_records(world.home))
+    if "incidents" in was:
+        report = json.loads(world.fairway.ctl("--json", "report", "--since", "2h"))
+        yield from (f"incident {uid} is gone" for uid in was["incidents"] if all(uid != i["id"] for i in report["incidents"]))
+        for name, uid in was["open_incidents"].items():
+            yield from different(f"uid of the incident {name}", uid, next((i["uid"] for i in status["incidents"] if i["id"] == name), None))
+        outages = {service["name"]: service["last_outage"] for service in report["services"]}
+        for name, outage in was["outages"].items():
+            yield from different(f"outage of {name}", outage, {key: (outages.get(name) or {}).get(key) for key in outage})
     yield from lost_history(world, was["history"])
     for file in world.fairway.state.glob("*corrupt*"):
         yield f"{file.name} was set aside"
@@ -221,7 +238,8 @@ def lost_metrics(was: Json, text: str) -> typing.Iterator[str]:
             yield f"metric {name} was a {metric['type']} and is {kinds.get(name, 'gone')}"
             continue
         series = re.findall(rf"^{name}(?:_bucket|_sum|_count)?\{{(.*)\}} ", text, re.M)
-        labels = {label for inside in series for label in re.findall(r'(\w+)="', inside)}
+        # A label is recorded as its name, or as name="value".
+        labels = {label for inside in series for forms in re.findall(r'((\w+)="[^"]*")', inside) for label in forms}
         yield from (f"metric {name}: label {label} is gone" for label in metric["labels"] if series and label not in labels)
 
 

@@ -1,24 +1,32 @@
 #!/usr/bin/python3
-"""Two nodes with empty state directories take over the records that f05b147 has left in etcd (tests/compat/f05b147/cluster)."""
+"""Two nodes with empty state directories take over the records that a release has left in etcd (tests/compat/RELEASE/cluster).
+
+    compat_cluster.py RELEASE
+"""
 
 import base64
 import json
+import sys
 import time
 import urllib.request
 
-from compat_world import (EAST, NODES, OTHER, RELEASES, SHOP, WEST, Sites, copy_configuration, enter_namespace, external_dns_records, moved_to_now)
+from compat_world import (EAST, NODES, OTHER, RELEASES, SHOP, WEST, Json, Sites, copy_configuration, enter_namespace, external_dns_records,
+                          fail_for_each, moved_to_now, shares_of)
 from world import WWW, Fairwayd, Lab, Process, check, equal, needs_namespaces, story, tell, wait_until
+from lab.fields import fields_of, lost_fields
 from lab.world import accepts
 
-RELEASE = RELEASES / "f05b147"
+RELEASE = RELEASES / sys.argv[1]
 STORED = json.loads((RELEASE / "cluster" / "etcd.json").read_text())
+RECORDED = json.loads((RELEASE / "recorded" / "cluster.json").read_text())
 ETCD = f"http://{OTHER}:2379"
 LATCHED = "latched.gtm.example.com"
 
 
-def put(key: str, value: str) -> None:
-    body = json.dumps({"key": base64.b64encode(key.encode()).decode(), "value": base64.b64encode(value.encode()).decode()})
-    urllib.request.urlopen(f"{ETCD}/v3/kv/put", body.encode(), timeout=30).close()
+def etcd(method: str, **fields: str) -> Json:
+    body = json.dumps({name: base64.b64encode(text.encode()).decode() for name, text in fields.items()})
+    with urllib.request.urlopen(f"{ETCD}/v3/kv/{method}", body.encode(), timeout=30) as reply:
+        return json.load(reply)
 
 
 class World:
@@ -32,7 +40,7 @@ class World:
         Process(lab, "etcd", ["etcd", "--data-dir", self.home / "etcd", "--listen-client-urls", ETCD, "--advertise-client-urls", ETCD])
         wait_until("etcd listens", lambda: accepts(OTHER, 2379), 20)
         for key, text in STORED["records"].items():
-            put(key, moved_to_now(text, STORED["written"], int(time.time() * 1000)))
+            etcd("put", key=key, value=moved_to_now(text, STORED["written"], int(time.time() * 1000)))
         self.nodes = []
         for name, address in NODES.items():
             node = Fairwayd(lab, (RELEASE / "cluster" / "fairway.yaml").read_text().replace("NODE", name).replace("ADDRESS", address), name=name)
@@ -41,13 +49,15 @@ class World:
             self.nodes.append(node.start())
 
 
-@story("the drain, the failover, the followed primary and the records of ExternalDNS are in force on both nodes", stop=True)
+@story("the overrides, the failover, the followed primary and the records of ExternalDNS are in force on both nodes", stop=True)
 def _(world: World) -> None:
     expected = {WWW: {EAST}, LATCHED: {WEST}, SHOP: {WEST}, "published.gtm.example.com": {EAST}, "all.gtm.example.com": {EAST, WEST}}
     for node in world.nodes:
         for name, addresses in expected.items():
             wait_until(f"{node.name} answers {addresses} for {name}", lambda: {a for _ in range(40) for a in node.addresses(name)} == addresses, 20)
-        equal([(o["kind"], o["reason"]) for o in node.status()["overrides"]], [("drain", "power work")], f"overrides of {node.name}")
+        equal({o["id"]: o["reason"] for o in node.status()["overrides"]}, RECORDED["overrides"], f"overrides of {node.name}")
+        for name, shares in RECORDED["shares"].items():
+            wait_until(f"{node.name} has the shares {shares} for {name}", lambda: shares_of(node, name) == shares, 20)
         equal(node.service(SHOP)["followed"], {"datacenter": "west", "system": "s1", "epoch": 4}, f"primary of {node.name}")
     equal(external_dns_records(world.home), json.loads((RELEASE / "recorded" / "state.json").read_text())["external_dns"], "records of ExternalDNS")
 
@@ -61,6 +71,21 @@ def _(world: World) -> None:
     wait_until("both nodes answer east", lambda: all(node.addresses(LATCHED) == [EAST] for node in world.nodes), 20)
     token = int((world.home / "token.given").read_text())
     check(token > STORED["last token"], f"the token is {token}")
+
+
+@story("the record of that failover in etcd has the fields that the release wrote")
+def _(world: World) -> None:
+    key = f"/fairway/compat/1/record/latch/{LATCHED}"
+    # An update preserves unknown fields, so only a new record shows what this version writes.
+    etcd("deleterange", key=key)
+    entry, = wait_until("the record is written again", lambda: etcd("range", key=key).get("kvs"), 20)
+    fail_for_each(lost_fields(fields_of(json.loads(STORED["records"][key])), fields_of(json.loads(base64.b64decode(entry["value"])))))
+
+
+@story("fairwayctl reports the cluster with the fields that it had")
+def _(world: World) -> None:
+    fail_for_each(f"fairwayctl --json {command}: {lost}" for command, fields in RECORDED["commands"].items()
+                  for lost in lost_fields(fields, fields_of(json.loads(world.nodes[0].ctl("--json", command)))))
 
 
 enter_namespace()

@@ -1,6 +1,7 @@
 """What the compatibility tests share: the addresses that a release has recorded, the sites there, and its files as of now."""
 
 import base64
+import datetime
 import http.client
 import json
 import os
@@ -18,7 +19,7 @@ import threading
 import time
 import typing
 
-from world import Failure, Skip, needs_namespaces
+from world import Failure, Fairwayd, Skip, needs_namespaces
 from lab.pki import authority, certificate
 from lab.web import Request, WebServer
 
@@ -105,12 +106,17 @@ def refuse_names() -> None:
 
 
 def moved_to_now(text: str, written: int, now: int) -> str:
-    """A record as if it had been written three seconds before `now`. Times are milliseconds since 1970."""
+    """A record as if it had been written three seconds before `now`. Times are milliseconds since 1970, or in the format of RFC 3339."""
+    shift = now - 3000 - written
+
     def moved(match: re.Match[str]) -> str:
         moment = int(match[0])
-        return str(moment + now - 3000 - written) if abs(moment - written) < 30 * 86_400_000 else match[0]
+        return str(moment + shift) if abs(moment - written) < 30 * 86_400_000 else match[0]
 
-    return re.sub(r"\b\d{13}\b", moved, text)
+    def moved_date(match: re.Match[str]) -> str:
+        return (datetime.datetime.fromisoformat(match[0]) + datetime.timedelta(milliseconds=shift)).isoformat(timespec="milliseconds")
+
+    return re.sub(r"\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}(?=Z)", moved_date, re.sub(r"\b\d{13}\b", moved, text))
 
 
 def copy_state(release: pathlib.Path, home: pathlib.Path, written: int) -> None:
@@ -127,10 +133,19 @@ def copy_state(release: pathlib.Path, home: pathlib.Path, written: int) -> None:
         new.close()
 
 
+def shares_of(fairway: Fairwayd, name: str) -> dict[str, float]:
+    sites = json.loads(fairway.get(f"/v1/explain?name={name}&client=192.0.2.1"))["answer"]
+    return {site["datacenter"]: round(site["probability"], 2) for site in sites}
+
+
+def remote_control(home: pathlib.Path) -> http.client.HTTPConnection:
+    return http.client.HTTPSConnection(OWN, 9554, timeout=20, context=ssl.create_default_context(cafile=home / "ca.pem"))
+
+
 def external_dns_records(home: pathlib.Path) -> Json:
     """What ExternalDNS in east is told of its records."""
     login = base64.b64encode(f"fairway:east-{TOKEN}".encode()).decode()
-    connection = http.client.HTTPSConnection(OWN, 9554, timeout=20, context=ssl.create_default_context(cafile=home / "ca.pem"))
+    connection = remote_control(home)
     connection.request("GET", "/v1/external-dns/east/records",
                        headers={"Accept": "application/external.dns.webhook+json;version=1", "Authorization": f"Basic {login}"})
     return json.load(connection.getresponse())
