@@ -74,7 +74,8 @@ AnswerPlan all_down(const Model& model, const Service& service, std::span<const 
     case Mode::nodata: return {.kind = AnswerPlan::Kind::nodata};
     case Mode::all:
         // An answer can have only one CNAME.
-        if (std::ranges::all_of(candidates, [](const Candidate& c) { return !c.usable || c.addresses.empty(); }))
+        if (std::ranges::all_of(candidates,
+                                [](const Candidate& c) { return !c.usable || c.addresses.empty(); }))
             break;
         return except_confined(everything(candidates), {model, service, candidates, cache});
     case Mode::fixed:

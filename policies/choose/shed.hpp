@@ -16,8 +16,8 @@ namespace fairway::policies {
 /// A site as the loop sees it.
 struct LoadedSite {
     bool fit = false;
-    std::optional<double> use; ///< its load, in parts of its capacity; unset: not known, or too old
-    double share = 0;          ///< the most that it gets of any clients now
+    std::optional<double> use;           ///< its load, in parts of its capacity; unset: not known, or too old
+    double share = 0;                    ///< the most that it gets of any clients now
     std::vector<EndpointIndex> closed{}; ///< the sites to which the policy would send nothing that it sheds
 };
 

@@ -33,7 +33,9 @@ std::string rank_of_weights(bool majority, WallTime set) {
 /// Override::ended_by of weights that have lost against others.
 const std::string ended_by_conflict = "a conflicting command";
 
-bool is_ended_by_operator(const Override& o) { return !o.ended_by.empty() && o.ended_by != ended_by_conflict; }
+bool is_ended_by_operator(const Override& o) {
+    return !o.ended_by.empty() && o.ended_by != ended_by_conflict;
+}
 bool is_shared(const Override& o) { return !o.this_node; }
 bool takes_out(const Override& o) { return o.kind < Override::Kind::force_up; }
 

@@ -264,7 +264,8 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     });
     a("no_primary_critical", s.no_primary_critical);
     a("last_good", sites(s.last_good), [&](const auto& good) { s.last_good = endpoints(good); });
-    a.each("returns", s.endpoints, where(s.endpoints, [](auto& e) { return e.damping.returned || e.ramp_step; }),
+    a.each("returns", s.endpoints,
+           where(s.endpoints, [](auto& e) { return e.damping.returned || e.ramp_step; }),
            [](auto& one, auto& e) {
                one("at", e.damping.returned);
                one("suppressed", e.damping.suppressed);

@@ -243,7 +243,8 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
                 delay = std::max(delay, static_cast<int>(check->timing.rise) * check->timing.interval);
         if (a.awake_since != b.awake_since && delay > 0s && together < delay + last_resorts_agree) continue;
         if (pressed && service.on_all_down.mode == OnAllDown::Mode::last_good) continue; // Each has its own.
-        // The text is the key: the 2 s begin when an endpoint becomes eligible, which the other node has to learn.
+        // The text is the key: the 2 s begin when an endpoint becomes eligible, which the other node has to
+        // learn.
         must_end(joins ? 14 : 4, pressed || reported_weights_differ(a, b) ? last_resorts_agree : 2s,
                  a.name + " and " + b.name + " answer " + title + " in two ways" +
                      (pressed ? " while no endpoint is eligible" : ""));
