@@ -73,7 +73,8 @@ void review_probe_demand(Binding& b) {
     b.problems.warning({b.file}, std::to_string(std::lround(demand.rate)) + " probes a second take about " +
                                      std::to_string(demand.work / 10ms) + " % of a core, and need " + needed +
                                      " threads; " + present + ". Set `probes: {threads: " + needed +
-                                     "}` and restart, raise `interval`, or set `reuse` for HTTPS");
+                                     "}` and restart if the machine has that many cores. Otherwise raise "
+                                     "`interval`, or set `reuse` in HTTPS checks, if there are any");
 }
 
 } // namespace fairway::load

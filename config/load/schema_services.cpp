@@ -297,7 +297,8 @@ constexpr Key services_keys[] = {
         .within(1, 3600),
     Key{"services.*.families", word, "same_site",
         "How datacenters are chosen for IPv4 and IPv6. `same_site` chooses one datacenter for both. If it "
-        "has no healthy address of a family, that answer is empty or, with `latency`, `geo` and `sticky`, "
+        "has no healthy address of a family, that answer is empty or, with `latency`, `geo` and "
+        "(for IPv4 only) `sticky`, "
         "comes from the next datacenter. `independent` chooses separately for each family, shown as the "
         "services `NAME A` and `NAME AAAA`. It cannot be used with a database that has one active "
         "datacenter, in a group that moves together, or with `cname`."}
