@@ -342,6 +342,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
                          " its configured weights: " + result.message;
     }
     if (end.dry_run) return result;
+    if (std::popcount(votes.present()) < std::ssize(votes.cluster.nodes)) result.message += others_do(*it);
     log_override(*it, Change::override_ended, who + " has ended " + override_text(*it) + ".", out, now);
     RecordSync(*this, out, now).share_end(*it, who);
     discarded_weights.erase(it->id);

@@ -96,6 +96,17 @@ TEST_CASE("L27: of conflicting weights those of the majority count, or else the 
         }
 }
 
+TEST_CASE("L27: a reset names the nodes that it has not reached") {
+    ClusterStory s{sites(3, {{"www", weighted}}), node_in_each};
+    s.runs(1min);
+    REQUIRE(s.command("ns1", set_weights(100, 0)).accepted);
+    s.runs(5s);
+    s.cut_streams_of("ns3");
+    s.runs(20s);
+    const auto result = s.command("ns1", EndOverride{{.service = www_name}, Override::Kind::weight});
+    CHECK(result.message.find("ns3 is unreachable") != std::string::npos);
+}
+
 TEST_CASE("L27: a reset by the majority outlasts weights that a minority has set meanwhile") {
     ClusterStory s{sites_with(3, {"www", weighted}, west_is_idle), node_in_each};
     s.runs(1min);
