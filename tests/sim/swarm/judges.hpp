@@ -147,6 +147,7 @@ class PreviewJudge {
 
     Stage& stage_;
     std::map<std::string, Served> before_;
+    unsigned commands_ = 0; ///< so far; several may have the same time
     /// The load limits below 1 at the latest command, by server and service.
     std::map<std::string, std::map<std::string, double>> limits_;
 };

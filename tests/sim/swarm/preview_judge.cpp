@@ -64,6 +64,7 @@ void PreviewJudge::audit(const Subject& s, const policies::ServiceReport& report
 }
 
 void PreviewJudge::before(Server& server) {
+    ++commands_;
     before_ = server.served;
     if (std::ranges::none_of(stage_.setup.services, &DrawnService::reports_load)) return;
     const policies::Report report = stage_.report(server);
@@ -74,9 +75,9 @@ void PreviewJudge::before(Server& server) {
 /// Judges the services of the server later, unless something else has happened by then.
 void PreviewJudge::expect(const std::string& server, Duration later,
                           std::function<void(const Subject&)> judge) {
-    stage_.after(later, [this, server, judge = std::move(judge), since = stage_.now()] {
+    stage_.after(later, [this, server, judge = std::move(judge), since = stage_.now(), commands = commands_] {
         Server& s = stage_.servers.at(server);
-        if (stage_.changed > since || !stage_.story.controller(server) ||
+        if (stage_.changed > since || commands_ != commands || !stage_.story.controller(server) ||
             !stage_.sees_clearly(s, stage_.now() - since + 20s))
             return;
         for (const Subject& subject : subjects_of(stage_, s)) judge(subject);
