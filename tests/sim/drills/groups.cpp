@@ -432,9 +432,9 @@ TEST_CASE("L20: a reloaded service is decided as soon as a site passes for its w
     std::string yaml = shop_and_cart(2, weighted, weighted);
     Drill s{yaml};
     s.runs(1min);
+    s.reload(yaml.replace(yaml.find("8080"), 4, "8081, hold_down: 0s"));
     for (const char* target : {"10.1.0.1:8081", "10.2.0.1:8081", "10.2.0.2:8081"})
         s.target(target, saying::refused());
-    s.reload(yaml.replace(yaml.find("8080"), 4, "8081, hold_down: 0s"));
     s.runs(1min);
     s.target_works("10.2.0.1:8081");
     s.runs(1min);
