@@ -196,7 +196,8 @@ class Walk {
         enter(step_after(s_, SwitchStep::announce, view_.service),
               view_.source_well
                   ? "all cached answers have the short TTL now"
-                  : s_.from + " is failing, so the switch does not wait for cached answers to expire");
+                  : s_.from + " is unhealthy or out of rotation, so the switch does not wait for cached "
+                              "answers to expire");
         return true;
     }
 

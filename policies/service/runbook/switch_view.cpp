@@ -214,7 +214,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     }
     if (left) {
         const EndpointState& source = s.endpoints[*left];
-        view.source_well = source.readiness != Readiness::unready && !group_fails(source);
+        view.source_well = source.readiness != Readiness::unready && !source.excluded && !group_fails(source);
         view.source_failed = primary_failed(c, *left);
         view.source_lost = running.fenced ? site_is_silent(c, *left) : site_gone(c, *left);
         view.source_serves = source_serves(running, c, *left);

@@ -203,3 +203,14 @@ TEST_CASE("the dry run of a failover or a drain changes nothing, and is refused 
     CHECK_FALSE(s.report("shop").running);
     CHECK(s.runbook().runs().empty());
 }
+
+TEST_CASE("G8: a drain of the old datacenter ends the wait for cached answers") {
+    Drill s{sites(3, {{"www", ordered("east, west, eu") + "ttl: {min: 5s, max: 60s}\n"}})};
+    s.runs(3min);
+    REQUIRE(s.move("www", "eu").accepted);
+    s.runs(5s);
+    REQUIRE(s.answers("www") == "east");
+    REQUIRE(s.drain("www", "east").accepted);
+    s.runs(1s);
+    CHECK(s.answers("www") == "eu");
+}
