@@ -90,9 +90,11 @@ foreach name, page : pages
   install_symlink(name + '.md', pointing_to: '../docs' / page + '.md', install_dir: doc / 'guide')
 endforeach
 install_symlink('README.md', pointing_to: '../README.md', install_dir: doc / 'guide')
+# A symbolic link into another directory would break the relative links of the page.
+foreach name : ['rules', 'releasing']
+  configure_file(input: 'manual/moved.md.in', output: name + '.md', configuration: {'NAME': name}, install_dir: doc / 'docs')
+endforeach
 moved = {
-  'rules': 'internals/rules',
-  'releasing': 'internals/releasing',
   'ttl-and-thresholds': 'failover-times',
   'receivers': 'incidents',
   'incident-reports': 'incidents',
