@@ -2,8 +2,8 @@
 #pragma once
 
 #include "policies/answer_plan.hpp"
+#include "policies/packed.hpp"
 #include "policies/round_trips.hpp"
-#include "policies/stored.hpp"
 #include "policies/switch.hpp"
 
 #include <map>

@@ -1,5 +1,5 @@
 policies_lib = static_library('policies',
-  'commands.cpp', 'permissions.cpp', 'median.cpp', 'observation.cpp', 'reason_words.cpp', 'words.cpp',
+  'commands.cpp', 'permissions.cpp', 'median.cpp', 'observation.cpp', 'packed.cpp', 'reason_words.cpp', 'words.cpp',
   'health/alias.cpp', 'health/binding.cpp', 'health/brake.cpp', 'health/damping.cpp', 'health/doubt.cpp', 'health/lag.cpp', 'health/member.cpp',
   'health/cnames.cpp', 'health/readiness.cpp',
   'choose/active_passive.cpp', 'choose/all.cpp', 'choose/all_down.cpp', 'choose/by_network.cpp', 'choose/geo.cpp', 'choose/in_turn.cpp',

@@ -46,10 +46,4 @@ inline std::string Stored::text(std::string_view name) const {
     return text ? *text : "";
 }
 
-/// What lasts of one service (policies/service/lasting.hpp).
-struct StoredService {
-    std::string service; ///< its title
-    Stored fields;
-};
-
 } // namespace fairway::policies

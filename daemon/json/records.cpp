@@ -115,20 +115,13 @@ Json learned(const LearnedRecord& r) {
     return {{"network", r.network.to_string()}, {"sites", sites}};
 }
 
-void write_stored(JsonWriter& out, const Stored& s) {
-    const auto write = [&](const auto& v) {
-        using T = std::decay_t<decltype(v)>;
-        if constexpr (std::is_same_v<T, Stored::List>) {
-            out.open('[');
-            for (const Stored& one : v) write_stored(out, one);
-            out.close(']');
-        } else if constexpr (std::is_same_v<T, Stored::Fields>) {
-            out.open('{');
-            for (const Stored::Field& f : v) write_stored(out.key(f.name), f.value);
-            out.close('}');
-        } else out.value(v);
-    };
-    std::visit(write, s.value);
+void write_packed(JsonWriter& out, const Packed& packed) {
+    packed.replay([&]<class T>(T piece) {
+        if constexpr (std::is_same_v<T, Packed::FieldName>) out.key(piece.text);
+        else if constexpr (!std::is_same_v<T, Packed::Bracket>) out.value(piece);
+        else if (piece == T::list || piece == T::fields) out.open(static_cast<char>(piece));
+        else out.close(static_cast<char>(piece));
+    });
 }
 
 template<class F> auto read(std::string_view text, F f) -> std::optional<decltype(f(Json()))> {
@@ -196,7 +189,7 @@ Json addresses(const std::vector<IpAddress>& all) {
 
 std::string to_json(const StoredService& r) {
     JsonWriter out(2048);
-    write_stored(out, r.fields);
+    write_packed(out, r.packed);
     return out.take();
 }
 

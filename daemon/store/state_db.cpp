@@ -65,7 +65,7 @@ std::vector<T> records(Database& db, const std::string& select, std::map<std::st
 /// One that a newer version wrote is read all the same: what is not known of it is left out.
 std::optional<StoredService> known_service(std::string_view json, bool& whole) {
     auto record = service_record(json);
-    whole = record && knows(record->fields);
+    whole = record && knows(record->fields());
     return record;
 }
 

@@ -246,19 +246,20 @@ void Engine::State::restore(const Restored& restored, Now now) {
     recall_names(restored);
     std::unordered_map<std::string, const StoredService*> written;
     for (const StoredService& r : restored.services) {
-        if (is_only_database(r.fields)) {
-            if (auto claim = claim_in(r.fields)) former_primaries.push_back(std::move(*claim));
+        const Stored fields = r.fields();
+        if (is_only_database(fields)) {
+            if (auto claim = claim_in(fields)) former_primaries.push_back(std::move(*claim));
             continue;
         }
         written.emplace(r.service, &r);
-        if (!model->find_titled(r.service)) absent.emplace(r.service, Absent{r.fields});
+        if (!model->find_titled(r.service)) absent.emplace(r.service, Absent{fields});
     }
     for (ServiceState& s : services) {
         s.warm = warm;
         const Service& service = model->services[s.index];
         auto r = written.find(service.title());
         if (r == written.end()) r = written.find(service.name.to_string()); // its families were together
-        if (r != written.end()) policies::restore(s, r->second->fields, *model, now, other_names, &plans);
+        if (r != written.end()) policies::restore(s, r->second->fields(), *model, now, other_names, &plans);
     }
 
     std::unordered_map<std::string, const MemberRecord*> known;

@@ -25,7 +25,7 @@ void Engine::State::note_absent(const Model& old_model, const std::vector<Servic
         const Service& service = old_model.services[s.index];
         if (model->find_service(Title{service.name, service.family})) continue;
         const auto has_joined = [](const Endpoint& e) { return e.requested_weight.has_value(); };
-        absent.insert_or_assign(service.title(), Absent{stored(s, old_model, now).fields,
+        absent.insert_or_assign(service.title(), Absent{stored(s, old_model, now).fields(),
                                                         std::ranges::any_of(service.endpoints, has_joined)});
     }
 }

@@ -54,7 +54,8 @@ void Engine::State::rename_overrides(const Renamed& names, Effects& out, Now now
 void Engine::State::recall_names(const Restored& restored) {
     Layout own;
     for (const StoredService& r : restored.services) {
-        const Stored* field = r.fields.find("layout");
+        const Stored fields = r.fields();
+        const Stored* field = fields.find("layout");
         const Layout before = field ? layout_in(*field) : Layout{};
         if (has_all_names(*model, before)) continue;
         if (own.empty()) own = layout_of(*configured);
@@ -105,7 +106,7 @@ SharedDocument RecordSync::layout_document(const State& engine) {
         for (const std::uint64_t mark : d.marks) marks.add(mark);
     return {.key = "names/" + engine.model->node.name + "/" + hash_of_names(engine.own_layout),
             .tag = marks.hex(),
-            .body = stored_layout(engine.own_layout)};
+            .body = stored_layout(engine.own_layout).unpacked()};
 }
 
 } // namespace fairway::policies

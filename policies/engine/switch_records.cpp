@@ -55,10 +55,11 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
 
 std::optional<SharedDocument> RecordSync::progress_document(const ServiceState& s, const Model& model) {
     if (!s.running || s.running->instance.empty() || s.running->progress == 0) return std::nullopt;
-    StoredService record = stored_switch(s, model);
-    std::get<Stored::Fields>(record.fields.value).push_back({"node", {model.node.name}});
+    const StoredService record = stored_switch(s, model);
+    Stored body = record.fields();
+    std::get<Stored::Fields>(body.value).push_back({"node", {model.node.name}});
     return SharedDocument{"progress/" + record.service, s.running->instance, s.running->progress,
-                          std::move(record.fields)};
+                          std::move(body)};
 }
 
 void RecordSync::share_progress(const ServiceState& s) {

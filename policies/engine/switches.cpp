@@ -162,12 +162,12 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
     }
     for (const SharedSwitch& shared : message.switches) {
         const std::string& service = shared.record.service;
-        auto is = switch_in(shared.record.fields);
+        auto is = switch_in(shared.record.fields());
         const auto known = votes.switches.find(service);
         const auto ahead = now.wall - shared.clock;
         const auto copies = [&] { return votes.switches.count(service) + votes.rejoins.count(service); };
         const std::size_t copies_before = copies();
-        take_rejoin(from, service, rejoin_in(shared.record.fields), ahead);
+        take_rejoin(from, service, rejoin_in(shared.record.fields()), ahead);
         const auto index = model->find_titled(service);
         if (is) rename(*is, other_names);
         if (is && index && ended_by(*is, services[*index])) is.reset(); // that node will learn of the end

@@ -8,7 +8,7 @@
 
 #include "policies/answer_plan.hpp"
 #include "policies/service/layout.hpp"
-#include "policies/stored.hpp"
+#include "policies/packed.hpp"
 #include "policies/switch.hpp"
 
 #include <algorithm>
@@ -65,9 +65,15 @@ struct ArchiveContext {
 class Writer {
   public:
     static constexpr bool reads = false, renumbers = false;
-    explicit Writer(const ArchiveContext& at, std::size_t fields = 4) : at_(at) { fields_.reserve(fields); }
+    explicit Writer(const ArchiveContext& at, std::size_t expected_size = 256) : at_(at) {
+        out_.reserve(expected_size);
+        out_.add(Bracket::fields);
+    }
 
-    template<class T> void operator()(std::string_view name, const T& value) { add(name, of(value)); }
+    template<class T> void operator()(std::string_view name, const T& value) {
+        out_.add(Packed::FieldName{name});
+        put(value);
+    }
     template<class T, class Set> void operator()(std::string_view name, const T& current, const Set&) {
         (*this)(name, current);
     }
@@ -75,53 +81,52 @@ class Writer {
     template<class E, class Describe>
     void each(std::string_view name, const std::vector<E>& endpoints, const std::vector<EndpointIndex>& which,
               const Describe& fields) {
-        Stored::List list;
-        list.reserve(which.size());
+        out_.add(Packed::FieldName{name});
+        out_.add(Bracket::list);
         for (const EndpointIndex e : which) {
-            Writer one(at_, 7);
-            one("datacenter", Site{e});
-            fields(one, endpoints[e]);
-            list.push_back(std::move(one).all());
+            out_.add(Bracket::fields);
+            (*this)("datacenter", Site{e});
+            fields(*this, endpoints[e]);
+            out_.add(Bracket::end_of_fields);
         }
-        add(name, Stored{std::move(list)});
+        out_.add(Bracket::end_of_list);
     }
-    Stored all() && { return Stored{std::move(fields_)}; }
+    Packed all() && {
+        out_.add(Bracket::end_of_fields);
+        return std::move(out_);
+    }
 
   private:
-    void add(std::string_view name, Stored&& value) {
-        fields_.push_back({std::string(name), std::move(value)});
-    }
-    static Stored ms(Duration d) {
-        return Stored{std::int64_t{std::chrono::floor<std::chrono::milliseconds>(d).count()}};
-    }
-    template<class T> Stored of(const T& v) const {
-        if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, double> || std::is_same_v<T, std::string>)
-            return Stored{v};
-        else if constexpr (std::is_enum_v<T>) return Stored{std::string(word_of(v))};
-        else if constexpr (std::unsigned_integral<T>) return Stored{std::uint64_t{v}};
-        else if constexpr (std::is_same_v<T, Duration>) return ms(v);
-        else if constexpr (std::is_same_v<T, WallTime>)
-            return Stored{std::int64_t{v.time_since_epoch().count()}};
-        else if constexpr (std::is_same_v<T, Instant>) return of(at_.now.wall_at(v));
-        else if constexpr (std::is_same_v<T, Site>) return Stored{at_.name_of(v.endpoint)};
+    using Bracket = Packed::Bracket;
+
+    template<class T> void put(const T& v) {
+        if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, double> || std::is_same_v<T, std::string> ||
+                      std::is_same_v<T, Packed>)
+            out_.add(v);
+        else if constexpr (std::is_enum_v<T>) out_.add(word_of(v));
+        else if constexpr (std::unsigned_integral<T>) out_.add(std::uint64_t{v});
+        else if constexpr (std::is_same_v<T, Duration>)
+            out_.add(std::int64_t{std::chrono::floor<std::chrono::milliseconds>(v).count()});
+        else if constexpr (std::is_same_v<T, WallTime>) out_.add(std::int64_t{v.time_since_epoch().count()});
+        else if constexpr (std::is_same_v<T, Instant>) put(at_.now.wall_at(v));
+        else if constexpr (std::is_same_v<T, Site>) put(at_.name_of(v.endpoint));
         else if constexpr (std::is_same_v<T, SiteIfAny>)
-            return Stored{v.endpoint == no_endpoint ? std::string() : at_.name_of(v.endpoint)};
-        else if constexpr (std::is_same_v<T, IpAddress>) return Stored{v.to_string()};
-        else if constexpr (IsOptional<T>::value) return v ? of(*v) : Stored{nullptr};
+            put(v.endpoint == no_endpoint ? std::string() : at_.name_of(v.endpoint));
+        else if constexpr (std::is_same_v<T, IpAddress>) put(v.to_string());
+        else if constexpr (IsOptional<T>::value) v ? put(*v) : out_.add(nullptr);
         else if constexpr (IsVector<T>::value) {
-            Stored::List list;
-            list.reserve(v.size());
-            for (const auto& one : v) list.push_back(of(one));
-            return Stored{std::move(list)};
+            out_.add(Bracket::list);
+            for (const auto& one : v) put(one);
+            out_.add(Bracket::end_of_list);
         } else {
-            Writer inner(at_);
-            describe(inner, v);
-            return std::move(inner).all();
+            out_.add(Bracket::fields);
+            describe(*this, v);
+            out_.add(Bracket::end_of_fields);
         }
     }
 
     const ArchiveContext& at_;
-    Stored::Fields fields_;
+    Packed out_;
 };
 
 class Reader {
@@ -231,8 +236,8 @@ class Reader {
 };
 
 /// A record with one field.
-template<class T> Stored stored_field(const char* name, const T& value, const ArchiveContext& at = {}) {
-    Writer writer(at, 1);
+template<class T> Packed stored_field(const char* name, const T& value, const ArchiveContext& at = {}) {
+    Writer writer(at);
     writer(name, value);
     return std::move(writer).all();
 }

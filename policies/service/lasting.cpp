@@ -362,13 +362,11 @@ void resume(ServiceState& s, const Model& model, Now now, PlanCache* cache) {
 StoredService stored(const ServiceState& s, const Model& model, Now now) {
     const std::string title = model.services[s.index].title();
     const ArchiveContext at{&model, s.index, now};
-    Writer writer(at, 44); // room for all fields
+    Writer writer(at, 1280 + 192 * s.endpoints.size()); // enough without a switch
     writer("service", title);
     describe(writer, s);
-    Stored all = std::move(writer).all();
-    std::get<Stored::Fields>(all.value).push_back(
-        {"layout", stored_layout(layout_of(model, model.services[s.index]))});
-    return {title, std::move(all)};
+    writer("layout", stored_layout(layout_of(model, model.services[s.index])));
+    return {title, std::move(writer).all()};
 }
 
 StoredService stored_switch(const ServiceState& s, const Model& model) {
@@ -409,14 +407,14 @@ std::optional<SharedClaim> claim_in(const Stored& service) {
     return claim;
 }
 
-Stored stored_ends(const std::vector<SwitchEnd>& ends) { return stored_field("ends", ends); }
+Stored stored_ends(const std::vector<SwitchEnd>& ends) { return stored_field("ends", ends).unpacked(); }
 
 std::vector<SwitchEnd> ends_in(const Stored& from) {
     return field_in<std::vector<SwitchEnd>>(from, "ends").value_or(std::vector<SwitchEnd>{});
 }
 
 Stored stored_plan(const AnswerPlan& plan, const Model& model, ServiceIndex s) {
-    return stored_field("plan", plan, {&model, s});
+    return stored_field("plan", plan, {&model, s}).unpacked();
 }
 
 std::optional<AnswerPlan> plan_in(const Stored& from, const Model& model, ServiceIndex s,

@@ -12,7 +12,7 @@
 #include "policies/records.hpp"
 #include "policies/service/follow.hpp"
 #include "policies/service/layout.hpp"
-#include "policies/stored.hpp"
+#include "policies/packed.hpp"
 
 #include <optional>
 #include <string>

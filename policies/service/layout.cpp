@@ -93,7 +93,7 @@ Renamed renamed(const Layout& before, const Layout& after) {
     return names;
 }
 
-Stored stored_layout(const Layout& layout) { return stored_field("datacenters", layout); }
+Packed stored_layout(const Layout& layout) { return stored_field("datacenters", layout); }
 
 Layout layout_in(const Stored& from) { return field_in<Layout>(from, "datacenters").value_or(Layout{}); }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/model.hpp"
-#include "policies/stored.hpp"
+#include "policies/packed.hpp"
 
 #include <map>
 #include <string>
@@ -31,7 +31,7 @@ std::string hash_of_names(const Layout& layout);
 /// Two that become one have not been renamed, and neither has one that became two.
 Renamed renamed(const Layout& before, const Layout& after);
 
-Stored stored_layout(const Layout& layout);
+Packed stored_layout(const Layout& layout);
 Layout layout_in(const Stored& from);
 
 } // namespace fairway::policies

@@ -179,7 +179,7 @@ TEST_CASE("L14: a failover of a following service runs the hooks and waits for t
     auto result = d.command(Failover{"shop.test", "west"});
     REQUIRE(result.accepted);
     CHECK_FALSE(d.services.empty()); // L17: durable from its first step
-    CHECK(d.services.back().fields.find("running")->text("step") == "catch up");
+    CHECK(d.services.back().fields().find("running")->text("step") == "catch up");
     d.beats(2);
     REQUIRE(d.hooks.size() == 1);
     CHECK(d.hooks.back().step == Hook::Step::fence);
@@ -215,7 +215,7 @@ TEST_CASE("L17: a failover whose first step is a hook is durable before the hook
     Desk d = all_well(std::move(m));
     d.command(Failover{"shop.test", "west"});
     REQUIRE_FALSE(d.services.empty());
-    CHECK(d.services.back().fields.find("running")->text("step") == "prepare");
+    CHECK(d.services.back().fields().find("running")->text("step") == "prepare");
 }
 
 TEST_CASE("L10: failover and failback of an ordered service are accepted where it may stay, refused where it "

@@ -113,7 +113,7 @@ ServiceState eventful(const Model& m) {
 ServiceState restarted(const ServiceState& s, const Model& m, bool warm = true) {
     ServiceState next = fresh_state(0, m, now.mono);
     next.warm = warm;
-    restore(next, stored(s, m, now).fields, m, now);
+    restore(next, stored(s, m, now).fields(), m, now);
     return next;
 }
 
@@ -142,13 +142,13 @@ TEST_CASE("every field that lasts is stored and read back") {
     Model m = world(3);
     serve(m, "www", in_order(3));
     const ServiceState s = eventful(m);
-    const StoredService written = stored(s, m, now);
-    CHECK(written.service == "www.test");
-    CHECK(knows(written.fields));
-    CHECK(text(stored(restarted(s, m), m, now).fields) == text(written.fields));
+    const Stored written = stored(s, m, now).fields();
+    CHECK(stored(s, m, now).service == "www.test");
+    CHECK(knows(written));
+    CHECK(text(stored(restarted(s, m), m, now).fields()) == text(written));
     // No field has the value that a fresh state has: one that is not read back would show.
-    const Stored fresh = stored(fresh_state(0, m, dawn), m, now).fields;
-    for (const auto& f : std::get<Stored::Fields>(written.fields.value)) {
+    const Stored fresh = stored(fresh_state(0, m, dawn), m, now).fields();
+    for (const auto& f : std::get<Stored::Fields>(written.value)) {
         CAPTURE(f.name);
         REQUIRE(fresh.find(f.name));
         if (f.name != "service" && f.name != "layout") CHECK(text(*fresh.find(f.name)) != text(f.value));
@@ -172,13 +172,13 @@ TEST_CASE("L20: after more than a minute what people were told is said again, an
 TEST_CASE("sites are stored by name: one that is gone takes with it what was about it, and nothing else") {
     Model m = world(3);
     serve(m, "www", in_order(3));
-    const StoredService written = stored(eventful(m), m, now);
+    const Stored written = stored(eventful(m), m, now).fields();
     Model next = world(3);
     next.datacenters[1].name = "north"; // west is gone
     serve(next, "www", in_order(3));
     ServiceState s = fresh_state(0, next, now.mono);
     s.warm = true;
-    restore(s, written.fields, next, now);
+    restore(s, written, next, now);
     CHECK_FALSE(s.active);
     CHECK_FALSE(s.followed);
     CHECK_FALSE(s.running);
@@ -192,13 +192,13 @@ TEST_CASE("sites are stored by name: one that is gone takes with it what was abo
 TEST_CASE("a word of a newer version costs its field alone, and it is known that something is missing") {
     Model m = world(3);
     serve(m, "www", in_order(3));
-    StoredService written = stored(eventful(m), m, now);
-    for (auto& f : std::get<Stored::Fields>(written.fields.value))
+    Stored written = stored(eventful(m), m, now).fields();
+    for (auto& f : std::get<Stored::Fields>(written.value))
         if (f.name == "running") std::get<Stored::Fields>(f.value.value)[2].value.value = std::string("melt");
-    CHECK_FALSE(knows(written.fields));
+    CHECK_FALSE(knows(written));
     ServiceState s = fresh_state(0, m, now.mono);
     s.warm = true;
-    restore(s, written.fields, m, now);
+    restore(s, written, m, now);
     CHECK_FALSE(s.running);
     CHECK(s.active == 1);
     CHECK(s.rejoin);

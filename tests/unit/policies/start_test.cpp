@@ -57,16 +57,16 @@ TEST_CASE("L20: it waits 1 s for the preferred endpoint, no longer, while anothe
     SUBCASE("but not after 30 s") {
         d.pass_time(30s);
         CHECK(d.said(Change::served) == 1);
-        CHECK(d.stored().services.at(0).fields.text("active").empty()); // no place is durable that was not chosen among all
+        CHECK(d.stored().services.at(0).fields().text("active").empty()); // no place is durable that was not chosen among all
         d.now_sees("east", Sight::pass);
         d.look_at_all();
         CHECK(d.answer() == "west");
-        CHECK(d.stored().services.at(0).fields.text("active") == "west"); // now it is
+        CHECK(d.stored().services.at(0).fields().text("active") == "west"); // now it is
     }
     SUBCASE("nor once it has been judged") {
         d.now_sees("east", Sight::refuse);
         for (int i = 0; i < 3; ++i) d.look_at_all(), d.pass_time(250ms);
-        CHECK(d.stored().services.at(0).fields.text("active") == "west");
+        CHECK(d.stored().services.at(0).fields().text("active") == "west");
         d.now_sees("east", Sight::pass);
         d.beats(20);
         CHECK(d.answer() == "west");
@@ -382,8 +382,8 @@ TEST_CASE("L19: a frozen plan with a city database has a small record, and the s
     ServiceState before = fresh_state(0, m, dawn), after = before;
     before.frozen = select({m, service, list}, {});
     const StoredService record = stored(before, m, at(0s));
-    CHECK(std::get<Stored::List>(record.fields.find("frozen")->find("by_client")->value).size() == 1);
-    restore(after, record.fields, m, at(1s));
+    CHECK(std::get<Stored::List>(record.fields().find("frozen")->find("by_client")->value).size() == 1);
+    restore(after, record.fields(), m, at(1s));
     CHECK(after.frozen == before.frozen);
 }
 

@@ -134,7 +134,7 @@ TEST_CASE("L15: automatic: no role for fall results starts the runbook, to the s
     CHECK(d.hooks[0].step == Hook::Step::fence);
     CHECK(d.hooks[0].to == "eu");
     CHECK(d.hooks[0].lag == Duration{0s});
-    CHECK(d.services.back().fields.find("running")->text("to") == "eu");
+    CHECK(d.services.back().fields().find("running")->text("to") == "eu");
     CHECK(d.answer() == "east");
     d.hook_ends(true);
     CHECK(d.hooks.back().step == Hook::Step::promote);
