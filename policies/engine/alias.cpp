@@ -6,6 +6,7 @@
 #include "policies/incidents/alarms.hpp"
 #include "policies/service/frozen_addresses.hpp"
 #include "policies/service/objects.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 
 #include <algorithm>
 #include <map>
@@ -415,6 +416,8 @@ void Engine::State::rebind(Now now) {
     model = with_addresses(configured, aliases);
     bind_members(now);
     convene(now);
+    users.stranded.clear(); // the members have other slots
+    for (const ServiceState& s : services) note_state(users, s, context(s.index, now));
     for (ServiceIndex s : std::exchange(realiased, {})) mark(s);
 }
 

@@ -64,6 +64,7 @@ Engine::Engine(ModelPtr model, const Restored& restored, Now now) : state_(std::
 
 Engine Engine::copy() const {
     auto state = std::make_unique<State>(*state_);
+    state->users.outlook = {};
     if (state->votes) state->go_alone();
     return Engine(std::move(state));
 }
@@ -183,7 +184,7 @@ void Engine::State::set_due(ServiceIndex s, Instant due) {
 
 void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     if (services[s].due) dues.insert({*services[s].due, s});
-    note_moves(users, services[s]);
+    note_state(users, services[s], context(s, now));
     if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
     share_switch(s, out, now);
     RecordSync(*this, out, now).share_frozen(services[s]);
@@ -231,10 +232,12 @@ Effects Engine::State::settle(Now now) {
 }
 
 /// All see, are joined, and then decide, the leader first.
-static Effects take_turns(const Group& group, std::span<const ServiceContext> contexts, std::vector<ServiceState>& services) {
+static Effects take_turns(const Group& group, std::span<const ServiceContext> contexts,
+                          std::vector<ServiceState>& services, DatabaseUsers& users) {
     std::vector<Turn> turned;
     for (std::size_t i = 0; i < contexts.size(); ++i)
         turned.push_back(begin_turn(services[group.services[i]], contexts[i]));
+    for (const Turn& t : turned) note_state(users, t.s, t.c);
     join(group, turned);
     for (Turn& t : turned) {
         if (t.led) go_along(t, turned.front());
@@ -253,7 +256,7 @@ Effects Engine::State::turn_together(const Group& group, Now now) {
     }
     Effects out;
     try {
-        out = take_turns(group, contexts, services);
+        out = take_turns(group, contexts, services, users);
     } catch (const Mistake& mistake) {
         for (std::size_t i = 0; i < contexts.size(); ++i)
             out.append(broken_off(services[group.services[i]], contexts[i], mistake));
@@ -277,8 +280,9 @@ Effects Engine::State::turns(Now now) {
     std::ranges::sort(todo); // the order of the configuration, whatever stirred them
     out.transitions.reserve(5 * todo.size()); // A failover has four, and the rest of the step adds some.
     for (const ServiceIndex s : todo) {
-        note_served(users, s, context(s, now));
-        note_moves(users, services[s]); // restored, or changed by a command
+        const ServiceContext c = context(s, now);
+        note_served(users, s, c);
+        note_state(users, services[s], c); // restored, or changed by a command
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group

@@ -136,11 +136,13 @@ struct Engine::State {
     /// `body(out)` takes the event in, and marks the services that it concerns.
     template<class Body> Effects step(Now now, const Body& body) {
         Effects out;
+        users.outlook = {};
         try {
             follow_clock(out, now);
             body(out);
             end_step(out, now);
         } catch (const Mistake& mistake) { break_off(mistake, out, now); }
+        users.outlook = {};
         return out;
     }
     void end_step(Effects& out, Now now);

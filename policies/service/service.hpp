@@ -12,8 +12,10 @@
 #include "policies/mistake.hpp"
 #include "policies/incidents/report.hpp"
 #include "policies/service/lasting.hpp"
+#include "policies/service/runbook/failover_outlook.hpp"
 #include "policies/service/runbook/runbook.hpp"
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -146,6 +148,9 @@ struct DatabaseUsers {
     std::vector<std::set<ServiceIndex>> served; ///< by datacenter: no application of theirs fails there
     std::set<ServiceIndex> switching;           ///< had a switch, or a rejoin hook, at their last turn
     std::set<ServiceIndex> moved;               ///< knew of a primary that Fairway has replaced
+    /// By stateful member: they follow a primary, and could not be served from the member's datacenter.
+    std::map<MemberSlot, std::set<ServiceIndex>> stranded;
+    mutable FailoverOutlook outlook;
 };
 
 /// Everything a turn may look at.

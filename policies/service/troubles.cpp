@@ -69,7 +69,8 @@ std::string who_could(const ServiceState& s, const ServiceContext& c) {
     if (ready.empty()) return "no standby can take over yet";
     if (!s.drill_held.empty()) return who + " could take over, but a drill promotes nothing";
     if (s.frozen) return who + " could take over, but the service is frozen";
-    if (asks && !another_moves_it(s, c)) return who + " could take over, but not without approval";
+    if (asks && !(c.users && first_sharer(s, c, c.users->outlook.starting(c))))
+        return who + " could take over, but not without approval";
     if (asks || s.no_primary_critical || !s.followed) return who + " could take over";
     return who + " takes over if this lasts for " + brief(c.service.no_primary_hold) + " (no_primary_hold)";
 }

@@ -5,8 +5,6 @@
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
 
-#include <algorithm>
-
 namespace fairway::policies {
 
 static Switch assumed_failover(const ServiceState& s, const ServiceContext& c,
@@ -26,19 +24,11 @@ bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const
 
 /// Another service would move the database to a site from which this one cannot be served. Empty: none would.
 static std::string left_behind_by_another(const ServiceState& s, const ServiceContext& c) {
-    std::vector<EndpointIndex> unusable;
-    for (EndpointIndex e = 0; s.followed && e < s.endpoints.size(); ++e)
-        if (e != s.followed->endpoint && (!can_take_over(s, c, e) || lacks_address(c, e)))
-            unusable.push_back(e);
-    if (unusable.empty()) return {};
-    for (const ServiceIndex index : sharing_database(s, c)) {
-        const ServiceState& other = c.all[index];
-        const ServiceContext its = context_of(c, index);
-        const auto to = its.service.follows_primary() ? best_standby(other, its) : std::nullopt;
-        const auto there = to ? c.endpoint_in(its.datacenter(*to)) : std::nullopt;
-        if (there && std::ranges::count(unusable, *there) > 0 &&
-            would_start(other, its, claims_of(other, its)))
-            return its.service.title() + " would move the database to " + c.datacenter(*there) +
+    for (EndpointIndex e = 0; c.users && s.followed && e < s.endpoints.size(); ++e) {
+        if (e == s.followed->endpoint || (can_take_over(s, c, e) && !lacks_address(c, e))) continue;
+        const auto& moving = c.users->outlook.bound_for(c.service.endpoints[e].datacenter, c);
+        if (const ServiceState* other = first_sharer(s, c, moving))
+            return c.model.services[other->index].title() + " would move the database to " + c.datacenter(e) +
                    ", which cannot take this service over";
     }
     return {};

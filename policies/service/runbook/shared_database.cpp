@@ -1,6 +1,7 @@
 #include "policies/service/runbook/shared_database.hpp"
 
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
 
 #include <algorithm>
@@ -29,6 +30,13 @@ bool are_clones(const ServiceContext& c, const ServiceContext& its, const std::s
         });
     }
     return differ;
+}
+
+bool is_stranded(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (!s.followed) return false;
+    const EndpointState& state = s.endpoints[e];
+    if (state.excluded) return true;
+    return c.service.has_cold_standbys() ? lacks_address(c, e) : state.assessment.application != Readiness::ready;
 }
 
 } // namespace
@@ -72,13 +80,16 @@ void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext&
     }
 }
 
-void note_moves(DatabaseUsers& users, const ServiceState& s) {
+void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContext& c) {
     const auto note = [&](std::set<ServiceIndex>& those, bool is) {
         if (is) those.insert(s.index);
         else those.erase(s.index);
     };
     note(users.switching, s.running || s.rejoin_running);
     note(users.moved, std::ranges::any_of(s.endpoints, [](auto& e) { return e.superseded || e.rejoined; }));
+    for (EndpointIndex e = 0; c.service.follows_primary() && e < c.bound.size(); ++e)
+        for (const BoundCheck& b : c.bound[e].stateful)
+            for (const MemberSlot slot : b.members) note(users.stranded[slot], is_stranded(s, c, e));
 }
 
 std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {
@@ -145,18 +156,25 @@ const ServiceState* switching_database(const ServiceState& s, const ServiceConte
     return busy_user(s, c, [](const ServiceState& o) { return o.running && is_at_work(*o.running); });
 }
 
+bool starts_automatically(const ServiceState& s, const ServiceContext& c) {
+    if (c.service.failover == Service::Failover::approval || !c.service.follows_primary()) return false;
+    const auto claims = claims_of(s, c);
+    const Outage outage = outage_of(s, c, claims);
+    return outage.kind != Outage::Kind::none && outage.person.empty() && would_start(s, c, claims);
+}
+
 bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
     if (busy_user(s, c, [](const ServiceState& o) { return o.running.has_value(); })) return true;
     return std::ranges::any_of(c.all, [&](const ServiceState& other) {
-        const Service& service = c.model.services[other.index];
-        if (service.failover == Service::Failover::approval || !service.follows_primary() ||
-            !share_database(s, c, other))
-            return false;
-        const ServiceContext its = context_of(c, other.index);
-        const auto claims = claims_of(other, its);
-        const Outage outage = outage_of(other, its, claims);
-        return outage.kind != Outage::Kind::none && outage.person.empty() && would_start(other, its, claims);
+        return share_database(s, c, other) && starts_automatically(other, context_of(c, other.index));
     });
+}
+
+const ServiceState* first_sharer(const ServiceState& s, const ServiceContext& c,
+                                 std::span<const ServiceIndex> among) {
+    for (const ServiceIndex index : among)
+        if (share_database(s, c, c.all[index])) return &c.all[index];
+    return nullptr;
 }
 
 std::optional<Precedent> precedent_for(const ServiceState& s, const ServiceContext& c) {

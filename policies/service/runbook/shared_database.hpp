@@ -23,8 +23,8 @@ bool share_database(const ServiceState& s, const ServiceContext& c, const Servic
 /// Brings a service's part of DatabaseUsers::served up to date with its members.
 void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
 
-/// Brings a service's part of DatabaseUsers::switching and DatabaseUsers::moved up to date with its state.
-void note_moves(DatabaseUsers& users, const ServiceState& s);
+/// Brings a service's part of the other sets of DatabaseUsers up to date with its state.
+void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContext& c);
 
 /// The other services of its database: they probe the same target, have the same `database`, or follow the
 /// same system without being known for its clones.
@@ -38,6 +38,13 @@ const ServiceState* rejoining_database(const ServiceState& s, const ServiceConte
 
 /// Has a switch done anything yet, or is it about to? One that only asks for an approval has not.
 bool is_at_work(const Switch& s);
+
+/// The first of these services that is one of sharing_database(). Null: none is.
+const ServiceState* first_sharer(const ServiceState& s, const ServiceContext& c,
+                                 std::span<const ServiceIndex> among);
+
+/// The service has an outage, and needs no approval for its failover.
+bool starts_automatically(const ServiceState& s, const ServiceContext& c);
 
 /// Another service of the same database has a switch, or would move it now without asking anybody.
 bool another_moves_it(const ServiceState& s, const ServiceContext& c);

@@ -40,21 +40,13 @@ std::uint64_t total_position(const ServiceState& s, const ServiceContext& c, End
 
 /// How many other services follow the same database, and could not be served from this datacenter.
 std::size_t stranded_services(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const MemberState* shared = nullptr;
-    c.each_stateful(e, [&](const MemberState& m) {
-        if (!shared || m.services.size() > shared->services.size()) shared = &m;
-    });
-    if (!shared || c.all.empty()) return 0;
-    return static_cast<std::size_t>(std::ranges::count_if(shared->services, [&](ServiceIndex other) {
-        if (other == s.index || !c.all[other].followed) return false;
-        const auto there = c.model.services[other].endpoint_in(c.service.endpoints[e].datacenter);
-        if (!there) return true;
-        const EndpointState& state = c.all[other].endpoints[*there];
-        const Service& its = c.model.services[other];
-        if (!its.has_cold_standbys())
-            return state.excluded || state.assessment.application != Readiness::ready;
-        return state.excluded || (its.endpoints[*there].borrows() && its.endpoints[*there].addresses.empty());
-    }));
+    std::optional<MemberSlot> shared;
+    for (const BoundCheck& b : c.bound[e].stateful)
+        for (const MemberSlot slot : b.members)
+            if (!shared || c.members[slot].services.size() > c.members[*shared].services.size()) shared = slot;
+    if (!shared || !c.users) return 0;
+    const auto those = c.users->stranded.find(*shared);
+    return those == c.users->stranded.end() ? 0 : those->second.size() - those->second.count(s.index);
 }
 
 bool stands_by(const ServiceState& s, const ServiceContext& c, EndpointIndex e, bool group_objects) {
