@@ -39,7 +39,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
           hooks(h),
           outlets(noting_drills(std::move(o))),
           engine(std::move(model), restored, l.now()),
-          publisher(l, outlets, restored.generation),
+          publisher(outlets, restored.generation),
           incidents(s, outlets, open_incidents, l.now().mono),
           last_id(outlets.last_id) {
         incidents.cluster(engine.model().cluster, l.now().mono);
@@ -87,9 +87,9 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     // ---- drills: what is seen of a site that is played lost is replaced here
 
     Outlets noting_drills(Outlets o) {
-        o.answered = [this, tell = std::move(o.answered)](const LoggedTransition& h) {
-            if (h.transition.drill && !drill_published) drill_published = loop.now().mono;
-            if (tell) tell(h);
+        o.answered = [this, tell = std::move(o.answered)](const AnswerCause& cause) {
+            if (cause.drill && !drill_published) drill_published = loop.now().mono;
+            if (tell) tell(cause);
         };
         return o;
     }
@@ -145,7 +145,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         if (t.change == Change::drill_started) drill_published.reset(), played.clear();
         t.reason = as_sentence(t.reason);
         alarm_book.note(t);
-        LoggedTransition h{++last_id, std::move(t), std::nullopt};
+        LoggedTransition h{++last_id, std::move(t)};
         if (outlets.happened) outlets.happened(h);
         return h;
     }
@@ -364,12 +364,12 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         const bool holds = !e.latched.empty() || !e.hooks.empty(), is_durable = durable(e);
         // The disk works while the transitions are reported.
         if (writes(e)) write(e, holds ? publisher.next_ticket() : 0, stored);
-        std::vector<LoggedTransition> now, later;
+        std::vector<AnswerCause> now, later;
         now.reserve(e.transitions.size());
         if (holds) later.reserve(e.transitions.size());
         for (auto& t : e.transitions) {
             auto& causes = latched.contains(t.service) ? later : now;
-            causes.push_back(report(std::move(t)));
+            causes.emplace_back(report(std::move(t)));
         }
         publisher.explain(std::move(now), published);
 
@@ -382,7 +382,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     /// What rests on the records of `e` waits for them, unless the store is known to fail.
-    void hold(Effects& e, std::vector<LoggedTransition> causes, bool is_durable) {
+    void hold(Effects& e, std::vector<AnswerCause> causes, bool is_durable) {
         const Publisher::Ticket ticket = publisher.queue(std::move(e.latched), std::move(causes));
         open_hooks += e.hooks.size();
         hooks_held[ticket] = std::move(e.hooks);

@@ -228,7 +228,7 @@ struct Daemon::State {
                 },
             .happened =
                 [this](const LoggedTransition& h) { recorder.decided(h), evidence.happened(h.transition); },
-            .answered = [this](const LoggedTransition& h) { recorder.published(h); },
+            .answered = [this](const AnswerCause& cause) { recorder.published(cause); },
             .votes = [this](NodeMessage votes) { neighbours.tell(std::move(votes)); },
             .members = [this](auto all) { neighbours.members(all); },
             .incidents = [this](auto events, const Report& r) { recorder.incidents(events, r); },

@@ -577,7 +577,7 @@ void Metrics::happened(const LoggedTransition& h) {
     if (t.change == Change::member_down && t.fault) state_->detection.Observe(seconds(t.decided - *t.fault));
 }
 
-void Metrics::answered(const Transition& t, Instant published) {
+void Metrics::answered(const AnswerCause& t, Instant published) {
     if (t.change != Change::plan_changed) return;
     if (t.fault) state_->decision.Observe(seconds(t.decided - *t.fault));
     state_->publish.Observe(seconds(published - t.decided));

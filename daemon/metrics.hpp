@@ -49,7 +49,7 @@ class Metrics {
     /// What probes saw, of the engine's members: how long they took, by kind and datacenter.
     void seen(std::span<const Observation> batch, const policies::Engine& engine);
     void happened(const LoggedTransition& h);
-    void answered(const policies::Transition& t, Instant published);
+    void answered(const AnswerCause& t, Instant published);
 
     /// `age`: of the report, when control could not make a fresh one.
     std::string text(const policies::Report& report, const Vitals& vitals, Duration age) const;

@@ -17,11 +17,10 @@ struct Outlets {
     std::function<void(std::span<const ServiceIndex> changed, const policies::Engine& engine,
                        std::uint64_t generation)>
         publish;
-    /// Reports each transition to log, journal, metrics and notifications when it is decided. `published` is
-    /// unset.
+    /// Reports each transition to log, journal, metrics and notifications when it is decided.
     std::function<void(const LoggedTransition&)> happened;
-    /// Reports a transition that changed a plan again when its answer is served. `published` is set.
-    std::function<void(const LoggedTransition&)> answered;
+    /// Reports a transition that changed a plan again when its answer is served.
+    std::function<void(const AnswerCause&)> answered;
     /// Sends votes to the other nodes of a cluster.
     std::function<void(policies::NodeMessage)> votes{};
     /// Gives the cluster the list of probed members whenever it changes.

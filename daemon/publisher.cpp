@@ -15,7 +15,7 @@ template<class T> void append(std::vector<T>& to, std::vector<T> from) {
 
 }
 
-Publisher::Ticket Publisher::queue(std::vector<ServiceIndex> plans, std::vector<LoggedTransition> causes) {
+Publisher::Ticket Publisher::queue(std::vector<ServiceIndex> plans, std::vector<AnswerCause> causes) {
     std::ranges::sort(plans);
     waiting_.push_back({++last_, std::move(plans), std::move(causes)});
     return last_;
@@ -29,7 +29,7 @@ void Publisher::renumber(const std::vector<ServiceIndex>& all) {
 
 void Publisher::release(Ticket ticket, const policies::Engine& engine) {
     std::set<ServiceIndex> plans;
-    std::vector<LoggedTransition> causes;
+    std::vector<AnswerCause> causes;
     for (; waits(ticket); waiting_.pop_front()) {
         plans.insert(waiting_.front().plans.begin(), waiting_.front().plans.end());
         append(causes, std::move(waiting_.front().causes));
@@ -44,13 +44,10 @@ bool Publisher::publish(std::vector<ServiceIndex> plans, const std::vector<Servi
     return (!plans.empty() || waiting_.empty()) && send({plans.begin(), plans.end()}, engine);
 }
 
-void Publisher::explain(std::vector<LoggedTransition> causes, bool published) {
+void Publisher::explain(std::vector<AnswerCause> causes, bool published) {
     if (!published && !waiting_.empty()) append(waiting_.back().causes, std::move(causes));
     else if (published && outlets_.answered)
-        for (auto& h : causes) {
-            h.published = loop_.now().mono;
-            outlets_.answered(h);
-        }
+        for (const AnswerCause& cause : causes) outlets_.answered(cause);
 }
 
 bool Publisher::held(ServiceIndex s) const {

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "daemon/outlets.hpp"
-#include "probes/async/loop.hpp"
 
 #include <deque>
 #include <set>
@@ -17,11 +16,11 @@ class Publisher {
   public:
     using Ticket = std::uint64_t;
 
-    Publisher(Loop& loop, const Outlets& outlets, std::uint64_t generation)
-        : loop_(loop), outlets_(outlets), generation_(generation) {}
+    Publisher(const Outlets& outlets, std::uint64_t generation)
+        : outlets_(outlets), generation_(generation) {}
 
     /// Queues the services' plans, and the transitions that explain them, behind those already waiting.
-    Ticket queue(std::vector<ServiceIndex> plans, std::vector<LoggedTransition> causes);
+    Ticket queue(std::vector<ServiceIndex> plans, std::vector<AnswerCause> causes);
     Ticket next_ticket() const { return last_ + 1; }
 
     /// Publishes these now, but for services that wait: they go with what they wait for. `urgent` ones go at
@@ -31,7 +30,7 @@ class Publisher {
 
     /// Takes the transitions that explain the plans of the latest publish(), and its result. They come
     /// second, because reporting thousands of them takes longer than publishing.
-    void explain(std::vector<LoggedTransition> causes, bool published);
+    void explain(std::vector<AnswerCause> causes, bool published);
 
     /// After a reload the services are numbered anew: whatever waits becomes all of them, and what goes next
     /// is published even if there is no service at all.
@@ -53,9 +52,8 @@ class Publisher {
     struct Waiting {
         Ticket ticket;
         std::vector<ServiceIndex> plans; ///< sorted
-        std::vector<LoggedTransition> causes;
+        std::vector<AnswerCause> causes;
     };
-    Loop& loop_;
     const Outlets& outlets_;
     std::uint64_t generation_;
     Ticket last_ = 0;

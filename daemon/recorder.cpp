@@ -28,10 +28,10 @@ void Recorder::decided(const LoggedTransition& h) {
 /// The loop's time stands still while the answers are compiled.
 void Recorder::serving() { served_ = clock_now().mono; }
 
-void Recorder::published(const LoggedTransition& h) {
-    to_.metrics.answered(h.transition, served_);
+void Recorder::published(const AnswerCause& cause) {
+    to_.metrics.answered(cause, served_);
     to_.reports.changed();
-    to_.storage.answered({h.id, to_.loop.now().wall_at(served_)});
+    to_.storage.answered({cause.id, to_.loop.now().wall_at(served_)});
 }
 
 void Recorder::incidents(std::span<const policies::IncidentTracker::Event> events,

@@ -31,7 +31,7 @@ class Recorder {
     /// New answers are served from now on. Control thread.
     void serving();
     /// The same transition again, when its answer is published. Control thread.
-    void published(const LoggedTransition& transition);
+    void published(const AnswerCause& cause);
     /// The events of a step, and the report that it was taken on.
     void incidents(std::span<const policies::IncidentTracker::Event> events, const policies::Report& report);
     /// A hook that has run. Control thread.

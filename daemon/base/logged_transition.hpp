@@ -8,11 +8,26 @@
 
 namespace fairway::daemon {
 
-/// A transition as it happened: numbered, with the moments of its way to the answer.
+/// A transition with its number.
 struct LoggedTransition {
     std::uint64_t id = 0;
     policies::Transition transition;
-    std::optional<Instant> published; ///< when the answer that follows from it was handed to the DNS workers
+};
+
+/// What is kept of a logged transition until the answer that follows from it is published.
+struct AnswerCause {
+    explicit AnswerCause(const LoggedTransition& logged)
+        : id(logged.id),
+          change(logged.transition.change),
+          drill(logged.transition.drill),
+          fault(logged.transition.fault),
+          decided(logged.transition.decided) {}
+
+    std::uint64_t id;
+    policies::Change change;
+    bool drill;
+    std::optional<Instant> fault;
+    Instant decided;
 };
 
 } // namespace fairway::daemon

@@ -77,7 +77,8 @@ struct Bench {
     };
     std::vector<Published> published;
     std::map<ServiceIndex, AnswerPlan> served;
-    std::vector<LoggedTransition> happened, answered;
+    std::vector<LoggedTransition> happened;
+    std::vector<AnswerCause> answered;
     std::unique_ptr<Controller> controller;
 
     static ModelPtr model(const std::string& first = "shop") {
@@ -91,7 +92,7 @@ struct Bench {
     explicit Bench(policies::Restored restored = {}) {
         Outlets outlets{.publish = [this](auto changed, const auto& e, auto n) { publish(changed, e, n); },
                         .happened = [this](const LoggedTransition& h) { happened.push_back(h); },
-                        .answered = [this](const LoggedTransition& h) { answered.push_back(h); },
+                        .answered = [this](const AnswerCause& cause) { answered.push_back(cause); },
                         .last_id = 41};
         loop.advance(1h);
         controller =
@@ -298,8 +299,7 @@ TEST_CASE("happenings are numbered on from the journal and reported again once t
     const auto before = b.answered.size();
     REQUIRE(b.drain("east"));
     REQUIRE(b.answered.size() > before);
-    CHECK(b.answered.back().published == b.loop.now().mono);
-    CHECK_FALSE(b.happened.back().published);
+    CHECK(b.answered.back().id == b.happened.back().id);
 }
 
 TEST_CASE("a reload hands over every service of the new model, also to what still waits") {

@@ -25,9 +25,9 @@ bool has(const std::string& page, const std::string& line) {
 std::string page_of(const Report& report) {
     Metrics m;
     LoggedTransition h{
-        1, {.change = Change::plan_changed, .fault = Instant(1h), .decided = Instant(1h + 700ms)}, {}};
+        1, {.change = Change::plan_changed, .fault = Instant(1h), .decided = Instant(1h + 700ms)}};
     m.happened(h);
-    m.answered(h.transition, h.transition.decided + 4ms);
+    m.answered(AnswerCause(h), h.transition.decided + 4ms);
     Vitals vitals{.probe_lag = 30ms};
     vitals.dns.udp.queries = 12;
     vitals.dns.udp.by_rcode[0] = 11;
