@@ -7,7 +7,7 @@
 
 namespace fairway::daemon {
 
-std::uint32_t AnswerCounts::counter_of(Key key) {
+std::uint32_t AnswerCounts::counter_of(const Key& key) {
     if (const auto known = counters_.find(key); known != counters_.end()) return known->second.number;
     const std::lock_guard hold(mutex_);
     Counter counter;
@@ -17,14 +17,16 @@ std::uint32_t AnswerCounts::counter_of(Key key) {
         counter = released_.front();
         released_.pop_front();
     }
-    if (counter.number != 0) counters_.emplace(std::move(key), counter);
+    if (counter.number != 0) counters_.emplace(key, counter);
     return counter.number;
 }
 
 void AnswerCounts::adopt(const Model& model, const Sums& sums) {
+    std::string title; // the counters of a service are adjacent
+    std::optional<ServiceIndex> index;
     const auto is_gone = [&](const auto& entry) {
         const auto& [service, datacenters] = entry.first;
-        const auto index = model.find_titled(service);
+        if (service != title) index = model.find_titled(title = service);
         const auto has = [&](const std::string& dc) {
             return dc.empty() || model.endpoint_in(model.services[*index], dc);
         };
@@ -40,8 +42,12 @@ void AnswerCounts::adopt(const Model& model, const Sums& sums) {
     by_endpoint_.clear();
     for (const Service& service : model.services) {
         auto& numbers = by_endpoint_.emplace_back();
-        for (const Endpoint& e : service.endpoints)
-            numbers.push_back(counter_of({service.title(), {model.datacenters[e.datacenter].name}}));
+        numbers.reserve(service.endpoints.size());
+        Key key{service.title(), {""}};
+        for (const Endpoint& e : service.endpoints) {
+            key.second[0] = model.datacenters[e.datacenter].name;
+            numbers.push_back(counter_of(key));
+        }
     }
 }
 
@@ -66,7 +72,7 @@ AnswerCounters AnswerCounts::counters_of(const Choice& choice, const Model& mode
             for (const EndpointIndex e : owners)
                 key.second.push_back(e < service.endpoints.size() ? model.datacenter_of(service, e).name
                                                                   : "");
-            number = counter_of(std::move(key));
+            number = counter_of(key);
         }
     }
     return numbers;

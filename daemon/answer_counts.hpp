@@ -47,7 +47,7 @@ class AnswerCounts {
     };
     using Sample = std::pair<Instant, Sums>;
 
-    std::uint32_t counter_of(Key key);
+    std::uint32_t counter_of(const Key& key);
     AnswerCounters counters_of(const Choice& choice, const Model& model, ServiceIndex service);
 
     mutable std::mutex mutex_;

@@ -254,6 +254,7 @@ void KubernetesClusters::choose(bool guarded) {
 /// If most services would go at once, their requests stay in `next`, and the result says why. The file then
 /// has them too, so a restart keeps them.
 std::string KubernetesClusters::guard(std::vector<Join>& next) const {
+    if (joins_->empty()) return {};
     std::set<std::string> running, requested;
     for (const Service& s : model().services) running.insert(s.name.to_string());
     for (const Join& j : next) requested.insert(j.service);
@@ -335,7 +336,7 @@ void KubernetesClusters::review_start() {
     if (!first_services_ && !std::ranges::all_of(model().unheard, is_external_dns)) return;
     std::set<std::string> first;
     for (const Service& s : model().services)
-        if (!first_services_ || first_services_->contains(s.title())) first.insert(s.title());
+        if (!first_services_ || first_services_->contains(s.title())) first.insert(first.end(), s.title());
     first_services_ = std::move(first);
 }
 

@@ -6,13 +6,9 @@ namespace fairway::probes {
 
 void PushDesk::assign(std::vector<Assignment> members) {
     std::map<Key, Reporter> before = std::exchange(reporters_, {});
-    std::vector<Assignment> rest;
-    for (Assignment& a : members) {
+    for (const Assignment& a : members) {
         const auto* push = std::get_if<PushCheck>(&a.spec.check->kind);
-        if (!push) {
-            rest.push_back(std::move(a));
-            continue;
-        }
+        if (!push) continue;
         const Key key{a.spec.check->name, a.spec.datacenter};
         Reporter& r = reporters_[key];
         r = {a.member, push->ttl, {}};
@@ -21,7 +17,8 @@ void PushDesk::assign(std::vector<Assignment> members) {
             r.silence = std::move(known->second.silence);
         else wait(key, r);
     }
-    others_.assign(std::move(rest));
+    std::erase_if(members, [](const Assignment& a) { return std::holds_alternative<PushCheck>(a.spec.check->kind); });
+    others_.assign(std::move(members));
 }
 
 void PushDesk::look(std::span<const MemberId> members) { others_.look(members); }

@@ -400,6 +400,7 @@ ProbeWorker::~ProbeWorker() = default;
 
 void ProbeWorker::assign(std::vector<Assignment> members) {
     std::vector<std::vector<Assignment>> parts(threads_.size());
+    for (auto& part : parts) part.reserve(members.size() / parts.size());
     bench_of_.clear();
     for (Assignment& a : members) {
         const std::size_t place = target_hash(a.spec) % threads_.size();

@@ -170,8 +170,18 @@ class Session::Transfer {
             if (!request_.on_line(std::exchange(body_, {}).append(part.substr(0, end)))) return false;
             part.remove_prefix(end + 1);
         }
+        if (body_.empty() && !streaming_) body_.reserve(announced_size());
         body_ += part;
         return true;
+    }
+
+    /// Of the body; 0 if it is unknown.
+    std::size_t announced_size() const {
+        constexpr curl_off_t most_believed = 32 << 20;
+        curl_off_t size = 0;
+        curl_easy_getinfo(easy_, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &size);
+        return std::min(static_cast<std::size_t>(std::clamp<curl_off_t>(size, 0, most_believed)),
+                        request_.size_limit);
     }
 
     Loop& loop_;

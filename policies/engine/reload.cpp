@@ -140,10 +140,10 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
     ServiceState next = from;
     next.index = to.index;
     renumber(next, number);
-    next.endpoints = std::move(to.endpoints);
+    auto endpoints = std::exchange(next.endpoints, std::move(to.endpoints));
     for (EndpointIndex e = 0; e < number.size(); ++e)
         if (number[e]) {
-            next.endpoints[*number[e]] = from.endpoints[e];
+            next.endpoints[*number[e]] = std::move(endpoints[e]);
             next.endpoints[*number[e]].assessment = {};
         }
     next.primaries = there(from.primaries);
