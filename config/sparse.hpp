@@ -25,6 +25,7 @@ template<class T> class Sparse {
 
     const T& operator*() const { return value_ ? *value_ : blank(); }
     const T* operator->() const { return &**this; }
+    bool operator==(const Sparse& other) const { return **this == *other; }
     bool is_allocated() const { return value_ != nullptr; } ///< if not, it has the default
 
     T& edit() {

@@ -81,7 +81,8 @@ std::vector<Observation> with_marks(std::span<const Observation> batch) {
     std::vector<Observation> all(batch.begin(), batch.end());
     for (Observation& seen : all) {
         seen.detail = foreign_text(seen.detail);
-        seen.facts.cannot_apply = foreign_text(seen.facts.cannot_apply);
+        if (const std::string& error = seen.facts->cannot_apply; !error.empty())
+            seen.facts.edit().cannot_apply = foreign_text(error);
     }
     return all;
 }

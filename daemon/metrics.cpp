@@ -376,8 +376,8 @@ void members(Page& page, const Report& r) {
                                              {"member", std::to_string(m.id)},
                                              {"target", m.target}};
         if (m.last) took.add(who, seconds(m.last->ended - m.last->begun));
-        if (m.last && m.last->facts.certificate_ends)
-            ends.add(who, static_cast<double>(m.last->facts.certificate_ends->time_since_epoch() / 1s));
+        if (m.last && m.last->facts->certificate_ends)
+            ends.add(who, static_cast<double>(m.last->facts->certificate_ends->time_since_epoch() / 1s));
         who.push_back({"state", member_state(m)});
         state.add(std::move(who), 1);
     }

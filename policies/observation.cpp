@@ -86,9 +86,9 @@ std::string Facts::to_string() const {
 }
 
 std::optional<double> reported_load(const Observation& seen, const Check& check) {
-    if (seen.facts.load) return seen.facts.load;
+    if (seen.facts->load) return seen.facts->load;
     const bool agent = std::holds_alternative<AgentCheck>(check.kind);
-    return agent && seen.facts.weight ? std::optional(1 - *seen.facts.weight) : std::nullopt;
+    return agent && seen.facts->weight ? std::optional(1 - *seen.facts->weight) : std::nullopt;
 }
 
 namespace {
@@ -97,7 +97,7 @@ namespace {
 /// them.
 bool looks_bad(const Observation& seen, const Requirements& want) {
     if (seen.outcome == Outcome::fail) return true;
-    const Facts& f = seen.facts;
+    const Facts& f = *seen.facts;
     if (want.role && f.role && f.role != want.role) return true;
     if (want.quorum && f.quorum == false) return true;
     return want.max_lag && f.lag && *f.lag > *want.max_lag;
@@ -111,12 +111,12 @@ std::optional<Duration> next_look(Cadence& cadence, const Observation& seen, con
     cadence.fails = bad ? cadence.fails + 1 : 0;
 
     // A role gained is looked at once more, a role lost as often as a failure is (L1).
-    bool lost = answered && cadence.role == Role::primary && seen.facts.role != Role::primary;
-    bool gained = seen.facts.role == Role::primary && cadence.role != Role::primary;
+    bool lost = answered && cadence.role == Role::primary && seen.facts->role != Role::primary;
+    bool gained = seen.facts->role == Role::primary && cadence.role != Role::primary;
     if (gained) cadence.confirmations = 1;
     else if (lost) cadence.confirmations = check.timing.fall - 1;
     else if (cadence.confirmations > 0) --cadence.confirmations;
-    if (answered) cadence.role = seen.facts.role;
+    if (answered) cadence.role = seen.facts->role;
 
     bool quick = (bad && cadence.fails < check.timing.fall) || cadence.confirmations > 0;
     return quick ? std::optional(check.timing.retest) : std::nullopt;

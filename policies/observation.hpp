@@ -3,6 +3,7 @@
 
 #include "config/address.hpp"
 #include "config/check.hpp"
+#include "config/sparse.hpp"
 #include "config/time.hpp"
 
 #include <array>
@@ -117,7 +118,7 @@ struct Observation {
     Reason reason = Reason::internal;
     std::string
         detail; ///< for people: "HTTP 503", "connection refused"; bounded at 200 bytes, never a secret
-    Facts facts;
+    Sparse<Facts> facts;
     Instant begun{}; ///< when the probe started: freshness is judged by it
     Instant ended{};
     bool perhaps_ours = false; ///< a failure that may mean our request alone: never starts a runbook (L15)

@@ -52,10 +52,13 @@ template<class A> void transfer(A& a, Is<Facts> auto& f) {
         if (f.weight) f.weight = std::clamp(*f.weight, 0.0, 1.0);
 }
 
+const Facts& facts_in(const Observation& o) { return *o.facts; }
+Facts& facts_in(Observation& o) { return o.facts.edit(); }
+
 void transfer(auto& a, Is<Observation> auto& o) {
     a(o.member), a.enumerator(o.outcome, Outcome::unknown), a.enumerator(o.reason, Reason::internal);
     a(o.detail), a.age(o.begun), a.age(o.ended);
-    transfer(a, o.facts);
+    transfer(a, facts_in(o));
 }
 
 template<class A> void transfer(A& a, Is<Announcement> auto& n) {
@@ -148,7 +151,7 @@ template<class A> void transfer_votes(A& a, auto& m, std::vector<Override>& over
     for (auto& l : m.records.latches) transfer_record(a, l, 2);
     for (auto& c : m.records.claims) transfer_record(a, c, 2);
     for (auto& o : m.votes.seen) {
-        auto& f = o.facts;
+        auto& f = facts_in(o);
         a(f.log, f.server, f.upstream, f.cannot_commit);
         a.flags(f.receives, f.awaits_standby, f.paused, f.counts_transactions);
     }

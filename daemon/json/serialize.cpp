@@ -249,7 +249,7 @@ void write(JsonWriter& out, const std::optional<Observation>& o, Now now) {
         .field("outcome", to_string(o->outcome))
         .field("reason", to_string(o->reason))
         .field("detail", o->detail)
-        .field("facts", o->facts.to_string())
+        .field("facts", o->facts->to_string())
         .field("begun", now.wall_at(o->begun))
         .field("ended", now.wall_at(o->ended))
         .close('}');

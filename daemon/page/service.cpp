@@ -140,7 +140,7 @@ std::vector<std::string> check_row(const Facts& f, const MemberReport& m) {
             !m.last->detail.empty() && m.last->detail != reason; // strangers read the reason alone
         last = m.last->outcome == Outcome::pass ? "passed" : escape(in_words(m.last->reason));
         if (more) last += ": " + escape(m.last->detail);
-        if (const auto known = m.last->facts.to_string(); !known.empty())
+        if (const auto known = m.last->facts->to_string(); !known.empty())
             last += "<small>" + escape(known) + "</small>";
         took = brief(m.last->ended - m.last->begun);
     }

@@ -25,7 +25,7 @@ bool has_probed_since(const ServiceState& s, const ServiceContext& c, Instant si
     each_probed_database(c, [&](const MemberState& m) {
         const Observation& last = m.health.last;
         if (last.begun == Instant{}) all &= s.followed.has_value();
-        else all &= last.begun >= since || !last.facts.role;
+        else all &= last.begun >= since || !last.facts->role;
     });
     return all;
 }

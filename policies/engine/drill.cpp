@@ -252,10 +252,10 @@ void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
     MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
     if (const auto failure = cnames.failure(m.spec, seen)) return take_truth(*failure, out, now);
     // A real loss during the drill needs the real lag for its failover (L16).
-    if (seen.outcome == Outcome::pass && seen.facts.role == Role::primary && !m.fallen &&
-        reports_position(m.spec, seen.facts))
-        tracks[{seen.facts.system, track_name(m.spec)}].sample(seen.ended, *seen.facts.position,
-                                                               seen.facts.epoch, seen.facts.log);
+    if (seen.outcome == Outcome::pass && seen.facts->role == Role::primary && !m.fallen &&
+        reports_position(m.spec, *seen.facts))
+        tracks[{seen.facts->system, track_name(m.spec)}].sample(seen.ended, *seen.facts->position,
+                                                               seen.facts->epoch, seen.facts->log);
     const auto moved = drill->truth[seen.member].observe(seen, *m.spec.check, false, {});
     if (moved.works != Moved::down && !moved.judge) return;
     const auto is_fenced = [&](ServiceIndex s) {

@@ -97,7 +97,7 @@ MemberRecord record_of(const MemberState& m, Now now) {
     const RoleTrack& t = m.health.claim;
     if (t.known) {
         const auto wall = [&](bool has, Instant at) { return has ? std::optional(now.wall_at(at)) : std::nullopt; };
-        const bool primary = t.known == Role::primary, looked = m.health.last.facts.role == Role::primary;
+        const bool primary = t.known == Role::primary, looked = m.health.last.facts->role == Role::primary;
         r.named = MemberRecord::Named{.role = *t.known,
                                       .claims = claim_stands(m.health) == true,
                                       .system = t.system,
@@ -320,12 +320,12 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
         drill->report.seen = seen.ended - drill->report.begun;
     bool passed = seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded;
     const auto applying = [](const Facts& f) { return std::tie(f.replicates, f.cannot_apply, f.limits); };
-    const bool applies_otherwise = applying(seen.facts) != applying(m.health.last.facts);
-    const auto standing = [&] { return std::pair(m.fallen, m.replication.stuck); };
+    const bool applies_otherwise = applying(*seen.facts) != applying(*m.health.last.facts);
+    const auto standing = [&] { return std::pair(m.fallen, m.replication->stuck); };
     const auto stood = standing();
     MemberHealth::Facts facts = passed ? judge_facts(m, seen, now) : MemberHealth::Facts{};
-    if (is_silence(seen.reason) || seen.reason == Reason::starting) m.replication.unsampled = seen.ended;
-    if (seen.facts.stopping) m.replication.stopping = seen.ended;
+    if (is_silence(seen.reason) || seen.reason == Reason::starting) m.replication.edit().unsampled = seen.ended;
+    if (seen.facts->stopping) m.replication.edit().stopping = seen.ended;
     const auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});
@@ -342,7 +342,7 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
     if (alone && step.moved(Moved::down)) {
         const auto why = step.works == Moved::down
                              ? "the check fails: " + m.health.recent_failures.back()
-                             : "the check does not meet its requirements: " + seen.facts.to_string();
+                             : "the check does not meet its requirements: " + seen.facts->to_string();
         out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning, why, now));
     } else if (alone && step.moved(Moved::up)) {
         out.transitions.push_back(member_transition(m, Change::member_up, Severity::info, "the check passes", now));

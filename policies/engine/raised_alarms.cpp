@@ -205,7 +205,7 @@ class Alarms {
                 const auto& limit = m.spec.check->requirements.max_lag;
                 if (b.should_pass || !limit || m.health.kept_up() != Readiness::unready) continue;
                 const auto lag =
-                    std::max(m.health.last.facts.lag, m.lag ? std::optional(m.lag->time) : std::nullopt);
+                    std::max(m.health.last.facts->lag, m.lag ? std::optional(m.lag->time) : std::nullopt);
                 if (lag && lag <= limit) continue; // It only waits out its hold-down.
                 add(AlarmId::lag_exceeded,
                     "the check " + m.spec.check->name + " reports that the data in " + dc(e) + " are " +

@@ -48,7 +48,7 @@ class Peers {
     /// Whether the standby provably receives from this primary. A pooler has another port on the same host.
     bool is_upstream(const MemberState& m) const {
         if (facts_.upstream.empty() || m.health.claim.known != Role::primary) return false;
-        if (!m.replication.server.empty()) return facts_.upstream == m.replication.server;
+        if (!m.replication->server.empty()) return facts_.upstream == m.replication->server;
         const std::string target = m.spec.target_text();
         if (facts_.upstream == target) return true;
         bool only = host_of(facts_.upstream) == host_of(target) &&
@@ -93,13 +93,13 @@ class Peers {
 /// tell (L13). It stays another history when its own writes pass the old position: only a database that has
 /// stopped in between may be the old one again.
 void sample_primary(PrimaryTracks& tracks, MemberState& m, const Observation& seen) {
-    const Facts& f = seen.facts;
+    const Facts& f = *seen.facts;
     PrimaryTrack& track = tracks[{f.system, track_name(m.spec)}];
     const CheckKind& kind = m.spec.check->kind;
     const bool never_falls =
         std::holds_alternative<PostgresCheck>(kind) || std::holds_alternative<PatroniCheck>(kind);
     if (!m.fallen && never_falls) m.fell_from = track.minute_before(f.epoch).value_or(0);
-    const bool goes_on = m.health.last.facts.role == Role::primary;
+    const bool goes_on = m.health.last.facts->role == Role::primary;
     m.fallen = *f.position < m.fell_from || (m.fallen && goes_on);
     if (!m.fallen) track.sample(seen.ended, *f.position, f.epoch, f.log);
 }
@@ -107,14 +107,14 @@ void sample_primary(PrimaryTracks& tracks, MemberState& m, const Observation& se
 /// The standby receives nothing, and had its position before a sample that found the primary behind it. The
 /// primary has been restored to an earlier state, and its writes since then are not on this standby (L16).
 bool is_ahead(const PrimaryTrack& track, const MemberState& m, const Facts& f) {
-    if (f.receives != false || !m.replication.cut || m.position != f.position) return false;
-    const Instant reached = std::max(*m.replication.cut, m.advanced.value_or(Instant{}));
+    if (f.receives != false || !m.replication->cut || m.position != f.position) return false;
+    const Instant reached = std::max(*m.replication->cut, m.advanced.value_or(Instant{}));
     return track.newest() > reached + m.spec.check->timing.timeout && track.is_below(*f.position);
 }
 
 void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m, const Observation& seen) {
-    const Facts& f = seen.facts;
-    Replication& r = m.replication;
+    const Facts& f = *seen.facts;
+    Replication& r = m.replication.edit();
     if (is_upstream && f.told_position && f.told_ago) {
         track.relay(seen.ended - *f.told_ago, *f.told_position, f.epoch);
         if (!r.testimony || r.testimony->after < seen.begun - *f.told_ago)
@@ -147,7 +147,7 @@ const PrimaryTrack* namesake(const PrimaryTracks& tracks, const Facts& f) {
 
 /// Of a standby whose service knows no position of its primary.
 std::optional<Lag> hearsay(PrimaryTracks& tracks, const MemberState& m, const Observation& seen) {
-    const Facts& f = seen.facts;
+    const Facts& f = *seen.facts;
     const PrimaryTrack* track = namesake(tracks, f);
     if (!track && !f.system.empty()) {
         PrimaryTrack& upstream = tracks[{"upstream of " + f.system, track_name(m.spec)}];
@@ -164,7 +164,7 @@ std::optional<Lag> hearsay(PrimaryTracks& tracks, const MemberState& m, const Ob
 } // namespace
 
 void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now) {
-    const Facts& f = seen.facts;
+    const Facts& f = *seen.facts;
     const bool positions = reports_position(m.spec, f);
     if (m.services.empty() || (!positions && !f.lag)) return; // one that reports nothing keeps what it had
     const auto follows =
@@ -187,18 +187,18 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     const bool outdated_epoch = further && track && m.follows_epoch && m.follows_epoch < track->epoch();
     if (track && track->log() == f.log && !outdated_epoch)
         compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
-    if (!m.lag && !m.replication.ahead) m.lag = hearsay(tracks, m, seen);
+    if (!m.lag && !m.replication->ahead) m.lag = hearsay(tracks, m, seen);
 }
 
-MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
-    const Facts& f = seen.facts;
+void Engine::State::note_facts(MemberState& m, const Observation& seen, Now now) {
+    const Facts& f = *seen.facts;
     const bool primary = f.role == Role::primary, positions = reports_position(m.spec, f);
     // A standby that receives nothing may report the epoch of an old checkpoint.
     if (f.role == Role::standby && f.epoch)
         m.follows_epoch = f.receives == false ? std::max(m.follows_epoch, f.epoch) : f.epoch;
     if (primary && positions) sample_primary(tracks, m, seen);
-    m.replication.unapplied.reset();
-    m.replication.ahead = false;
+    m.replication.edit().unapplied.reset();
+    m.replication.edit().ahead = false;
     if (primary) m.lag.reset();
     else measure_lag(m, seen, now);
     if (m.lag) m.lags.note(seen.ended, m.lag->time);
@@ -206,7 +206,7 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
         if (m.position && *f.position > *m.position) m.advanced = seen.ended;
         m.position = f.position;
     }
-    Replication& r = m.replication;
+    Replication& r = m.replication.edit();
     r.read = positions && !primary ? std::optional(seen.begun) : std::nullopt;
     r.cut = f.receives == false ? std::optional(r.cut.value_or(seen.ended)) : std::nullopt;
     r.server = f.server;
@@ -219,7 +219,12 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     if (f.behind) m.lags.note(seen.ended, *f.behind);
     if (f.replicates == false) m.unlinked = m.unlinked.value_or(seen.ended);
     else if (f.replicates) m.unlinked.reset();
+}
 
+MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
+    // Most targets never report a fact, and need no memory for them.
+    if (seen.facts.is_allocated() || m.replication.is_allocated()) note_facts(m, seen, now);
+    const Facts& f = *seen.facts;
     const Requirements& want = m.spec.check->requirements;
     // Readers see what is applied, which the product's own figure tells, and not what is received.
     const auto lag = std::max(m.lag ? std::optional(m.lag->time) : std::nullopt, f.lag);

@@ -61,7 +61,7 @@ std::string switch_waits_for(const ServiceState& s, const ServiceContext& c) {
 std::optional<Duration> shown_lag(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     std::optional<Duration> lag = lag_of(s, c, e);
     site_data(s, c, e).each_counted(
-        [&](const MemberState& m, const SiteDatabase&) { lag = std::max(lag, m.health.last.facts.lag); });
+        [&](const MemberState& m, const SiteDatabase&) { lag = std::max(lag, m.health.last.facts->lag); });
     return lag;
 }
 
@@ -79,7 +79,7 @@ std::vector<CheckLag> check_lags(const ServiceState& s, const ServiceContext& c,
             const MemberState& m = c.members[slot];
             if (b.should_pass ? std::ranges::count(counted, &m) == 0 : !one.max_lag) continue;
             one.lag = std::max(
-                {one.lag, m.health.last.facts.lag, m.lag ? std::optional(m.lag->time) : std::nullopt});
+                {one.lag, m.health.last.facts->lag, m.lag ? std::optional(m.lag->time) : std::nullopt});
         }
         if (one.lag || one.max_lag) all.push_back(std::move(one));
     }
@@ -108,7 +108,7 @@ MemberReport report_of(const MemberState& m, Instant started) {
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)
         r.verdict = Readiness::undecided; // never shown as up or down
-    if (m.lag) r.lag = std::max(m.lag->time, m.health.last.facts.lag.value_or(0s));
+    if (m.lag) r.lag = std::max(m.lag->time, m.health.last.facts->lag.value_or(0s));
     return r;
 }
 

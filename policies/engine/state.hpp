@@ -176,6 +176,7 @@ struct Engine::State {
     // ---- positions and lag (replication.cpp)
     /// Measures lag, and returns whether the facts satisfy the check.
     MemberHealth::Facts judge_facts(MemberState& m, const Observation& seen, Now now);
+    void note_facts(MemberState& m, const Observation& seen, Now now);
     void measure_lag(MemberState& m, const Observation& seen, Now now);
     void forget_tracks(); ///< of servers that are not probed any more
 

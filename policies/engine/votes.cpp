@@ -157,7 +157,7 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
         poll.hints = 0;
         recount(slot, out, now);
     }
-    if (seen.facts.role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
+    if (seen.facts->role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
     cast(slot, out, now);
     if (!dates_are_doubtful(m)) return;
     for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
@@ -296,7 +296,7 @@ void Engine::State::tell_agreed(const MemberState& m, const Shared& before, cons
         const std::string& own = m.health.recent_failures.back();
         why = "fails for " + votes.names(t.refused | t.silent) + (own.empty() ? "" : ": " + own);
     } else {
-        why = "requirements not met: " + m.health.last.facts.to_string();
+        why = "requirements not met: " + m.health.last.facts->to_string();
     }
     out.transitions.push_back(member_transition(m, fit(next) ? Change::member_up : Change::member_down,
                                                 fit(next) ? Severity::info : Severity::warning,
@@ -387,7 +387,7 @@ void Engine::State::take_sight(const Observation& seen, Effects& out, Now now) {
         if (seen.begun > last.begun && (reported || lacking)) take(seen, out, now);
         return;
     }
-    if (last.facts.role || !seen.facts.role || seen.begun <= m.health.claim.begun) return;
+    if (last.facts->role || !seen.facts->role || seen.begun <= m.health.claim.begun) return;
     judge_facts(m, seen, now);
     if (m.health.hear_role(seen, *m.spec.check)) mark(m);
 }

@@ -10,7 +10,8 @@ namespace fairway::policies {
 /// fenced for it.
 inline bool hides_role(const Observation& seen, const CheckKind& kind) {
     if (seen.inconclusive()) return true;
-    if (seen.facts.role || (seen.outcome != Outcome::pass && seen.outcome != Outcome::degraded)) return false;
+    if (seen.facts->role || (seen.outcome != Outcome::pass && seen.outcome != Outcome::degraded))
+        return false;
     const auto* redis = std::get_if<RedisCheck>(&kind);
     if (redis) return redis->mode == RedisCheck::Mode::sentinel && seen.reason == Reason::no_quorum;
     return std::holds_alternative<EtcdCheck>(kind) && seen.reason == Reason::auth_failure;

@@ -48,10 +48,10 @@ void claim(RoleTrack& t, const Observation& seen, const CheckTiming& timing) {
 
 /// Another role ends a claim after `fall` looks, and is no claim from the first look on where none was known.
 void deny(RoleTrack& t, const Observation& seen, const CheckTiming& timing) {
-    const bool named = seen.facts.role.has_value() && !t.claims;
+    const bool named = seen.facts->role.has_value() && !t.claims;
     if (named || t.otherwise >= timing.fall) t.claims = false;
     const bool has_no_role = !t.known && seen.outcome != Outcome::fail; // a pass is all that it ever reports
-    if (seen.facts.role || has_no_role) t.unreadable.reset();
+    if (seen.facts->role || has_no_role) t.unreadable.reset();
 }
 
 /// Follows what a member says of its role. Returns whether anything but freshness changed. That one says
@@ -62,7 +62,7 @@ bool track_role(RoleTrack& t, const Observation& seen, const Check& check) {
         if (!t.unreadable) t.unreadable = seen.ended;
         return false;
     }
-    const Facts& f = seen.facts;
+    const Facts& f = *seen.facts;
     const bool primary = f.role == Role::primary, serves = primary && seen.outcome != Outcome::fail;
     t.was_primary |= serves;
     if (serves) t.unclaimed.reset();
@@ -139,7 +139,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     Step step;
     bool first = last.begun == Instant{};
     step.changed = first || std::exchange(awaited, false) || last.outcome != seen.outcome ||
-                   last.facts.role != seen.facts.role;
+                   last.facts->role != seen.facts->role;
     last = seen;
     const auto note_row = [&](std::optional<Instant>& since, bool goes_on) {
         since = goes_on ? std::optional(since.value_or(seen.ended)) : std::nullopt;
@@ -165,7 +165,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     const auto before = what_it_says();
     // While the others see it work, what fails for this node alone says nothing of its role (L26).
     const bool contested =
-        shared && shared->works == Readiness::ready && seen.outcome == Outcome::fail && !seen.facts.role;
+        shared && shared->works == Readiness::ready && seen.outcome == Outcome::fail && !seen.facts->role;
     if (!contested) step.changed |= track_role(claim, seen, check);
     else if (!claim.unclaimed) claim.unclaimed = seen.begun;
     const bool was_excused = excused;
@@ -232,7 +232,7 @@ void MemberHealth::rise(const Observation& seen, const Check& check, Facts facts
     step.meets = take(meets, facts.meet, regaining(check), seen.ended);
     step.keeps_up = take(keeps_up, facts.keep_up, check.timing, seen.ended);
     step.ranked = take(whole, seen.outcome == Outcome::pass, check.timing, seen.ended) != Moved::no;
-    step.ranked |= std::exchange(weight, seen.facts.weight) != seen.facts.weight;
+    step.ranked |= std::exchange(weight, seen.facts->weight) != seen.facts->weight;
 }
 
 Readiness MemberHealth::requirements() const { return met() == Readiness::ready ? kept_up() : met(); }
@@ -252,7 +252,7 @@ bool MemberHealth::recovers() const {
 }
 
 bool MemberHealth::hear_role(const Observation& seen, const Check& check) {
-    if (last.facts.role || seen.begun <= claim.begun || !seen.facts.role) return false;
+    if (last.facts->role || seen.begun <= claim.begun || !seen.facts->role) return false;
     return track_role(claim, seen, check);
 }
 

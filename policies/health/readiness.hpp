@@ -49,7 +49,7 @@ struct MemberState {
     LagMemory lags;                             ///< what it was lately
     std::optional<Instant> unlinked;    ///< takes writes, and since then says that others' do not reach it
     std::vector<ServiceIndex> services; ///< that depend on it
-    Replication replication;
+    Sparse<Replication> replication;
 };
 
 /// False if somebody else reports on it. Such reports, present or missing, say nothing about whether a site

@@ -16,19 +16,22 @@ bool is_down(std::span<const WhatIfQuestion::Down> down, const std::string& data
         down, [&](auto& d) { return d.datacenter == datacenter && means(d.service, s.title()); });
 }
 
+using MembersByService = std::map<std::string_view, std::vector<const MemberReport*>>;
+
 /// The replica repeats the last results, so nothing is written in it. A standby that keeps up then reaches
 /// its primary's position. At its own last one it would seem to have stalled.
-Observation caught_up(const MemberReport& standby, std::span<const MemberReport> members) {
+Observation caught_up(const MemberReport& standby, const MembersByService& with_position) {
     Observation seen = *standby.last;
-    Facts& facts = seen.facts;
-    if (facts.role != Role::standby || !facts.position || facts.receives == false ||
+    if (seen.facts->role != Role::standby || !seen.facts->position || seen.facts->receives == false ||
         standby.requirements == Readiness::unready)
         return seen;
-    for (const MemberReport& m : members)
-        if (m.last && m.check == standby.check && m.last->facts.system == facts.system &&
-            m.last->facts.log == facts.log &&
-            std::ranges::find_first_of(m.services, standby.services) != m.services.end())
-            facts.position = std::max({facts.position, m.last->facts.position, m.last->facts.told_position});
+    Facts& facts = seen.facts.edit();
+    for (const std::string& service : standby.services)
+        for (const MemberReport* m : with_position.at(service)) {
+            const Facts& other = *m->last->facts;
+            if (m->check == standby.check && other.system == facts.system && other.log == facts.log)
+                facts.position = std::max({facts.position, other.position, other.told_position});
+        }
     if (facts.applied) facts.applied = facts.position;
     return seen;
 }
@@ -53,12 +56,12 @@ Observation well(const Member& m, bool primary, Now now) {
     const Reports reports = reports_of(m.spec.check->kind);
     if (reports.role) {
         const Role wanted = m.spec.check->requirements.role.value_or(Role::standby);
-        o.facts.role = primary ? Role::primary : wanted;
-        o.facts.system = "assumed";
-        o.facts.epoch = 1;
+        o.facts.edit().role = primary ? Role::primary : wanted;
+        o.facts.edit().system = "assumed";
+        o.facts.edit().epoch = 1;
     }
-    if (reports.quorum) o.facts.quorum = true;
-    if (reports.lag && o.facts.role != Role::primary) o.facts.lag = 0s;
+    if (reports.quorum) o.facts.edit().quorum = true;
+    if (reports.lag && o.facts->role != Role::primary) o.facts.edit().lag = 0s;
     return o;
 }
 
@@ -93,8 +96,13 @@ void resolve_assumed(Engine& engine, std::span<const std::string> names, Now now
 
 Replica::Replica(const Engine& engine, Now now) : engine_(engine.copy()), now_(now) {
     const Report report = engine_.report(now);
+    MembersByService with_position;
     for (const MemberReport& m : report.members)
-        if (m.last) seen_.push_back({caught_up(m, report.members), m.datacenter});
+        if (m.last && (m.last->facts->position || m.last->facts->told_position))
+            for (const std::string& service : m.services) with_position[service].push_back(&m);
+    seen_.reserve(report.members.size());
+    for (const MemberReport& m : report.members)
+        if (m.last) seen_.push_back({caught_up(m, with_position), m.datacenter});
 }
 
 void Replica::lose(const std::set<std::string>& datacenters) {

@@ -76,7 +76,7 @@ void apply_readiness(WhatIf::ServiceLine& line, const ServiceReport& after, cons
 /// so the primary stands for it.
 bool identifies_database(const MemberReport& m, const ServiceReport& s) {
     if (!s.running) return false;
-    if (m.last->facts.role == Role::standby) return m.datacenter == s.running->to;
+    if (m.last->facts->role == Role::standby) return m.datacenter == s.running->to;
     const auto target = std::ranges::find(s.endpoints, s.running->to, &EndpointReport::datacenter);
     return m.datacenter == s.running->from && target != s.endpoints.end() && target->cold;
 }
@@ -90,9 +90,9 @@ void follow_promotions(std::vector<WhatIf::ServiceLine>& lines, std::span<const 
     // One target is several members if its check sends the name of each service.
     std::map<std::string_view, std::vector<std::string>> users;
     for (const MemberReport& m : members)
-        if (m.last && m.last->facts.role) std::ranges::copy(m.services, std::back_inserter(users[m.target]));
+        if (m.last && m.last->facts->role) std::ranges::copy(m.services, std::back_inserter(users[m.target]));
     for (const MemberReport& m : members) {
-        if (!m.last || !m.last->facts.role) continue;
+        if (!m.last || !m.last->facts->role) continue;
         const auto promoter = std::ranges::find_if(m.services, [&](const std::string& name) {
             const std::size_t s = index.at(name);
             return lines[s].fate == WhatIf::Fate::runbook && identifies_database(m, after.services[s]);

@@ -7,8 +7,8 @@
 #pragma once
 
 #include "policies/answer_plan.hpp"
-#include "policies/service/layout.hpp"
 #include "policies/packed.hpp"
+#include "policies/service/layout.hpp"
 #include "policies/switch.hpp"
 
 #include <algorithm>
@@ -100,8 +100,8 @@ class Writer {
     using Bracket = Packed::Bracket;
 
     template<class T> void put(const T& v) {
-        if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, double> || std::is_same_v<T, std::string> ||
-                      std::is_same_v<T, Packed>)
+        if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, double> ||
+                      std::is_same_v<T, std::string> || std::is_same_v<T, Packed>)
             out_.add(v);
         else if constexpr (std::is_enum_v<T>) out_.add(word_of(v));
         else if constexpr (std::unsigned_integral<T>) out_.add(std::uint64_t{v});

@@ -22,7 +22,7 @@ bool has_passed_lately(const MemberState& m, Instant now) {
 /// It passes without a role or a lag, as while a hook changes the site. That verifies no copy.
 bool reports_nothing(const MemberState& m) {
     const Observation& last = m.health.last;
-    return last.outcome == Outcome::pass && !last.facts.role && !last.facts.lag;
+    return last.outcome == Outcome::pass && !last.facts->role && !last.facts->lag;
 }
 
 /// When the oldest data that the checks without a primary report were current. Unset: none reports a lag.
@@ -31,8 +31,8 @@ std::optional<Instant> copy_taken(const ServiceContext& c, EndpointIndex e) {
     std::optional<Instant> limited, other;
     c.each_stateful(e, [&](const MemberState& m) {
         const Observation& last = m.health.last;
-        if (last.facts.role == Role::primary || (!last.facts.lag && !m.lag)) return;
-        const Instant taken = last.facts.lag ? last.ended - *last.facts.lag : m.lag->reached();
+        if (last.facts->role == Role::primary || (!last.facts->lag && !m.lag)) return;
+        const Instant taken = last.facts->lag ? last.ended - *last.facts->lag : m.lag->reached();
         std::optional<Instant>& oldest = measures_copy(m) ? limited : other;
         oldest = std::min(oldest.value_or(taken), taken);
     });

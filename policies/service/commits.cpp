@@ -14,9 +14,9 @@ const MemberState* stuck_primary(const ServiceContext& c, EndpointIndex e) {
         for (const MemberSlot slot : b.members) {
             const MemberState& m = c.members[slot];
             const Observation& last = m.health.last;
-            if (last.outcome == Outcome::fail || !last.facts.role) continue;
-            if (m.replication.stuck) stuck = &m;
-            else commits |= last.facts.role == Role::primary;
+            if (last.outcome == Outcome::fail || !last.facts->role) continue;
+            if (m.replication->stuck) stuck = &m;
+            else commits |= last.facts->role == Role::primary;
         }
         if (stuck && !commits) return stuck;
         stuck = nullptr;
@@ -29,7 +29,7 @@ const MemberState* stuck_primary(const ServiceContext& c, EndpointIndex e) {
 std::string commits_fail(const ServiceContext& c, EndpointIndex e) {
     const MemberState* m = stuck_primary(c, e);
     return m ? "the primary database in " + c.datacenter(e) + " (" + m->spec.target_text() +
-                   ") cannot commit: " + commit_failure(*m, m->health.last.facts)
+                   ") cannot commit: " + commit_failure(*m, *m->health.last.facts)
              : "";
 }
 
@@ -39,11 +39,11 @@ void watch_commits(Turn& t) {
     const bool moves = t.s.running && (t.s.running->fence_begun || t.s.running->promotion_begun);
     const MemberState* m = place && !moves ? stuck_primary(t.c, *place) : nullptr;
     // A promotion, and a standby that reconnects, hold writes for a moment.
-    const Instant told = m ? *m->replication.stuck + believed_for(m->spec.check->timing) : Instant::max();
+    const Instant told = m ? *m->replication->stuck + believed_for(m->spec.check->timing) : Instant::max();
     if (m && t.c.now.mono < told) t.due(told);
     const std::string text = t.c.now.mono < told ? "" : commits_fail(t.c, *place);
     const bool was = !std::exchange(t.s.cannot_commit, text).empty();
-    if (!text.empty()) t.s.cannot_commit_since = *m->replication.stuck;
+    if (!text.empty()) t.s.cannot_commit_since = *m->replication->stuck;
     if (!text.empty() && !was)
         t.say(Change::cannot_commit, Severity::critical, text).datacenter = t.datacenter(*place);
     if (text.empty() && was)

@@ -21,7 +21,7 @@ struct Store {
 Store store_of(const ServiceContext& c, EndpointIndex e) {
     Store s;
     c.each_stateful(e, [&](const MemberState& m) {
-        const Facts& facts = m.health.last.facts;
+        const Facts& facts = *m.health.last.facts;
         const bool writable =
             m.health.verdict() == Readiness::ready && facts.role != Role::standby && facts.read_only != true;
         const bool late = m.advanced && c.now.mono - *m.advanced > writes_count_for(m.spec.check->timing);
@@ -36,7 +36,7 @@ Store store_of(const ServiceContext& c, EndpointIndex e) {
 
 /// A link that works is enough where no limit is given.
 bool behind(const MemberState& m) {
-    const Facts& f = m.health.last.facts;
+    const Facts& f = *m.health.last.facts;
     const auto& limit = m.spec.check->requirements.max_lag;
     return m.unlinked || (limit && f.behind && *f.behind > *limit);
 }

@@ -27,7 +27,7 @@ std::string member_text(const MemberState& m) {
     const Observation& last = m.health.last;
     if (last.begun == Instant{}) return text + " has no result yet";
     if (m.health.verdict() == Readiness::ready && m.health.requirements() != Readiness::ready)
-        return text + " does not meet its requirements (" + last.facts.to_string() + lag_text(m) + ")";
+        return text + " does not meet its requirements (" + last.facts->to_string() + lag_text(m) + ")";
     if (last.outcome == Outcome::unknown)
         return text +
                (last.reason == Reason::no_data

@@ -9,10 +9,10 @@
 #include "policies/choose/shed.hpp"
 #include "policies/command.hpp"
 #include "policies/health/damping.hpp"
+#include "policies/packed.hpp"
 #include "policies/records.hpp"
 #include "policies/service/follow.hpp"
 #include "policies/service/layout.hpp"
-#include "policies/packed.hpp"
 
 #include <optional>
 #include <string>

@@ -268,7 +268,7 @@ AnswerPlan followers_plan(const Turn& t) {
     const auto rank = [&](EndpointIndex e) {
         std::optional<Role> said;
         t.c.each_stateful(e, [&](const MemberState& m) {
-            if (const auto& role = m.health.last.facts.role; role && said != Role::primary) said = role;
+            if (const auto& role = m.health.last.facts->role; role && said != Role::primary) said = role;
         });
         if (said == Role::primary) return 0;
         if (was_answered(t, e)) return 1;

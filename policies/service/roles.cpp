@@ -32,10 +32,10 @@ Instant standby_since(const SiteDatabase& database) {
 /// already.
 bool replicates_locally(const SiteDatabase& database, const ServiceContext& c, EndpointIndex e) {
     return std::ranges::any_of(database.members, [&](const MemberState* standby) {
-        const std::string& upstream = standby->health.last.facts.upstream;
+        const std::string& upstream = standby->health.last.facts->upstream;
         return !upstream.empty() && c.any_member(e, [&](const MemberState& m) {
             return m.health.claim.known == Role::primary &&
-                   (upstream == m.replication.server || upstream == m.spec.target_text());
+                   (upstream == m.replication->server || upstream == m.spec.target_text());
         });
     });
 }

@@ -46,7 +46,7 @@ bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c) {
     bool behind = false, stands = false;
     for (EndpointIndex e = 0; claim.epoch && round_of(claim.term) == 0 && e < c.bound.size(); ++e)
         c.each_stateful(e, [&](const MemberState& m) {
-            const Facts& f = m.health.last.facts;
+            const Facts& f = *m.health.last.facts;
             stands |= c.datacenter(e) == claim.datacenter && f.role == Role::primary;
             behind |= c.datacenter(e) != claim.datacenter && f.role == Role::primary &&
                       f.system == claim.system && f.counted_by == claim.counted_by && f.epoch > claim.epoch;

@@ -96,10 +96,10 @@ std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const Membe
 }
 
 std::vector<Alarm> certificate_alarms(std::span<const MemberState> members, Instant started, Now now) {
-    const auto ends = [](const MemberState* m) { return *m->health.last.facts.certificate_ends; };
+    const auto ends = [](const MemberState* m) { return *m->health.last.facts->certificate_ends; };
     std::map<std::string_view, std::vector<const MemberState*>> by_datacenter;
     for (const MemberState& m : members)
-        if (m.health.last.reason == Reason::expiring_certificate && m.health.last.facts.certificate_ends &&
+        if (m.health.last.reason == Reason::expiring_certificate && m.health.last.facts->certificate_ends &&
             m.datacenter && !m.spec.stateful)
             by_datacenter[m.spec.datacenter].push_back(&m);
     std::vector<Alarm> alarms;

@@ -51,7 +51,7 @@ bool needs_last_resort(const NodeView& node, const Service& service) {
 
 /// Each node takes the weight that an agent requests from its own probes.
 bool reported_weights_differ(const NodeView& a, const NodeView& b) {
-    const auto weight = [](const MemberReport& m) { return m.last ? m.last->facts.weight : std::nullopt; };
+    const auto weight = [](const MemberReport& m) { return m.last ? m.last->facts->weight : std::nullopt; };
     return !std::ranges::equal(a.controller->report().members, b.controller->report().members, {}, weight,
                                weight);
 }
@@ -82,7 +82,7 @@ bool sees_primary_well(const NodeView& node, const World& world, const std::stri
     for (const MemberReport& m : node.controller->report().members) {
         if (world.first_name(m.datacenter) != site) continue;
         if (!m.last || m.passes < 3 || m.last->outcome != Outcome::pass) return false;
-        primary |= m.last->facts.role == Role::primary;
+        primary |= m.last->facts->role == Role::primary;
     }
     return primary;
 }

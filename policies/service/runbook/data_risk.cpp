@@ -24,7 +24,7 @@ std::optional<Duration> lag_of(const ServiceState& s, const ServiceContext& c, E
     std::optional<Duration> worst;
     bool unknown = false;
     site_data(s, c, e).each_counted([&](const MemberState& m, const SiteDatabase& database) {
-        auto lag = m.lag ? std::optional(m.lag->time) : m.health.last.facts.lag;
+        auto lag = m.lag ? std::optional(m.lag->time) : m.health.last.facts->lag;
         if (m.lag && m.lag->at_least && lag <= database.max_lag.value_or(0s)) lag.reset();
         unknown |= !lag && database.max_lag && m.health.claim.known != Role::primary && !m.synchronous;
         worst = std::max(worst, lag);
@@ -56,7 +56,7 @@ bool reports_lag(const ServiceContext& c) {
 /// What the switch would lose: in the present while the primary lives, else as of when that was seen last
 /// (L18a).
 std::string loss_text(const std::string& name, const MemberState& m, bool lives, Now now) {
-    const char* unit = m.replication.in_transactions ? " transactions)" : " bytes)";
+    const char* unit = m.replication->in_transactions ? " transactions)" : " bytes)";
     const std::string bytes = // a product that reckons its lag itself tells none
         m.lag->bytes > 0 ? " (" + std::to_string(m.lag->bytes) + unit : "";
     return name + (lives ? " is " : " was ") + (m.lag->at_least ? "at least " : "") + brief(m.lag->time) +
@@ -76,10 +76,10 @@ std::string standby_name(const MemberState& m, const ServiceContext& c) {
 /// the primary advanced in two probes. A standby does not notice a link that drops packets.
 std::optional<Instant> receives_nothing_since(const MemberState& m) {
     const Duration interval = m.spec.check->timing.interval;
-    const auto& moved = m.replication.moved;
+    const auto& moved = m.replication->moved;
     const bool stalled = m.lag->basis == Lag::Basis::positions && m.lag->time > interval * 3 / 2 && moved &&
                          m.lag->sampled - *moved > interval / 2;
-    return stalled ? std::min(*moved, m.replication.cut.value_or(*moved)) : m.replication.cut;
+    return stalled ? std::min(*moved, m.replication->cut.value_or(*moved)) : m.replication->cut;
 }
 
 /// Whether the failed primary may have acknowledged more than `max_lag` of writes that no probe has seen, and
@@ -90,7 +90,7 @@ bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointInde
     const auto fault = primary_lost(c, from);
     return cut && fault && c.any_member(from, [&](const MemberState& primary) {
         if (!primary.health.claim.was_primary) return false;
-        const Replication& seen = primary.replication;
+        const Replication& seen = *primary.replication;
         // A stopping primary responds, so the replication has not ended with it.
         if (seen.stopping >= *fault && seen.stopping - *cut > max_lag) return true;
         const Instant until = seen.unsampled == primary.health.last.ended ? c.now.mono : seen.unsampled;
@@ -102,7 +102,7 @@ bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointInde
 /// than `limit`. That primary may have been cut off from the name server and the standby alone.
 std::optional<Instant> outlived_by_application(const MemberState& m, Duration limit, EndpointIndex from,
                                                const ServiceContext& c) {
-    const auto& testimony = m.replication.testimony;
+    const auto& testimony = m.replication->testimony;
     const Instant seen = std::max(m.lag->sampled, testimony ? testimony->after : Instant{});
     const bool silent = c.any_member(from, [](const MemberState& primary) {
         return primary.health.claim.was_primary && !primary.health.last.heard();

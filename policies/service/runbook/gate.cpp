@@ -241,7 +241,7 @@ class Gate {
     bool sees_no_leader(EndpointIndex e) const {
         bool any = false, all = true;
         c_.each_stateful(e, [&](const MemberState& m) {
-            if (m.health.last.facts.role != Role::standby) return;
+            if (m.health.last.facts->role != Role::standby) return;
             any = true;
             all &= m.health.last.outcome == Outcome::degraded && m.health.last.reason == Reason::no_quorum;
         });
@@ -561,7 +561,8 @@ class Gate {
         bool standby = false;
         c_.each_stateful(*to_, [&](const MemberState& m) {
             if (m.health.last.begun < since) unread.push_back(m.id);
-            else standby |= m.health.last.facts.role == Role::standby || !reports_of(m.spec.check->kind).role;
+            else
+                standby |= m.health.last.facts->role == Role::standby || !reports_of(m.spec.check->kind).role;
         });
         if (standby && unread.empty() && !target_down(c_, *to_)) return;
         if (c_.service.has_cold_standbys() && unread.empty() && has_standby(s_, c_, *to_)) return;

@@ -114,7 +114,7 @@ void review_relaxed(Turn& t) {
     if (t.s.relaxed.empty() || t.s.running) return;
     const auto place = seat(t.s, t.c);
     const bool restored = place && t.c.any_member(*place, [&](const MemberState& m) {
-        return m.health.last.facts.awaits_standby && m.health.last.begun > t.s.relaxed_since;
+        return m.health.last.facts->awaits_standby && m.health.last.begun > t.s.relaxed_since;
     });
     bool awaited = t.s.rejoin.has_value();
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) awaited |= is_replaced(t.s, t.c, e);

@@ -36,7 +36,8 @@ bool is_stranded(const ServiceState& s, const ServiceContext& c, EndpointIndex e
     if (!s.followed) return false;
     const EndpointState& state = s.endpoints[e];
     if (state.excluded) return true;
-    return c.service.has_cold_standbys() ? lacks_address(c, e) : state.assessment.application != Readiness::ready;
+    return c.service.has_cold_standbys() ? lacks_address(c, e)
+                                         : state.assessment.application != Readiness::ready;
 }
 
 } // namespace

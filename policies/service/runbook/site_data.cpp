@@ -31,7 +31,7 @@ std::string system_of(const MemberState& m, const BoundCheck& b, const ServiceCo
 bool elects_primary(const MemberState& m) {
     const CheckKind& kind = m.spec.check->kind;
     return std::holds_alternative<PatroniCheck>(kind) || std::holds_alternative<MongodbCheck>(kind) ||
-           m.health.last.facts.quorum.has_value();
+           m.health.last.facts->quorum.has_value();
 }
 
 std::string_view without_port(std::string_view target) {
@@ -59,7 +59,7 @@ class SiteFigures {
     using Rank = std::tuple<bool, bool, bool, Duration>;                    ///< the lower, the better
 
     Rank rank(const SiteDatabase& database, const MemberState& m) const {
-        const auto lag = m.lag ? std::optional(m.lag->time) : m.health.last.facts.lag;
+        const auto lag = m.lag ? std::optional(m.lag->time) : m.health.last.facts->lag;
         return {m.health.verdict() != Readiness::ready, !promotion_obstacle(m, s_, c_).empty(),
                 !at_risk(m, database, s_, c_).empty(), lag.value_or(Duration::max())};
     }
@@ -167,19 +167,19 @@ SiteData site_data(const ServiceState& s, const ServiceContext& c, EndpointIndex
 std::string promotion_obstacle(const MemberState& standby, const ServiceState& s, const ServiceContext& c) {
     const auto from = seat(s, c);
     if (standby.health.claim.known != Role::standby) return {};
-    if (standby.replication.ahead)
+    if (standby.replication->ahead)
         return "it is ahead of the primary and receives nothing, as after a restore of the primary. Rebuild "
                "it";
-    if (!standby.replication.cannot_apply.empty())
-        return "its applier has stopped: " + standby.replication.cannot_apply;
+    if (!standby.replication->cannot_apply.empty())
+        return "its applier has stopped: " + standby.replication->cannot_apply;
     std::string why;
-    if (!from || !standby.replication.limits) return why;
+    if (!from || !standby.replication->limits) return why;
     c.each_stateful(*from, [&](const MemberState& primary) {
         const RoleTrack& claim = primary.health.claim;
         if (claim.known != Role::primary || claim.system != standby.health.claim.system ||
-            !primary.replication.limits)
+            !primary.replication->limits)
             return;
-        const ReplayLimits &own = *standby.replication.limits, &needed = *primary.replication.limits;
+        const ReplayLimits &own = *standby.replication->limits, &needed = *primary.replication->limits;
         for (std::size_t i = 0; i < own.size() && why.empty(); ++i)
             if (own[i] < needed[i])
                 why = "its " + std::string(replay_limit_names[i]) + " is " + std::to_string(own[i]) +

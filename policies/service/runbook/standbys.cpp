@@ -20,7 +20,7 @@ template<class F> void each_standby(const ServiceContext& c, F f) {
 }
 
 bool is_comparable(const ServiceState& s, const MemberState& m) {
-    return m.replication.read && follows_present_primary(s, m);
+    return m.replication->read && follows_present_primary(s, m);
 }
 
 /// The position with which the database would be promoted.
@@ -43,7 +43,8 @@ std::size_t stranded_services(const ServiceState& s, const ServiceContext& c, En
     std::optional<MemberSlot> shared;
     for (const BoundCheck& b : c.bound[e].stateful)
         for (const MemberSlot slot : b.members)
-            if (!shared || c.members[slot].services.size() > c.members[*shared].services.size()) shared = slot;
+            if (!shared || c.members[slot].services.size() > c.members[*shared].services.size())
+                shared = slot;
     if (!shared || !c.users) return 0;
     const auto those = c.users->stranded.find(*shared);
     return those == c.users->stranded.end() ? 0 : those->second.size() - those->second.count(s.index);
@@ -105,7 +106,7 @@ std::optional<EndpointIndex> doubtful_standby(const ServiceState& s, const Servi
 }
 
 bool awaited_standby(const ServiceContext& c, EndpointIndex e) {
-    return c.any_member(e, [](const MemberState& m) { return m.replication.awaits_standby; });
+    return c.any_member(e, [](const MemberState& m) { return m.replication->awaits_standby; });
 }
 
 bool lacks_address(const ServiceContext& c, EndpointIndex e) {
@@ -141,7 +142,7 @@ std::optional<EndpointIndex> best_standby_after_loss(const ServiceState& s, cons
 bool have_positions(const ServiceContext& c, EndpointIndex from, EndpointIndex to) {
     const auto reports = [&](EndpointIndex e, Role role) {
         return c.any_member(e, [&](const MemberState& m) {
-            return m.health.last.facts.role == role && reports_position(m.spec, m.health.last.facts);
+            return m.health.last.facts->role == role && reports_position(m.spec, *m.health.last.facts);
         });
     };
     return reports(from, Role::primary) && reports(to, Role::standby);
@@ -151,7 +152,7 @@ bool has_caught_up(const ServiceState& s, const ServiceContext& c, EndpointIndex
     bool any = false, all = true;
     site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase&) {
         const bool reached = is_comparable(s, m) && !m.lag->at_least && m.lag->reached() > since;
-        all &= reached || !m.replication.read;
+        all &= reached || !m.replication->read;
         any |= reached;
     });
     return any && all;
@@ -160,9 +161,9 @@ bool has_caught_up(const ServiceState& s, const ServiceContext& c, EndpointIndex
 bool has_backlog(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Instant since) {
     bool backlog = false;
     site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase&) {
-        const auto& unapplied = m.replication.unapplied;
+        const auto& unapplied = m.replication->unapplied;
         backlog |=
-            unapplied ? unapplied->at_least || unapplied->reached() <= since : m.health.last.facts.lag > 1s;
+            unapplied ? unapplied->at_least || unapplied->reached() <= since : m.health.last.facts->lag > 1s;
     });
     return backlog;
 }
@@ -173,12 +174,12 @@ Contradiction witness_of(const ServiceContext& c, EndpointIndex from) {
         return c.any_member(from, [&](const MemberState& m) { return m.health.claim.was_primary && is(m); });
     };
     const bool serves_standby =
-        former_primary([](auto& m) { return m.health.last.facts.role == Role::standby; });
+        former_primary([](auto& m) { return m.health.last.facts->role == Role::standby; });
     const bool was_lost = former_primary([](auto& m) { return m.health.claim.known == Role::primary; });
     if (!failed || (serves_standby && !was_lost)) return {};
     Contradiction witness;
     each_standby(c, [&](EndpointIndex e, const MemberState& m) {
-        const auto& heard = m.replication.testimony;
+        const auto& heard = m.replication->testimony;
         if (!heard || heard->after < *failed) return;
         const Instant lapses = heard->before + believed_for(m.spec.check->timing);
         if (lapses > c.now.mono && lapses > witness.lapses)
@@ -195,7 +196,7 @@ std::optional<Instant> witnesses_awaited(const ServiceContext& c, EndpointIndex 
     const auto failed = primary_lost(c, from);
     Instant heard{};
     each_standby(c, [&](EndpointIndex, const MemberState& m) {
-        if (failed && m.replication.read)
+        if (failed && m.replication->read)
             heard = std::max(heard, *failed + 2 * m.spec.check->timing.interval);
     });
     return heard > c.now.mono ? std::optional(heard) : std::nullopt;
@@ -209,14 +210,14 @@ Ranking rank_standbys(const ServiceState& s, const ServiceContext& c, EndpointIn
     for (const SiteDatabase& own : site_data(s, c, to).databases) {
         std::uint64_t highest = promoted_position(s, own);
         const auto compare = [&](EndpointIndex e, const MemberState& m) {
-            const bool replaced = s.endpoints[e].superseded || (e == from && m.replication.awaits_standby);
+            const bool replaced = s.endpoints[e].superseded || (e == from && m.replication->awaits_standby);
             if (m.health.claim.known != Role::standby || replaced || m.health.verdict() == Readiness::unready)
                 return;
             rivals |= e != to || (!own.elects && own.members.size() > 1);
             const Observation& last = m.health.last;
             if (last.begun < since) r.unread.push_back(m.id);
             if (last.begun < since || last.outcome == Outcome::fail) r.complete = false;
-            else if (!last.facts.position) r.incomparable = e;
+            else if (!last.facts->position) r.incomparable = e;
             else if (is_comparable(s, m) && *m.position > highest)
                 highest = *m.position, r.ahead = e, r.leader = &m;
         };

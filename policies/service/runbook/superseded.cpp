@@ -15,17 +15,17 @@ constexpr Duration rejoined_checked_every = 1s;
 
 bool has_rejoined(const MemberState& m, const Followed& followed, Instant since) {
     const Observation& last = m.health.last;
-    const Facts& f = last.facts;
+    const Facts& f = *last.facts;
     const bool passes = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
     // Patroni reports no connection for a standby that follows an archive, whose position grows all the same.
     const bool follows =
-        f.receives != false || (m.replication.testimony && m.replication.testimony->after >= since);
+        f.receives != false || (m.replication->testimony && m.replication->testimony->after >= since);
     if (!passes || last.begun < since || f.role != Role::standby || !follows) return false;
     if (!f.system.empty() && !followed.system.empty() && f.system != followed.system) return false;
     if (!reports_position(m.spec, f)) return true;
     if (f.epoch && followed.epoch && *f.epoch < *followed.epoch) return false;
     const bool compared = m.lag && m.lag->basis == Lag::Basis::positions && m.lag->sampled >= since;
-    return compared && (f.receives == true || m.replication.moved > since);
+    return compared && (f.receives == true || m.replication->moved > since);
 }
 
 /// The primary that a removed service has followed, if this service has the same database. Without a system
@@ -111,8 +111,8 @@ void end_supersessions(Turn& t) {
         bool rejoined = false, stands_by = false, claims = false;
         t.c.each_stateful(e, [&](const MemberState& m) {
             rejoined |= has_rejoined(m, *t.s.followed, *state.superseded);
-            stands_by |= m.health.last.facts.role == Role::standby;
-            claims |= m.health.last.facts.role == Role::primary;
+            stands_by |= m.health.last.facts->role == Role::standby;
+            claims |= m.health.last.facts->role == Role::primary;
         });
         if (rejoined && !claims && !awaits_old_primary(t.c, e)) {
             state.superseded.reset();

@@ -39,7 +39,7 @@ bool responds_without_role(const ServiceContext& c, EndpointIndex e) {
     c.each_stateful(e, [&](const MemberState& m) {
         const Observation& last = m.health.last;
         const bool passes = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
-        responds |= passes && !last.facts.role && reports_of(m.spec.check->kind).role &&
+        responds |= passes && !last.facts->role && reports_of(m.spec.check->kind).role &&
                     c.now.mono - last.ended <= believed_for(m.spec.check->timing);
     });
     return responds;

@@ -62,7 +62,7 @@ bool reported_alive(const MemberState& m) {
 
 bool serves_as_primary(const MemberState& m) {
     const Observation& last = m.health.last;
-    return last.facts.role == Role::primary && last.outcome != Outcome::fail &&
+    return last.facts->role == Role::primary && last.outcome != Outcome::fail &&
            last.outcome != Outcome::unknown;
 }
 

@@ -16,7 +16,8 @@ constexpr Duration move_spreads = 12s;
 std::map<std::string, std::string> stored_places(const Disk& disk) {
     std::map<std::string, std::string> all;
     for (const auto& record : disk.restored().services)
-        if (std::string active = record.fields().text("active"); !active.empty()) all[record.service] = active;
+        if (std::string active = record.fields().text("active"); !active.empty())
+            all[record.service] = active;
     return all;
 }
 

@@ -51,9 +51,9 @@ bool HookJudge::probes_pass(const std::string& title, std::size_t site) {
         for (const auto& m : stage_.engine(server).report(stage_.story.clock(name)).members) {
             if (std::ranges::count(m.services, title) == 0 || stage_.site_of(m.datacenter) != site) continue;
             if (m.check == "closed" || m.check == "usage") continue;
-            if (!m.last || m.last->outcome != Outcome::pass || m.last->facts.weight == 0.0) return false;
+            if (!m.last || m.last->outcome != Outcome::pass || m.last->facts->weight == 0.0) return false;
             if (m.lag > 10s || (stage_.setup.cluster && m.passes < 2)) return false;
-            primary |= m.last->facts.role == Role::primary && m.check != "shard";
+            primary |= m.last->facts->role == Role::primary && m.check != "shard";
             probed = true;
         }
         if ((s.follows || s.needs_primary) && !primary) return false;

@@ -162,7 +162,7 @@ void Trial::take_checkpoint() {
     for (const std::string& line : lines) c.answers += line;
     for (const Server* server : stage.running())
         for (const policies::MemberReport& m : stage.report(*server).members)
-            c.lag_unknown |= m.last && m.last->facts.receives == false && !m.lag;
+            c.lag_unknown |= m.last && m.last->facts->receives == false && !m.lag;
     // Hooks of different databases may run in any order, and of those that share one any service may run
     // them.
     std::map<std::string, std::string> by_database;

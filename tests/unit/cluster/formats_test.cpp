@@ -58,7 +58,7 @@ bool flag(unsigned number, unsigned variant) { return (number >> variant & 1) !=
 Observation observation(unsigned v) {
     Observation o{.member = 300, .outcome = Outcome::fail, .reason = Reason::internal, .detail = "d"};
     o.begun = now.mono - 30ms, o.ended = now.mono - 10ms;
-    Facts& f = o.facts;
+    Facts& f = o.facts.edit();
     if (flag(3, v)) f.role = flag(1, v) ? Role::primary : Role::standby;
     if (flag(6, v)) f.quorum = flag(2, v);
     if (flag(12, v)) f.read_only = flag(4, v);

@@ -24,17 +24,17 @@ template<class M> M sent(const M& m, Now at = now) {
 
 Observation sight() {
     Observation o{.member = 300, .outcome = Outcome::pass, .reason = Reason::ok, .detail = "fine"};
-    o.facts.role = Role::primary;
-    o.facts.epoch = 7;
-    o.facts.system = "7000000000000000001";
-    o.facts.position = 1ULL << 60;
-    o.facts.lag = 250ms;
-    o.facts.weight = 0.5;
-    o.facts.replicates = false;
-    o.facts.log = "0-1";
-    o.facts.upstream = "10.1.0.7:5432";
-    o.facts.receives = false;
-    o.facts.awaits_standby = o.facts.paused = true;
+    o.facts.edit().role = Role::primary;
+    o.facts.edit().epoch = 7;
+    o.facts.edit().system = "7000000000000000001";
+    o.facts.edit().position = 1ULL << 60;
+    o.facts.edit().lag = 250ms;
+    o.facts.edit().weight = 0.5;
+    o.facts.edit().replicates = false;
+    o.facts.edit().log = "0-1";
+    o.facts.edit().upstream = "10.1.0.7:5432";
+    o.facts.edit().receives = false;
+    o.facts.edit().awaits_standby = o.facts.edit().paused = true;
     o.begun = moment - 30ms;
     o.ended = moment - 10ms;
     return o;

@@ -83,7 +83,7 @@ TEST_CASE("whoever depends on a member decides anew whenever anything but its fr
         else if (draw(4) == 0) seen = silent(when);
         else if (draw(6) == 0) seen = unknown(when);
         else if (draw(6) == 0) seen.outcome = Outcome::degraded;
-        if (draw(6) == 0) seen.facts.weight = 0.25 * draw(4);
+        if (draw(6) == 0) seen.facts.edit().weight = 0.25 * draw(4);
         const bool doubt = draw(3) == 0;
         const MemberHealth before = m;
         const auto step = m.observe(seen, t, doubt, {.meet = draw(6) > 0, .keep_up = draw(6) > 0});

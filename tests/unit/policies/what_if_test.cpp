@@ -134,8 +134,8 @@ TEST_CASE("an approval tells lag and data at risk; asked for alone it approves n
             o.member = m.id;
             if (!east && m.spec.check->name == "db") {
                 o.facts = standby(1);
-                o.facts.system = "assumed";
-                o.facts.lag = 3s;
+                o.facts.edit().system = "assumed";
+                o.facts.edit().lag = 3s;
             }
             batch.push_back(std::move(o));
         }

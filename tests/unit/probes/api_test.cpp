@@ -133,8 +133,8 @@ Replies rabbitmq(const std::string& nodes, const std::map<std::string, std::stri
 TEST_CASE("an etcd leader says so, with its term, its index and its cluster") {
     const Observation o = against(EtcdCheck{}, answers(etcd(etcd_leader)));
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts.to_string() == "role=primary quorum=yes epoch=2 position=14 system=10784085139447481406");
-    CHECK(against(EtcdCheck{}, answers(etcd(etcd_follower))).facts.role == Role::standby);
+    CHECK(o.facts->to_string() == "role=primary quorum=yes epoch=2 position=14 system=10784085139447481406");
+    CHECK(against(EtcdCheck{}, answers(etcd(etcd_follower))).facts->role == Role::standby);
 }
 
 TEST_CASE("etcd: with authentication the status wants a token, which is kept; without one /health tells") {
@@ -163,7 +163,7 @@ TEST_CASE("etcd: with authentication the status wants a token, which is kept; wi
     check.timing.timeout = 5s;
     const std::vector<Observation> seen = looks(check, there, 2);
     CHECK_SEEN(seen.at(0), pass, ok);
-    CHECK(seen.at(0).facts.role == Role::primary);
+    CHECK(seen.at(0).facts->role == Role::primary);
     CHECK_SEEN(seen.at(1), pass, ok);
     CHECK(asked == std::vector<std::string>{"POST /v3/maintenance/status", "POST /v3/auth/authenticate",
                                             "POST /v3/maintenance/status", "GET /health",
@@ -172,7 +172,7 @@ TEST_CASE("etcd: with authentication the status wants a token, which is kept; wi
 
     const Observation stranger = once(EtcdCheck{}, server.port());
     CHECK_SEEN(stranger, pass, auth_failure); // it works, and its last known role stays
-    CHECK(stranger.facts.to_string() == "quorum=yes");
+    CHECK(stranger.facts->to_string() == "quorum=yes");
     CHECK(stranger.detail == "healthy, but does not report its role: etcdserver: user name is empty");
 }
 
@@ -184,30 +184,30 @@ TEST_CASE("etcd: /health alone tells an alarm and a lost majority, too") {
     };
     const Observation full = says("ALARM NOSPACE");
     CHECK_SEEN(full, fail, read_only);
-    CHECK(full.facts.read_only == true);
+    CHECK(full.facts->read_only == true);
     const Observation alone = says("RAFT NO LEADER");
     CHECK_SEEN(alone, degraded, no_quorum);
-    CHECK(alone.facts.quorum == false);
+    CHECK(alone.facts->quorum == false);
     CHECK_SEEN(says("RANGE ERROR:etcdserver: request timed out"), degraded, no_quorum);
 }
 
 TEST_CASE("an etcd member without a leader or with an alarm is not ready") {
     const Observation full = against(EtcdCheck{}, answers(etcd(etcd_nospace)));
     CHECK_SEEN(full, fail, read_only);
-    CHECK(full.facts.read_only == true);
-    CHECK(full.facts.role == Role::primary); // it leads, and refuses writes
+    CHECK(full.facts->read_only == true);
+    CHECK(full.facts->role == Role::primary); // it leads, and refuses writes
     CHECK_SEEN(against(EtcdCheck{}, answers(etcd(with(etcd_nospace, "NOSPACE", "CORRUPT")))), fail,
                reported_down);
     const Observation alone = against(EtcdCheck{}, answers(etcd(etcd_alone)));
     CHECK_SEEN(alone, degraded, no_quorum);
-    CHECK(alone.facts.quorum == false);
-    CHECK_FALSE(alone.facts.role.has_value());
+    CHECK(alone.facts->quorum == false);
+    CHECK_FALSE(alone.facts->role.has_value());
 }
 
 TEST_CASE("an etcd leader that cannot read by agreement has no quorum, though it still names itself") {
     const Observation o = against(EtcdCheck{}, answers(etcd(etcd_leader, {503, R"({"health":"false"})"})));
     CHECK_SEEN(o, degraded, no_quorum);
-    CHECK(o.facts.quorum == false);
+    CHECK(o.facts->quorum == false);
     const auto hangs = [](Peer& p) {
         if (request_of(p).starts_with("POST")) p.write(http({200, etcd_leader})), p.finish();
     };
@@ -223,17 +223,17 @@ TEST_CASE("etcd: a learner serves nobody") {
 TEST_CASE("Patroni's primary and its replica, as PostgreSQL's own facts") {
     const Observation p = against(PatroniCheck{}, answers(patroni(200, patroni_primary)));
     CHECK_SEEN(p, pass, ok);
-    CHECK(p.facts.to_string() ==
+    CHECK(p.facts->to_string() ==
           "role=primary read_only=no epoch=3 position=67395656 system=7268616322854375442");
     const Observation r = against(PatroniCheck{}, answers(patroni(503, patroni_replica)));
     CHECK_SEEN(r, pass, ok); // a healthy standby passes (L1)
-    CHECK(r.facts.to_string() ==
+    CHECK(r.facts->to_string() ==
           "role=standby read_only=yes epoch=3 position=67395000 system=7268616322854375442");
 }
 
 TEST_CASE("patroni: streaming, synchronous members and the pause") {
     const auto facts = [](int status, const std::string& body) {
-        return against(PatroniCheck{}, answers(patroni(status, body))).facts;
+        return *against(PatroniCheck{}, answers(patroni(status, body))).facts;
     };
     CHECK(facts(503, patroni_replica).receives == std::nullopt); // 3.0.2 does not tell
     const std::string newer = with(patroni_replica, "3.0.2", "4.0.1");
@@ -258,17 +258,17 @@ TEST_CASE("a standby leader holds the lock and is not primary") {
         with(patroni_replica, R"("role": "replica")", R"("role": "standby_leader")");
     const Observation o = against(PatroniCheck{}, answers(patroni(503, standby_leader)));
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts.role == Role::standby);
+    CHECK(o.facts->role == Role::standby);
     CHECK(o.detail == "standby_leader");
 }
 
 TEST_CASE("with Patroni the lock without the role is no primary, nor is the role without the lock") {
     const Observation promoting = against(PatroniCheck{}, answers(patroni(200, patroni_replica)));
     CHECK_SEEN(promoting, pass, ok);
-    CHECK(promoting.facts.role == Role::standby);
+    CHECK(promoting.facts->role == Role::standby);
     const Observation unlocked = against(PatroniCheck{}, answers(patroni(503, patroni_primary)));
     CHECK_SEEN(unlocked, fail, role);
-    CHECK(unlocked.facts.role == Role::standby);
+    CHECK(unlocked.facts->role == Role::standby);
 }
 
 TEST_CASE("patroni: who holds the leader lock is the primary while PostgreSQL starts, stops or restarts") {
@@ -279,9 +279,9 @@ TEST_CASE("patroni: who holds the leader lock is the primary while PostgreSQL st
         const Observation o = against(PatroniCheck{}, answers(patroni(200, body)));
         INFO(state);
         CHECK(to_string(o.outcome) == to_string(Outcome::fail));
-        CHECK(o.facts.role == Role::primary);
-        CHECK(o.facts.system == "7268616322854375442");
-        CHECK(against(PatroniCheck{}, answers(patroni(503, body))).facts.role == std::nullopt);
+        CHECK(o.facts->role == Role::primary);
+        CHECK(o.facts->system == "7268616322854375442");
+        CHECK(against(PatroniCheck{}, answers(patroni(503, body))).facts->role == std::nullopt);
     }
 }
 
@@ -294,8 +294,8 @@ TEST_CASE("patroni: a certificate that has only ended is told, and the role is r
     };
     const Observation ended = with(authority().issue("shop.test", -60));
     CHECK_SEEN(ended, pass, expired_certificate);
-    CHECK(ended.facts.role == Role::primary);
-    CHECK(ended.facts.certificate_ends.has_value());
+    CHECK(ended.facts->role == Role::primary);
+    CHECK(ended.facts->certificate_ends.has_value());
     CHECK_SEEN(with(authority().issue("other.test", -60)), unknown, wrong_name);
     CHECK_SEEN(with(Authority().issue("shop.test", -60)), unknown, bad_certificate);
 }
@@ -315,7 +315,7 @@ TEST_CASE("patroni: what PostgreSQL is busy with, and a cluster that nobody lead
         with(patroni_replica, R"("timeline")", R"("cluster_unlocked": true, "timeline")");
     const Observation o = against(PatroniCheck{}, answers(patroni(503, unlocked)));
     CHECK_SEEN(o, degraded, no_quorum);
-    CHECK(o.facts.role == Role::standby);
+    CHECK(o.facts->role == Role::standby);
     const std::string paused = with(patroni_primary, R"("timeline")", R"("pause": true, "timeline")");
     CHECK(against(PatroniCheck{}, answers(patroni(200, paused))).detail == "primary, paused");
 }
@@ -323,25 +323,25 @@ TEST_CASE("patroni: what PostgreSQL is busy with, and a cluster that nobody lead
 TEST_CASE("NATS' meta leader, a follower, a single server") {
     const Observation leader = against(NatsCheck{}, answers(nats(nats_leader)));
     CHECK_SEEN(leader, pass, ok);
-    CHECK(leader.facts.to_string() == "role=primary quorum=yes"); // its cluster is not the group
-    CHECK(against(NatsCheck{}, answers(nats(nats_follower))).facts.to_string() == "role=standby quorum=yes");
+    CHECK(leader.facts->to_string() == "role=primary quorum=yes"); // its cluster is not the group
+    CHECK(against(NatsCheck{}, answers(nats(nats_follower))).facts->to_string() == "role=standby quorum=yes");
     CHECK(against(NatsCheck{}, answers(nats(nats_215_follower, {200, R"({"status":"ok"})"}, "n2")))
-              .facts.role == Role::standby);
+              .facts->role == Role::standby);
     const Observation single = against(NatsCheck{}, answers(nats(R"({"server_id":"N","config":{}})")));
     CHECK_SEEN(single, pass, ok);
-    CHECK_FALSE(single.facts.quorum.has_value());
+    CHECK_FALSE(single.facts->quorum.has_value());
 }
 
 TEST_CASE("NATS without a meta leader, or with one that hears no majority, has no quorum") {
     const Observation lost =
         against(NatsCheck{}, answers(nats(with(nats_follower, R"("leader":"n1",)", ""))));
     CHECK_SEEN(lost, degraded, no_quorum);
-    CHECK(lost.facts.quorum == false);
+    CHECK(lost.facts->quorum == false);
     const std::string one_left = with(nats_leader, "894118644", "4100000000"); // ns
     CHECK_SEEN(against(NatsCheck{}, answers(nats(one_left))), pass, ok);
     const Observation cut = against(NatsCheck{}, answers(nats(with(one_left, "894037243", "4100000000"))));
     CHECK_SEEN(cut, degraded, no_quorum);
-    CHECK(cut.facts.quorum == false);
+    CHECK(cut.facts->quorum == false);
 }
 
 TEST_CASE("nats: JetStream that is off or not recovered is down, whatever the connections do") {
@@ -373,21 +373,21 @@ TEST_CASE("nats: one stream of many that catches up makes the server degraded, n
         };
         const Observation o = against(NatsCheck{}, serve);
         CHECK_SEEN(o, degraded, lag);
-        CHECK(o.facts.role == Role::standby);
+        CHECK(o.facts->role == Role::standby);
     }
 }
 
 TEST_CASE("a RabbitMQ node of the smaller part has no quorum; one that must not be lost is degraded") {
     const Observation well = against(RabbitmqCheck{}, answers(rabbitmq(rabbitmq_nodes)));
     CHECK_SEEN(well, pass, ok);
-    CHECK(well.facts.to_string() == "quorum=yes read_only=no");
+    CHECK(well.facts->to_string() == "quorum=yes read_only=no");
     const Observation alone = against(RabbitmqCheck{}, answers(rabbitmq(rabbitmq_alone)));
     CHECK_SEEN(alone, degraded, no_quorum);
-    CHECK(alone.facts.quorum == false);
+    CHECK(alone.facts->quorum == false);
     const Observation last =
         against(RabbitmqCheck{}, answers(rabbitmq(rabbitmq_nodes, {{"node-is-quorum-critical", "queues"}})));
     CHECK_SEEN(last, degraded, no_quorum);
-    CHECK(last.facts.quorum == true);
+    CHECK(last.facts->quorum == true);
     const std::string parted = with(rabbitmq_nodes, R"("partitions":[])", R"("partitions":["r3@c"])");
     CHECK_SEEN(against(RabbitmqCheck{}, answers(rabbitmq(parted))), degraded, no_quorum);
 }
@@ -396,7 +396,7 @@ TEST_CASE("rabbitmq: an alarm anywhere stops all publishing; a virtual host that
     const Observation alarm =
         against(RabbitmqCheck{}, answers(rabbitmq(rabbitmq_nodes, {{"alarms", "memory"}})));
     CHECK_SEEN(alarm, fail, read_only);
-    CHECK(alarm.facts.read_only == true);
+    CHECK(alarm.facts->read_only == true);
     CHECK(alarm.detail == "memory");
     CHECK_SEEN(against(RabbitmqCheck{}, answers(rabbitmq(rabbitmq_nodes, {{"virtual-hosts", "/"}}))), fail,
                reported_down);
@@ -534,7 +534,7 @@ TEST_CASE("an http check takes facts from the answer") {
         says(http({200, R"({"role": "master", "voters": 3, "read_only": false, "term": "12",)"
                         R"( "log": [900], "lag": 1500, "share": "75%", "load": 0.5, "cluster": "c"})"})));
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts.to_string() ==
+    CHECK(o.facts->to_string() ==
           "role=primary quorum=yes read_only=no epoch=12 position=900 lag=1.5s weight=75% "
           "load=0.5 system=c");
 }

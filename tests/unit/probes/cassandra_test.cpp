@@ -139,7 +139,7 @@ TEST_CASE("L1a: cassandra: a login that fails for lack of replicas is a failure 
     const Observation absent =
         refuses(0x0100, "Unable to perform authentication: Cannot achieve consistency level LOCAL_QUORUM");
     CHECK_SEEN(absent, fail, no_quorum);
-    CHECK(absent.facts.quorum == false);
+    CHECK(absent.facts->quorum == false);
     CHECK_SEEN(refuses(0x2100, "Unable to perform authorization of permissions: Operation timed out"), fail,
                no_quorum);
     const Observation open = refuses(0x0100, "Unable to perform authentication: Operation failed");

@@ -94,7 +94,7 @@ TEST_CASE("exec: JSON on its output becomes facts") {
                            .weight = 0.75,
                            .load = 12.5,
                            .lag = 1500ms});
-    CHECK(exec(R"(echo '{"lag": "250ms"}')").facts.lag == 250ms);
+    CHECK(exec(R"(echo '{"lag": "250ms"}')").facts->lag == 250ms);
     CHECK_SEEN(exec(R"(echo '{"outcome": "degraded"}')"), degraded, ok);
     CHECK_SEEN(exec(R"(echo '{"outcome": "fail"}')"), fail, reported_down);
     CHECK_SEEN(exec(R"(echo '{"outcome": "unknown"}')"), unknown, no_data);

@@ -237,7 +237,7 @@ TEST_CASE("a certificate that ends soon is told beside the passing result, never
     const Observation soon_over = against(https, with(13));
     CHECK_SEEN(soon_over, pass, expiring_certificate);
     CHECK(soon_over.detail.find("the certificate expires in 13d") != std::string::npos);
-    CHECK(soon_over.facts.certificate_ends.has_value());
+    CHECK(soon_over.facts->certificate_ends.has_value());
     CHECK_SEEN(against(https, with(15)), pass, ok);
     CHECK_SEEN(against(TlsCheck{"", https.tls_settings, {}}, with(13)), pass, expiring_certificate);
     https.tls_settings.expiry_warning = 7 * 24h;

@@ -123,9 +123,9 @@ TEST_CASE("agent: what HAProxy's agents say") {
     CHECK_SEEN(says("ready up 100%\r\n"), pass, ok);
     const Observation most = says("75%\n");
     CHECK_SEEN(most, pass, ok);
-    CHECK(most.facts.weight == 0.75);
-    CHECK(says("up,50%,maxconn:30\n").facts.weight == 0.5);
-    CHECK(says("300%\n").facts.weight == 1.0);
+    CHECK(most.facts->weight == 0.75);
+    CHECK(says("up,50%,maxconn:30\n").facts->weight == 0.5);
+    CHECK(says("300%\n").facts->weight == 1.0);
     CHECK_SEEN(says("50%"), pass, ok); // the end of the connection is the end of the line
     const Observation down = says("down#disk is full\n");
     CHECK_SEEN(down, fail, reported_down);
@@ -135,12 +135,12 @@ TEST_CASE("agent: what HAProxy's agents say") {
     for (const char* text : {"drain\n", "up 0%\n", "100% drain\n", "drain#for the weekend\n", "0% 50%\n"}) {
         const Observation drained = says(text); // it works, and asks for no traffic
         CHECK_SEEN(drained, pass, ok);
-        CHECK(drained.facts.weight == 0.0);
+        CHECK(drained.facts->weight == 0.0);
     }
     for (const char* text : {"UP 75%\n", "Up weight:75%\n", "READY,WEIGHT:192\n", "hello 75% up\n"}) {
         const Observation seen = says(text);
         CHECK_SEEN(seen, pass, ok);
-        CHECK(seen.facts.weight == 0.75);
+        CHECK(seen.facts->weight == 0.75);
     }
     CHECK_SEEN(says("Maint\n"), fail, reported_down);
     CHECK_SEEN(says("up down-ish\n"), pass, ok); // HAProxy passes over what it does not know,

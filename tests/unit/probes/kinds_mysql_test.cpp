@@ -108,26 +108,26 @@ TEST_CASE("mysql: who takes writes is a primary, also if it follows another (cir
     CHECK(goodbye == packet(0, "\1")); // COM_QUIT: the server counts no aborted client
     const Observation circular = seen(mariadb_rw, {{"10.0.0.2", "0", "", ""}});
     CHECK_SEEN(circular, pass, ok);
-    CHECK(circular.facts.role == Role::primary);
-    CHECK(circular.facts.lag == std::nullopt);
+    CHECK(circular.facts->role == Role::primary);
+    CHECK(circular.facts->lag == std::nullopt);
 }
 
 TEST_CASE("mysql: a read-only replica is a standby; of several connections the worst lag counts") {
     const Observation one = seen(mariadb_ro, {{"10.0.0.1", "7", "", ""}});
     CHECK_SEEN(one, pass, ok);
     CHECK(one.facts == Facts{.role = Role::standby, .read_only = true, .lag = 7s});
-    CHECK(seen(mariadb_ro, {{"10.0.0.1", "7", "", ""}, {"10.0.0.2", "70", "", ""}}).facts.lag == 70s);
+    CHECK(seen(mariadb_ro, {{"10.0.0.1", "7", "", ""}, {"10.0.0.2", "70", "", ""}}).facts->lag == 70s);
 }
 
 TEST_CASE("mysql: a thread that stands makes the lag unknown, and says why") {
     const Observation o = seen(mariadb_ro, {{"10.0.0.1", "null", "", "Duplicate entry '1' for key"}});
     CHECK_SEEN(o, degraded, lag);
     CHECK(o.detail == "replication from 10.0.0.1 stands: Duplicate entry '1' for key");
-    CHECK(o.facts.role == Role::standby);
-    CHECK(o.facts.lag == std::nullopt);
+    CHECK(o.facts->role == Role::standby);
+    CHECK(o.facts->lag == std::nullopt);
     const Observation half = seen(mariadb_ro, {{"10.0.0.1", "0", "", ""}, {"10.0.0.2", "null", "lost", ""}});
     CHECK_SEEN(half, degraded, lag);
-    CHECK(half.facts.lag == std::nullopt);
+    CHECK(half.facts->lag == std::nullopt);
 }
 
 TEST_CASE("mysql: read-only and nobody's replica is neither primary nor standby") {
@@ -139,10 +139,10 @@ TEST_CASE("mysql: read-only and nobody's replica is neither primary nor standby"
 TEST_CASE("mysql: MySQL is asked in its own words, and an old one in the older") {
     const auto rows = result({"Source_Host", "Seconds_Behind_Source"}, {{"10.0.0.1", "4"}});
     CHECK(against(plain(), session({{"GLOBAL VARIABLES", variables(mysql_ro)}, {"REPLICA STATUS", rows}}))
-              .facts.lag == 4s);
+              .facts->lag == 4s);
     CHECK(against(plain(), session({{"GLOBAL VARIABLES", variables(mysql_ro)},
                                     {"SLAVE STATUS", replicas({{"10.0.0.1", "5", "", ""}})}}))
-              .facts.lag == 5s);
+              .facts->lag == 5s);
 }
 
 namespace {
@@ -163,16 +163,16 @@ Facts mariadb_replica(const std::string& applied, const MariadbLink& l) {
     const std::string status = result({"Gtid_IO_Pos", "Slave_IO_Running", "Slave_SQL_Running", "Using_Gtid",
                                        "Master_Server_Id", "Last_IO_Errno"},
                                       {{l.received, l.io, l.sql, l.mode, l.source, l.error}});
-    return against(plain(), session({{"GLOBAL VARIABLES",
-                                      variables(mariadb_with(mariadb_ro, "2", "9-2-1000", applied))},
-                                     {"ALL SLAVES", status}}))
-        .facts;
+    return *against(plain(), session({{"GLOBAL VARIABLES",
+                                       variables(mariadb_with(mariadb_ro, "2", "9-2-1000", applied))},
+                                      {"ALL SLAVES", status}}))
+                .facts;
 }
 
 } // namespace
 
 TEST_CASE("mysql: MariaDB's position counts all domains, as written or received") {
-    const Facts primary = seen(mariadb_with(mariadb_rw, "1", "0-1-100", "0-3-90,5-3-20"), {}).facts;
+    const Facts primary = *seen(mariadb_with(mariadb_rw, "1", "0-1-100", "0-3-90,5-3-20"), {}).facts;
     CHECK(primary.position == 120);
     CHECK(primary.counts_transactions);
     const Facts replica = mariadb_replica("0-3-90,5-3-20", {.received = "0-1-100,5-3-20"});
@@ -198,24 +198,24 @@ TEST_CASE("mysql: a MariaDB replica's own transactions count only if its source 
 
 TEST_CASE("mysql: a primary that follows another counts only its own writes") {
     const Rows link = {{"10.0.0.2", "0", "", ""}};
-    const Facts mixed = seen(mariadb_with(mariadb_rw, "1", "1-1-7,2-2-50", "2-2-50"), link).facts;
+    const Facts mixed = *seen(mariadb_with(mariadb_rw, "1", "1-1-7,2-2-50", "2-2-50"), link).facts;
     CHECK(mixed.position == 7);
     CHECK(mixed.log == "writes of 1");
-    CHECK(seen(mariadb_with(mariadb_rw, "1", "0-1-57", "0-2-50"), link).facts.log == "gtid");
+    CHECK(seen(mariadb_with(mariadb_rw, "1", "0-1-57", "0-2-50"), link).facts->log == "gtid");
 }
 
 TEST_CASE("mysql: MySQL's position counts all UUIDs, without a replica's errant transactions") {
     const auto server = [](const char* uuid, const char* read_only, const Rows& link) {
-        return against(plain(),
-                       session({{"GLOBAL VARIABLES", variables({{"read_only", read_only},
-                                                                {"version", "5.7.44"},
-                                                                {"gtid_mode", "ON"},
-                                                                {"server_uuid", uuid}})},
-                                {"gtid_executed", result({"set"}, {{"aa:1-100,\nbb:1-5"}})},
-                                {"SLAVE STATUS", result({"Master_Server_Id", "Master_UUID", "Auto_Position",
-                                                         "Retrieved_Gtid_Set", "Executed_Gtid_Set"},
-                                                        link)}}))
-            .facts;
+        return *against(plain(),
+                        session({{"GLOBAL VARIABLES", variables({{"read_only", read_only},
+                                                                 {"version", "5.7.44"},
+                                                                 {"gtid_mode", "ON"},
+                                                                 {"server_uuid", uuid}})},
+                                 {"gtid_executed", result({"set"}, {{"aa:1-100,\nbb:1-5"}})},
+                                 {"SLAVE STATUS", result({"Master_Server_Id", "Master_UUID", "Auto_Position",
+                                                          "Retrieved_Gtid_Set", "Executed_Gtid_Set"},
+                                                         link)}}))
+                    .facts;
     };
     const Facts primary = server("bb", "OFF", {});
     CHECK(primary.position == 105);
@@ -235,10 +235,10 @@ TEST_CASE("mysql: semi-synchronous replication, under both of its names") {
                                        {"rpl_semi_sync_" + side + "_timeout", timeout}});
             const Rows status = {{"Rpl_semi_sync_" + side + "_status", state},
                                  {"Rpl_semi_sync_" + side + "_clients", clients}};
-            return against(plain(), session({{"GLOBAL VARIABLES", variables(about)},
-                                             {"ALL SLAVES", replicas({})},
-                                             {"GLOBAL STATUS", variables(status)}}))
-                .facts;
+            return *against(plain(), session({{"GLOBAL VARIABLES", variables(about)},
+                                              {"ALL SLAVES", replicas({})},
+                                              {"GLOBAL STATUS", variables(status)}}))
+                        .facts;
         };
         CHECK(primary("ON", "1", "3600000").awaits_standby);
         CHECK(primary("ON", "1", "3600000").cannot_commit == "");
@@ -284,11 +284,11 @@ TEST_CASE("mysql: a Galera node is what its component is") {
     CHECK(synced.facts == whole);
     const Observation donor = galera("Primary", "ON", "2", "Donor/Desynced");
     CHECK_SEEN(donor, degraded, lag);
-    CHECK(donor.facts.quorum == true);
+    CHECK(donor.facts->quorum == true);
     CHECK_SEEN(galera("Primary", "OFF", "1", "Joining: receiving State Transfer"), fail, starting);
     const Observation alone = galera("non-Primary", "OFF", "0", "Initialized");
     CHECK_SEEN(alone, fail, no_quorum);
-    CHECK(alone.facts.quorum == false);
+    CHECK(alone.facts->quorum == false);
     CHECK_SEEN(galera("Disconnected", "OFF", "0", "Initialized"), fail, no_quorum);
 }
 
@@ -337,7 +337,7 @@ TEST_CASE("mysql: a Galera node that refuses says that it has no quorum") {
         plain(), session({{"GLOBAL VARIABLES",
                            packet(1, error(1047, "WSREP has not yet prepared node for application use"))}}));
     CHECK_SEEN(o, fail, no_quorum);
-    CHECK(o.facts.quorum == false);
+    CHECK(o.facts->quorum == false);
     CHECK(o.detail == "WSREP has not yet prepared node for application use (1047)");
 }
 
@@ -357,12 +357,12 @@ TEST_CASE("mysql: Group Replication by its members") {
         {{"u1", "ONLINE", "PRIMARY"}, {"u2", "ONLINE", "SECONDARY"}, {"u3", "UNREACHABLE", "SECONDARY"}});
     CHECK_SEEN(primary, pass, ok);
     CHECK(primary.facts == Facts{.role = Role::primary, .quorum = true, .read_only = false, .server = "u1"});
-    CHECK(group({{"u1", "ONLINE", "SECONDARY"}}).facts.role == Role::standby);
+    CHECK(group({{"u1", "ONLINE", "SECONDARY"}}).facts->role == Role::standby);
     const Observation cut_off = group({{"u1", "ONLINE", "PRIMARY"},
                                        {"u2", "UNREACHABLE", "SECONDARY"},
                                        {"u3", "UNREACHABLE", "SECONDARY"}});
     CHECK_SEEN(cut_off, fail, no_quorum);
-    CHECK(cut_off.facts.quorum == false);
+    CHECK(cut_off.facts->quorum == false);
     CHECK_SEEN(group({{"u1", "ERROR", ""}, {"u2", "ONLINE", "PRIMARY"}}), fail, no_quorum);
     CHECK_SEEN(group({{"u1", "RECOVERING", "SECONDARY"}, {"u2", "ONLINE", "PRIMARY"}}), fail, starting);
     CHECK(group({{"u1", "OFFLINE", ""}}).facts ==
@@ -391,12 +391,12 @@ TEST_CASE("mysql: the primary of a replica cluster in a ClusterSet is a standby"
           Facts{.role = Role::standby, .quorum = true, .read_only = true, .server = "u1", .lag = 3s});
     const Observation stands = member("PRIMARY", "ON", ready);
     CHECK_SEEN(stands, degraded, lag);
-    CHECK(stands.facts.role == Role::standby);
+    CHECK(stands.facts->role == Role::standby);
     const Observation other = member("SECONDARY", "ON", ready); // only the primary runs the channel
     CHECK_SEEN(other, pass, ok);
     CHECK(other.facts == Facts{.role = Role::standby, .quorum = true, .read_only = true, .server = "u1"});
-    CHECK(member("SECONDARY", "ON", {}).facts.synchronous); // all that there is was agreed on
-    CHECK(member("PRIMARY", "OFF", follows).facts.role == Role::primary);
+    CHECK(member("SECONDARY", "ON", {}).facts->synchronous); // all that there is was agreed on
+    CHECK(member("PRIMARY", "OFF", follows).facts->role == Role::primary);
 }
 
 TEST_CASE("mysql: MySQL 5.7 has no MEMBER_ROLE") {
@@ -410,7 +410,7 @@ TEST_CASE("mysql: MySQL 5.7 has no MEMBER_ROLE") {
                   result({"MEMBER_ID", "MEMBER_STATE", "MEMBER_ROLE"}, {{"u1", "ONLINE", "PRIMARY"}})},
                  {"MEMBER_ROLE", packet(1, error(1054, "Unknown column 'MEMBER_ROLE'"))}}));
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts.role == Role::primary);
+    CHECK(o.facts->role == Role::primary);
 }
 
 TEST_CASE("mysql: what a server says instead of letting us in, or instead of an answer") {

@@ -24,7 +24,7 @@ TEST_CASE("prometheus: the samples are compared; what is not known of the target
     };
     const Observation up = answer("200 OK", vector(R"({"metric":{},"value":[1,"1"]})"));
     CHECK_SEEN(up, pass, ok);
-    CHECK(up.facts.load == 1.0);
+    CHECK(up.facts->load == 1.0);
     CHECK(request.starts_with(
         "GET /prom/api/v1/query?query=up%7Binstance%3D%22127.0.0.1%3A9%22%2Cdc%3D%27east%27%2C"
         "x%3D%27shop.test%27%7D HTTP/1.1\r\n"));
@@ -54,7 +54,7 @@ TEST_CASE("prometheus: of a query by (dc) the load is that of the sample with ou
         check.url = "http://127.0.0.1:" + std::to_string(server.port());
         const Observation seen = looks(check_of(check), nowhere, 1).front();
         CHECK_SEEN(seen, pass, ok);
-        return seen.facts.load;
+        return seen.facts->load;
     };
     CHECK(load(R"({"metric":{"dc":"west"},"value":[1,"7"]},{"metric":{"dc":"east"},"value":[1,"950.5"]})") ==
           950.5);

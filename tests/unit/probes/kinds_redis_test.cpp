@@ -87,9 +87,9 @@ TEST_CASE("redis: a master and a replica; lag is how long nothing has come") {
                            .receives = true,
                            .lag = 3s});
     const Facts read =
-        info("role:slave\r\nmaster_host:2001:db8::1\r\nmaster_port:6379\r\nmaster_replid:ab\r\n"
-             "slave_read_repl_offset:4800\r\nslave_repl_offset:4711\r\n")
-            .facts;
+        *info("role:slave\r\nmaster_host:2001:db8::1\r\nmaster_port:6379\r\nmaster_replid:ab\r\n"
+              "slave_read_repl_offset:4800\r\nslave_repl_offset:4711\r\n")
+             .facts;
     CHECK(read.position == 4800);
     CHECK(read.log == "ab");
     CHECK(read.upstream == "[2001:db8::1]:6379");
@@ -99,7 +99,7 @@ TEST_CASE("redis: a master that has reached maxmemory and evicts nothing cannot 
     const auto why = [](const std::string& limit, const std::string& policy) {
         return info("role:master\r\n", "used_memory:1000\r\nmem_not_counted_for_evict:100\r\nmaxmemory:" +
                                            limit + "\r\nmaxmemory_policy:" + policy + "\r\n")
-            .facts.cannot_commit;
+            .facts->cannot_commit;
     };
     CHECK(why("899", "noeviction") == "maxmemory is reached");
     CHECK(why("900", "noeviction") == "");
@@ -112,15 +112,15 @@ TEST_CASE("redis: a replica that has lost its master is degraded, and the time s
         replica + "master_link_status:down\r\nmaster_last_io_seconds_ago:-1\r\nmaster_sync_in_progress:0\r\n"
                   "master_link_down_since_seconds:42\r\n");
     CHECK_SEEN(lost, degraded, lag);
-    CHECK(lost.facts.lag == std::nullopt);
-    CHECK(lost.facts.position == 4711);
-    CHECK(lost.facts.receives == false);
+    CHECK(lost.facts->lag == std::nullopt);
+    CHECK(lost.facts->position == 4711);
+    CHECK(lost.facts->receives == false);
     const Observation never = info(
         replica + "master_link_status:down\r\nmaster_last_io_seconds_ago:-1\r\nmaster_sync_in_progress:1\r\n"
                   "master_link_down_since_seconds:-1\r\n");
     CHECK_SEEN(never, degraded, lag);
-    CHECK(never.facts.role == Role::standby);
-    CHECK(never.facts.lag == std::nullopt);
+    CHECK(never.facts->role == Role::standby);
+    CHECK(never.facts->lag == std::nullopt);
     CHECK(never.detail.find("copies its data") != std::string::npos);
 }
 
@@ -224,14 +224,14 @@ TEST_CASE("redis: in a failover the master is where Sentinel sends clients, not 
     // The account of an older recipe may ask SENTINEL MASTER and CKQUORUM alone.
     const Observation older = sentinel(no_permission, master("127.0.0.1"), enough);
     CHECK_SEEN(older, pass, ok);
-    CHECK(older.facts.role == Role::primary);
+    CHECK(older.facts->role == Role::primary);
     CHECK_SEEN(sentinel(no_permission, no_permission, enough), unknown, auth_failure);
 }
 
 TEST_CASE("L13: redis: Sentinels that are set up anew begin a new count of epochs") {
     const auto counted_by = [](const std::string& one, const std::string& other) {
         return sentinel(sent_to("10.0.0.2"), master("10.0.0.2"), enough, counting(one, other))
-            .facts.counted_by;
+            .facts->counted_by;
     };
     CHECK(counted_by("aaaa", "bbbb").starts_with("2 Sentinels "));
     CHECK(counted_by("aaaa", "bbbb") == counted_by("bbbb", "aaaa"));
@@ -259,7 +259,7 @@ TEST_CASE("redis: a cluster's state is its quorum") {
     const Observation failed =
         cluster("cluster_state:fail\r\ncluster_slots_ok:10923\r\ncluster_current_epoch:9\r\n");
     CHECK_SEEN(failed, fail, no_quorum);
-    CHECK(failed.facts.quorum == false);
+    CHECK(failed.facts->quorum == false);
     CHECK_SEEN(says("-CLUSTERDOWN The cluster is down\r\n" + bulk(""), Mode::cluster), fail, no_quorum);
     CHECK_SEEN(says(pong + "-ERR This instance has cluster support disabled\r\n", Mode::cluster), unknown,
                bad_response);

@@ -25,16 +25,16 @@ TEST_CASE("zookeeper: mode is a role, and the epoch is the zxid's high half") {
     const Observation follower = says(srvr("follower", "0x1a00000000"));
     CHECK_SEEN(follower, pass, ok);
     CHECK(follower.facts == Facts{.role = Role::standby, .quorum = true, .epoch = 26, .synchronous = true});
-    CHECK(says(srvr("observer")).facts.role == Role::standby);
+    CHECK(says(srvr("observer")).facts->role == Role::standby);
     CHECK(says(srvr("standalone", "0x3")).facts ==
           Facts{.role = Role::primary, .quorum = true, .epoch = 0, .synchronous = true});
-    CHECK(says(srvr("follower", "rubbish")).facts.epoch == std::nullopt);
+    CHECK(says(srvr("follower", "rubbish")).facts->epoch == std::nullopt);
 }
 
 TEST_CASE("zookeeper: one without the others has no quorum, whether it serves reads or nothing") {
     const Observation alone = says("This ZooKeeper instance is not currently serving requests\n");
     CHECK_SEEN(alone, fail, no_quorum);
-    CHECK(alone.facts.quorum == false);
+    CHECK(alone.facts->quorum == false);
     const Observation reads = says(srvr("read-only"));
     CHECK_SEEN(reads, degraded, no_quorum);
     CHECK(reads.facts == Facts{.quorum = false, .read_only = true, .epoch = 5, .synchronous = true});

@@ -78,12 +78,12 @@ TEST_CASE("mongodb: a primary and a secondary, with term, last write and set") {
     const Observation p = told(flag("isWritablePrimary", true) + flag("secondary", false) + member +
                                object_id("electionId", election) + one("ok"));
     CHECK_SEEN(p, pass, ok);
-    CHECK(p.facts.to_string() ==
+    CHECK(p.facts->to_string() ==
           "role=primary quorum=yes read_only=no epoch=9 position=1795181716000 system=rs0");
     const Observation s =
         told(flag("isWritablePrimary", false) + flag("secondary", true) + member + one("ok"));
     CHECK_SEEN(s, pass, ok);
-    CHECK(s.facts.to_string() ==
+    CHECK(s.facts->to_string() ==
           "role=standby quorum=yes read_only=yes epoch=8 position=1795181716000 system=rs0");
 }
 
@@ -92,7 +92,7 @@ TEST_CASE("mongodb: without a primary there is no quorum; arbiters and those tha
         flag("isWritablePrimary", false) + flag("secondary", true) + text("setName", "rs0");
     const Observation o = told(secondary + last_write(8, 1) + one("ok"));
     CHECK_SEEN(o, degraded, no_quorum);
-    CHECK(o.facts.quorum == false);
+    CHECK(o.facts->quorum == false);
     CHECK_SEEN(told(flag("isWritablePrimary", false) + flag("secondary", false) + member + one("ok")), fail,
                starting);
     CHECK_SEEN(told(flag("isWritablePrimary", false) + flag("arbiterOnly", true) + member + one("ok")), fail,
@@ -101,7 +101,7 @@ TEST_CASE("mongodb: without a primary there is no quorum; arbiters and those tha
 
 TEST_CASE("mongodb: a router, a single server, a command that is not known") {
     CHECK(told(flag("isWritablePrimary", true) + text("msg", "isdbgrid") + one("ok")).detail == "mongos");
-    CHECK(told(flag("isWritablePrimary", true) + one("ok")).facts.role == Role::primary);
+    CHECK(told(flag("isWritablePrimary", true) + one("ok")).facts->role == Role::primary);
     const Observation old = told("\x01" + zero("ok") + le(0) + text("errmsg", "no such command: 'hello'"));
     CHECK_SEEN(old, unknown, bad_response);
     CHECK(old.detail == "no such command: 'hello'");
@@ -112,7 +112,7 @@ TEST_CASE("mongodb: a member without the configuration of a set is no primary") 
         told(flag("isWritablePrimary", false) + flag("secondary", false) + flag("isreplicaset", true) +
              text("info", "Does not have a valid replica set config") + one("ok"));
     CHECK_SEEN(o, fail, starting);
-    CHECK(o.facts.role == std::nullopt);
+    CHECK(o.facts->role == std::nullopt);
 }
 
 TEST_CASE("mongodb: who wants a version of the API named is asked again with it") {

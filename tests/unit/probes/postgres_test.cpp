@@ -75,11 +75,11 @@ TEST_CASE("postgres: a primary says who it is, and is told goodbye") {
         session({"f", "off", "7301", "0000000B", "null", "4096", "null", "null"}, goodbye));
     const Observation o = once(plain(), server.port());
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts.role == Role::primary);
-    CHECK(o.facts.read_only == false);
-    CHECK(o.facts.system == "7301");
-    CHECK(o.facts.epoch == 11); // the timeline in a WAL file's name is hexadecimal
-    CHECK(o.facts.position == 4096);
+    CHECK(o.facts->role == Role::primary);
+    CHECK(o.facts->read_only == false);
+    CHECK(o.facts->system == "7301");
+    CHECK(o.facts->epoch == 11); // the timeline in a WAL file's name is hexadecimal
+    CHECK(o.facts->position == 4096);
 }
 
 TEST_CASE("postgres: a healthy standby passes; its role is a fact (L1)") {
@@ -91,21 +91,21 @@ TEST_CASE("postgres: a healthy standby passes; its role is a fact (L1)") {
         o = once(plain(), server.port());
     }
     CHECK_SEEN(o, pass, ok);
-    CHECK(o.facts.role == Role::standby);
-    CHECK(o.facts.epoch == 3);
-    CHECK(o.facts.position == 9000000000);
-    CHECK(o.facts.told_position == 9000000100);
-    CHECK(o.facts.told_ago == 250ms);
+    CHECK(o.facts->role == Role::standby);
+    CHECK(o.facts->epoch == 3);
+    CHECK(o.facts->position == 9000000000);
+    CHECK(o.facts->told_position == 9000000100);
+    CHECK(o.facts->told_ago == 250ms);
     CHECK(goodbye == message('X', "")); // Terminate, not a broken connection
 }
 
 TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
     const auto standby = [](const char* streaming, const char* host, const char* port) {
         std::string goodbye;
-        return against(plain(), session({"t", "on", "7301", "null", "3", "9", "null", "null", streaming, host,
-                                         port, "*", "on", "0", "null", "7", "100 8 10 0 64"},
-                                        goodbye))
-            .facts;
+        return *against(plain(), session({"t", "on", "7301", "null", "3", "9", "null", "null", streaming,
+                                          host, port, "*", "on", "0", "null", "7", "100 8 10 0 64"},
+                                         goodbye))
+                    .facts;
     };
     const Facts connected = standby("t", "db.east", "5432");
     CHECK(connected.receives == true);
@@ -127,8 +127,8 @@ TEST_CASE("postgres: a primary with too few synchronous standbys cannot commit")
                               "null", names, level, connected, "77@1.5", "null", "100 8 10 0 64"},
                              goodbye));
         CHECK_SEEN(o, pass, ok);
-        CHECK(o.facts.awaits_standby == (*names != 0));
-        return o.facts.cannot_commit;
+        CHECK(o.facts->awaits_standby == (*names != 0));
+        return o.facts->cannot_commit;
     };
     CHECK(primary("", "on", "0") == "");
     CHECK(primary("west2", "on", "1") == ""); // a commit that is seen waiting once is normal
@@ -221,7 +221,7 @@ TEST_CASE("postgres: Aurora has no WAL functions, and is asked for its role alon
                 p.ended();
             });
             CHECK_SEEN(o, pass, ok);
-            CHECK(o.facts.to_string() ==
+            CHECK(o.facts->to_string() ==
                   (reader ? "role=standby read_only=yes" : "role=primary read_only=no"));
         }
 }
@@ -276,7 +276,7 @@ TEST_CASE("postgres: TLS as asked for") {
         p.ended();
     });
     CHECK_SEEN(ended, pass, expired_certificate);
-    CHECK(ended.facts.role == Role::primary);
+    CHECK(ended.facts->role == Role::primary);
     CHECK_SEEN(against(strict, with(authority.self_signed("shop.test"))), unknown, bad_certificate);
     CHECK_SEEN(against(strict, greets("N")), unknown, tls_failure);
     CHECK_SEEN(against(
