@@ -17,7 +17,8 @@ void PushDesk::assign(std::vector<Assignment> members) {
             r.silence = std::move(known->second.silence);
         else wait(key, r);
     }
-    std::erase_if(members, [](const Assignment& a) { return std::holds_alternative<PushCheck>(a.spec.check->kind); });
+    std::erase_if(members,
+                  [](const Assignment& a) { return std::holds_alternative<PushCheck>(a.spec.check->kind); });
     others_.assign(std::move(members));
 }
 

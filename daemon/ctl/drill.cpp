@@ -90,7 +90,7 @@ Command drill() {
              {positional, "datacenter", "With lose: the datacenter whose loss is simulated."},
              {option, "for", "End the drill after this duration, such as 1h (default 10m)."},
              {option, "reason", "The reason, shown in status, history and the report."},
-             {flag, "with-hooks", "Also run the hooks, which perform a real switchover of the database."}},
+             {flag, "with-hooks", "Also run the hooks, which perform a real failover of the database."}},
             run_drill};
 }
 

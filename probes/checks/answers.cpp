@@ -130,9 +130,10 @@ the responses that it knows. [Supported stores](stores.md) lists the checks. The
 A response that is not in the table of its check is a probe error. The column *reason* has the value that appears in the log, in
 `fairwayctl` and in metrics.
 
-Two results are *inconclusive failures*: an HTTP status of the kind "probe error", if the `http` or `https` check sets `status`; and an
-`exec` program that is killed by a signal, unless the kernel killed it for lack of memory. After `fall` of them the target is
-ineligible. They start no hook and end no claim to be the primary: a service with hooks needs approval to fail over.
+Three results are *inconclusive failures*: an HTTP status of the kind "probe error", if the `http` or `https` check sets `status`; a
+`body_regex` that exceeds its limit; and an `exec` program that is killed by a signal, unless the kernel killed it for lack of memory.
+After `fall` of them the target is ineligible. They start no hook and end no claim to be the primary: a service with hooks needs approval
+to fail over.
 
 ## A primary that cannot commit
 
