@@ -3,8 +3,9 @@
 
     tests/bench/growth.py [--build DIR] [--services 200] [--only REGEX]
 
-DIR is a release build. Needs nginx. Each service has an HTTP check with its own Host at one address in each of two datacenters. The exit
-status is 1 if a figure grows more than 15 times and is then above 0.2 s or 20 MB.
+DIR is a release build. Needs nginx. Each service has an HTTP check with its own Host at one address in each of three datacenters. CPU
+time is that of the control thread, without what it uses when idle. The exit status is 1 if a figure grows more than 15 times and is then
+above 0.2 s or 20 MB.
 """
 
 import argparse
@@ -19,6 +20,7 @@ import typing
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests"))
 from lab import Fairwayd, Lab, two_sites, wait_until  # noqa: E402
+from lab.sites import Site  # noqa: E402
 
 BOUND, JUDGED_ABOVE = 15, {"s": 0.2, "MB": 20}
 Figures = dict[tuple[str, str], float]  # by step and unit
@@ -28,7 +30,7 @@ http: {listen: "$http"}
 control: {socket: "$socket"}
 state: {directory: "$state"}
 zones: {gtm.test: {nameservers: {ns1: [$dns_address]}}}
-datacenters: {east: {}, west: {}}
+datacenters: {east: {}, west: {}, north: {}}
 checks:
   web: {type: http, port: $port, path: /healthz}
   db: {type: exec, command: [/bin/sh, $database]}
@@ -45,38 +47,50 @@ SHAPES = {
 
 
 def configuration(keys: list[str], east: str = "$east") -> str:
-    return HEAD + "".join(f"  s{n}.gtm.test: {{{own}, endpoints: {{east: {{addresses: [{east}]}}, west: {{addresses: [$west]}}}}}}\n"
-                          for n, own in enumerate(keys))
+    endpoints = f"east: {{addresses: [{east}]}}, west: {{addresses: [$west]}}, north: {{addresses: [$north]}}"
+    return HEAD + "".join(f"  s{n}.gtm.test: {{{own}, endpoints: {{{endpoints}}}}}\n" for n, own in enumerate(keys))
 
 
-def deciding_cpu(fairway: Fairwayd, step: typing.Callable[[], object]) -> float:
-    """Seconds of the thread that decides, until it is idle again."""
-    def used() -> float:
-        return int(pathlib.Path(f"/proc/{fairway.process.pid}/task/{fairway.process.pid}/schedstat").read_text().split()[0]) / 1e9
+class ControlThread:
+    def __init__(self, fairway: Fairwayd) -> None:
+        self.schedstat = pathlib.Path(f"/proc/{fairway.process.pid}/task/{fairway.process.pid}/schedstat")
+        self.idle_load = 0.0
 
-    def idle() -> bool:
-        earlier = used()
-        time.sleep(1)
-        return used() - earlier < 0.2
-    before = used()
-    step()
-    wait_until("the daemon is idle", idle, 60)
-    return used() - before
+    def used(self) -> float:
+        return int(self.schedstat.read_text().split()[0]) / 1e9
+
+    def load(self, seconds: float) -> float:
+        before = self.used()
+        time.sleep(seconds)
+        return (self.used() - before) / seconds
+
+    def cost(self, step: typing.Callable[[], object]) -> float:
+        """CPU seconds until it is idle again."""
+        before, begun = self.used(), time.monotonic()
+        step()
+        wait_until("the daemon is idle", lambda: self.load(2) < 0.2, 60)
+        return self.used() - before - self.idle_load * (time.monotonic() - begun)
 
 
 def measure_daemon(shape: str, services: int) -> Figures:
     with Lab() as lab:
         east, west = two_sites(lab, database=False)
+        north = Site(lab, "north", lab.address(3), east.web.port, None)
+        north.web.start()
         (lab.directory / "database").write_text(DATABASE)
         group = f"groups: {{all: {{services: [{', '.join(f's{n}.gtm.test' for n in range(services))}]}}}}\n" if shape == "one group" else ""
         fairway = Fairwayd(lab, configuration([SHAPES[shape]] * services) + group, port=east.web.port, east=east.address, west=west.address,
-                           database=lab.directory / "database").start()
-        figures = {("start", "s"): deciding_cpu(fairway, lambda: time.sleep(3)), ("reload", "s"): deciding_cpu(fairway, fairway.reload)}
+                           north=north.address, database=lab.directory / "database").start()
+        control = ControlThread(fairway)
+        figures = {("start", "s"): control.cost(lambda: time.sleep(3))}
+        wait_until("all targets are healthy", lambda: all(m["verdict"] == "ready" for m in fairway.status()["members"]), 60, every=1)
+        control.idle_load = control.load(4)
+        figures["reload", "s"] = control.cost(fairway.reload)
         if shape == "independent":
-            wait_until("all targets are healthy", lambda: all(m["verdict"] == "ready" for m in fairway.status()["members"]), 60, every=1)
-            figures["a tenth drained one by one", "s"] = deciding_cpu(fairway, lambda: [
+            figures["a tenth drained one by one", "s"] = control.cost(lambda: [
                 fairway.ctl("drain", "--service", f"s{n}.gtm.test", "--datacenter", "west", "--reason", "bench") for n in range(services // 10)])
-        figures["east refuses", "s"] = deciding_cpu(fairway, lambda: (east.web.kill(), time.sleep(3)))
+        figures["east refuses", "s"] = control.cost(lambda: (east.web.kill(), time.sleep(3)))
+        figures["north refuses too", "s"] = control.cost(lambda: (north.web.kill(), time.sleep(3)))
         peak = re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{fairway.process.pid}/status").read_text())
         return figures | {("memory", "MB"): int(peak[0]) / 1000, ("store-failed in the log", "lines"): fairway.log().count("msg=store-failed")}
 
@@ -91,7 +105,7 @@ def measure_check_config(_: str, services: int) -> Figures:
     }
     figures = {}
     with Lab() as lab:
-        fairway = Fairwayd(lab, "", port=80, east="192.0.2.1", west="192.0.2.2", database="none")
+        fairway = Fairwayd(lab, "", port=80, east="192.0.2.1", west="192.0.2.2", north="192.0.2.3", database="none")
         for what, text in files.items():
             before = resource.getrusage(resource.RUSAGE_CHILDREN)
             fairway.configure(text).try_ctl("check-config", "--offline", fairway.config)

@@ -297,4 +297,6 @@ TEST_CASE("G6: a service is not ready if another one would move its database to 
     s.target("10.3.0.1:8080", saying::refused());
     s.runs(1min);
     CHECK(s.report("api").automatic_off.find("would move the database to west") != std::string::npos);
+    REQUIRE(s.sets(policies::Override::Kind::drain, "shop", "west").accepted);
+    CHECK(s.report("api").automatic_off == "");
 }
