@@ -4,7 +4,7 @@
 
 #include <random>
 
-namespace fairway::policies {
+using namespace fairway::policies;
 
 namespace {
 
@@ -63,5 +63,3 @@ TEST_CASE("a packed value unpacks to the same value, also as a part of another")
     }
     CHECK(Packed().unpacked().is_null());
 }
-
-} // namespace fairway::policies
