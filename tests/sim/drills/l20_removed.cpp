@@ -49,7 +49,7 @@ TEST_CASE("L20: a start deletes what its configuration lacks, unless that is a f
         const auto www = std::ranges::find(reloaded.services, "www.gtm.example.com",
                                            &fairway::policies::StoredService::service);
         CHECK(engine.records().latches.at(0).datacenter == "west");
-        CHECK((www == reloaded.services.end() || www->fields.text("active") == "west"));
+        CHECK((www == reloaded.services.end() || www->fields().text("active") == "west"));
     }
 }
 

@@ -150,7 +150,7 @@ TEST_CASE("overrides that steer follow everything that an older node reads") {
 TEST_CASE("holds, switches and announcements have their released bytes") {
     Votes m;
     m.said.holds = {{"shop", "east", 90s}};
-    m.said.switches = {{{"shop", {Stored::Fields{{"service", {std::string("shop")}}}}}, now.wall}};
+    m.said.switches = {{{"shop", Stored{Stored::Fields{{"service", {std::string("shop")}}}}}, now.wall}};
     m.said.announcement = {{{"shop", {Ability::asks, true}}}, false, {{"checks", 0x0102030405060708}}};
     check_bytes(m, "0300000000000000010473686f7004656173748095f52a01127b2273657276696365223a2273686f70227d00"
                    "65cd1d0000000001010106636865636b730807060504030201010473686f70030100");
@@ -247,7 +247,7 @@ TEST_CASE("a record needs the fields of its first version and no others") {
 TEST_CASE("an unreadable document or switch is skipped, and the rest of its message counts") {
     Votes m = records();
     m.said.records.documents.push_back(document());
-    m.said.switches = {{{"shop", {Stored::Fields{}}}, now.wall}};
+    m.said.switches = {{{"shop", Stored{Stored::Fields{}}}, now.wall}};
     std::string bytes = encode(m, now);
     bytes[bytes.find("{\"key\"")] = '?';
     const auto read = decode(bytes, now);

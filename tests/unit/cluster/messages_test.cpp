@@ -66,7 +66,7 @@ Votes votes() {
     v.said.records.documents = {{"ends/shop.example.com", "7f", 2, {std::string("body")}}};
     v.said.announcement = {{{"shop.example.com", {Ability::asks, true}}}, false, {{"checks", ~0ULL}}};
     Stored::Fields fields{{"service", {std::string("shop.example.com")}}, {"running", {nullptr}}};
-    v.said.switches = {{{"shop.example.com", {fields}}, now.wall}};
+    v.said.switches = {{{"shop.example.com", Stored{fields}}, now.wall}};
     return v;
 }
 

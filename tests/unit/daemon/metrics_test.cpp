@@ -148,7 +148,7 @@ TEST_CASE("the process is on the page as every exporter tells of itself, and so 
 TEST_CASE("every kind of change is counted, and touches nothing else") {
     Metrics metrics;
     for (std::size_t i = 0; i < number_of_changes; ++i)
-        metrics.happened({i + 1, {.change = static_cast<Change>(i)}, {}});
+        metrics.happened({i + 1, {.change = static_cast<Change>(i)}});
     const std::string page = metrics.text(a_report(), {}, {});
     for (std::size_t i = 0; i < number_of_changes; ++i) {
         std::string name(to_string(static_cast<Change>(i)));

@@ -14,7 +14,7 @@ TEST_CASE("a new configuration is published, be there services or not") {
     std::vector<std::uint64_t> published;
     Outlets outlets;
     outlets.publish = [&](auto, const auto&, std::uint64_t generation) { published.push_back(generation); };
-    Publisher publisher(loop, outlets, 7);
+    Publisher publisher(outlets, 7);
     const policies::Engine engine(std::make_shared<const Model>(make::world(2)), {}, loop.now());
 
     publisher.publish({}, {}, engine);
@@ -36,7 +36,7 @@ TEST_CASE("a new configuration is published, be there services or not") {
 TEST_CASE("a service is awaited while its first answer waits, and never again") {
     VirtualLoop loop;
     const Outlets outlets;
-    Publisher publisher(loop, outlets, 7);
+    Publisher publisher(outlets, 7);
     const policies::Engine engine(std::make_shared<const Model>(make::world(2)), {}, loop.now());
     CHECK_FALSE(publisher.awaits_first(0));
     const auto first = publisher.queue({0}, {});

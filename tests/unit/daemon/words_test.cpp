@@ -110,7 +110,7 @@ TEST_CASE("what f21e6b5 stored of a service is known whole") {
         const auto record = service_record(text);
         REQUIRE(record);
         CHECK(to_json(*record) == text);
-        CHECK(knows(record->fields));
+        CHECK(knows(record->fields()));
     }
 }
 
