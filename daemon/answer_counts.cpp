@@ -98,9 +98,9 @@ bool AnswerCounts::is_sample_due(Instant now) const {
 }
 
 void AnswerCounts::sample(Sums sums, Instant now) {
-    constexpr std::size_t most_samples = 64;
     while (!samples_.empty() && now - samples_.front().first > window) samples_.pop_front();
-    if (samples_.size() == most_samples) samples_.pop_back();
+    // A sample copies all counters, and a start or an outage publishes hundreds of times in a row.
+    if (samples_.size() >= 2 && now - samples_.rbegin()[1].first < 2s) samples_.pop_back();
     samples_.emplace_back(now, std::move(sums));
 }
 

@@ -69,7 +69,8 @@ units = {
   },
   'daemon': {
     'sources': files(
-      'daemon/alerts_test.cpp', 'daemon/client_test.cpp', 'daemon/command_line_test.cpp', 'daemon/controller_test.cpp', 'daemon/ctl_test.cpp',
+      'daemon/alerts_test.cpp', 'daemon/answer_counts_test.cpp',
+      'daemon/client_test.cpp', 'daemon/command_line_test.cpp', 'daemon/controller_test.cpp', 'daemon/ctl_test.cpp',
       'daemon/delegation_test.cpp', 'daemon/events_test.cpp', 'daemon/guests_test.cpp', 'daemon/history_test.cpp',
       'daemon/hooks_test.cpp', 'daemon/http_test.cpp', 'daemon/idempotency_test.cpp', 'daemon/incident_line_test.cpp',
       'daemon/key_steps_test.cpp', 'daemon/loader_test.cpp', 'daemon/lost_share_test.cpp', 'daemon/metrics_test.cpp',

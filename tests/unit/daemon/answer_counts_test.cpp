@@ -1,0 +1,29 @@
+#include "daemon/answer_counts.hpp"
+#include "tests/unit/policies/builders.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace fairway;
+
+TEST_CASE("in a burst of changes, a service counts no earlier answer and misses at most 2 s of them") {
+    namespace make = policies::test;
+    Model model = make::world(1);
+    const std::string name = make::serve(model, "www", make::in_order(1)).title();
+    fairway::daemon::AnswerCounts counts;
+    counts.adopt(model, {});
+    constexpr std::uint64_t answers = 1000; // one before each change
+    const auto time_of = [](std::uint64_t change) { return make::at(10ms * change).mono; };
+    for (std::uint64_t n = 0; n <= answers; ++n) counts.sample({0, n}, time_of(n));
+
+    for (std::uint64_t n = 0; n <= answers; ++n) {
+        CAPTURE(n);
+        policies::Report report;
+        policies::ServiceReport& service = report.services.emplace_back();
+        service.name = name;
+        service.since = time_of(n);
+        service.endpoints.emplace_back().datacenter = make::site_name(0);
+        counts.observe(report, {0, answers});
+        REQUIRE(service.endpoints[0].answers <= answers - n);
+        REQUIRE(service.endpoints[0].answers + 200 >= answers - n);
+    }
+}
