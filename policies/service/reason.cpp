@@ -46,6 +46,8 @@ std::string standing_reason(const Turn& t, const AnswerPlan& plan) {
         if (state.fit) fit.push_back(t.datacenter(e));
         else if (state.last_resort)
             add_sentence(other, "no other site is healthy, so " + t.datacenter(e) + " is used");
+        else if (state.readiness == Readiness::undecided)
+            add_sentence(other, t.datacenter(e) + " is in rotation until its checks have a verdict");
         else
             add_sentence(other, t.datacenter(e) + " is still in rotation, although it is unhealthy: " +
                                     unfit_reason(t.s, t.c, e));

@@ -196,6 +196,7 @@ TEST_CASE("L20: while nothing can be seen, everything counts as fit, and on_all_
     CHECK(s.answers("www") == "east+west");
     CHECK(s.answers("batch") == "east");
     CHECK(s.answers("shop") == "east");
+    CHECK(s.report("www").reason.find("unhealthy") == std::string::npos);
     s.runs(5min);
     CHECK(s.answers("www") == "east+west");
     CHECK(s.answers("batch") == "east");
