@@ -71,7 +71,7 @@ void Engine::State::judge_silence(Effects& out, Now now) {
         if (votes) cast(b.slot, out, now); // it is told when it is agreed on
         else
             out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning,
-                                                        "the check fails: " + m.health.recent_failures.back(),
+                                                        "the check fails: " + m.health.recent_failures->back(),
                                                         now));
         mark(m);
         out.members.push_back(record_of(m, now));

@@ -120,7 +120,7 @@ Transition member_transition(const MemberState& m, Change change, Severity sever
                  .reason = std::move(reason),
                  .fault = m.health.first_failed,
                  .decided = now.mono};
-    for (const std::string& f : m.health.recent_failures)
+    for (const std::string& f : *m.health.recent_failures)
         if (!f.empty()) t.evidence.push_back(f);
     return t;
 }
@@ -341,7 +341,7 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
     const bool alone = !m.health.shared; // else it is told when it is agreed on
     if (alone && step.moved(Moved::down)) {
         const auto why = step.works == Moved::down
-                             ? "the check fails: " + m.health.recent_failures.back()
+                             ? "the check fails: " + m.health.recent_failures->back()
                              : "the check does not meet its requirements: " + seen.facts->to_string();
         out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning, why, now));
     } else if (alone && step.moved(Moved::up)) {

@@ -222,9 +222,10 @@ void Engine::State::note_facts(MemberState& m, const Observation& seen, Now now)
 }
 
 MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation& seen, Now now) {
-    // Most targets never report a fact, and need no memory for them.
-    if (seen.facts.is_allocated() || m.replication.is_allocated()) note_facts(m, seen, now);
     const Facts& f = *seen.facts;
+    // Most targets report a certificate at most, and need no memory for their replication.
+    if (m.replication.is_allocated() || f != Facts{.certificate_ends = f.certificate_ends})
+        note_facts(m, seen, now);
     const Requirements& want = m.spec.check->requirements;
     // Readers see what is applied, which the product's own figure tells, and not what is received.
     const auto lag = std::max(m.lag ? std::optional(m.lag->time) : std::nullopt, f.lag);

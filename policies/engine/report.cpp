@@ -175,7 +175,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
                     .running = s.running};
     if (r.state == ServiceStatus::all_down) r.state_detail = to_string(c.service.on_all_down.mode);
     if (r.state == ServiceStatus::switching) r.state_detail = to_string(s.running->step);
-    r.last_switch = s.last_switch;
+    if (s.last_switch) r.last_switch = *s.last_switch;
     if (s.rejoin_running) r.rejoin_progress = s.rejoin_progress;
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);

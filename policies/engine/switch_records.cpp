@@ -35,7 +35,7 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
     for (SwitchEnd& end : ends_in(document.body)) {
         rename(end.from, engine_.other_names), rename(end.to, engine_.other_names);
         if (!keep_end(s.ends, end)) continue;
-        if (!end.of_rejoin && end.serial >= latest) s.last_switch = end;
+        if (!end.of_rejoin && end.serial >= latest) s.last_switch = std::make_shared<SwitchEnd>(end);
         Transition& t = add_transition(out_.transitions, context(index), Change::switch_recorded,
                                        Severity::info, account_of(end));
         t.subject = end.id;

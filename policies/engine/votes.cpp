@@ -293,7 +293,7 @@ void Engine::State::tell_agreed(const MemberState& m, const Shared& before, cons
     if (fit(next)) {
         why = "passes for " + votes.names(t.pass);
     } else if (next.works == Readiness::unready) {
-        const std::string& own = m.health.recent_failures.back();
+        const std::string& own = m.health.recent_failures->back();
         why = "fails for " + votes.names(t.refused | t.silent) + (own.empty() ? "" : ": " + own);
     } else {
         why = "requirements not met: " + m.health.last.facts->to_string();

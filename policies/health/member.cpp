@@ -218,8 +218,9 @@ void MemberHealth::fall(const Observation& seen, const CheckTiming& timing, Step
     bool silent = is_silence(seen.reason);
     if (silent && !silent_since) silent_since = seen.begun;
     if (works.fails == 0) recent_failures = {};
-    std::rotate(recent_failures.begin(), recent_failures.begin() + 1, recent_failures.end());
-    recent_failures.back() = reason_with_id(seen.reason, seen.detail);
+    auto& failures = recent_failures.edit();
+    std::rotate(failures.begin(), failures.begin() + 1, failures.end());
+    failures.back() = reason_with_id(seen.reason, seen.detail);
     step.works = works.fail(timing, seen.ended, !silent);
     step.judge = silent && works.at_the_brink(timing);
 }

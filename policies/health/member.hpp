@@ -97,9 +97,9 @@ struct MemberHealth {
     bool held = false;                   ///< silent, and not believed (self-doubt)
     /// It has failed inconclusively, and has neither recovered nor failed `fall` times otherwise since (L1a).
     bool excused = false;
-    std::array<std::string, 3> recent_failures; ///< newest last, for evidence
-    std::optional<Shared> shared;               ///< unset: this node is alone
-    FailureRate failure_rate;                   ///< since `works` came up
+    Sparse<std::array<std::string, 3>> recent_failures; ///< newest last, for evidence
+    std::optional<Shared> shared;                       ///< unset: this node is alone
+    FailureRate failure_rate;                           ///< since `works` came up
 
     // ---- what counts: agreed on, or seen by this node where it is alone
     Readiness verdict() const { return shared ? shared->works : works.verdict; }

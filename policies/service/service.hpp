@@ -124,7 +124,7 @@ struct ServiceState : Lasting {
     std::string group_held; ///< why its group cannot be where all of it is fit; empty: it can. The leader's
     Instant group_held_since{};
 
-    std::optional<SwitchEnd> last_switch;
+    std::shared_ptr<const SwitchEnd> last_switch; ///< null: none has ended
     std::string preflight_running; ///< the id of its hook; empty: none runs outside of a switch
     bool preflight_outdated = false; ///< the primary has changed since that hook began
     std::string cannot_commit;     ///< what was reported of the primary; empty: it completes writes

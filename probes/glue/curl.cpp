@@ -219,6 +219,7 @@ void Transfer::set_up() {
     set(CURLOPT_PROXY, ""); // whatever the environment says
     set(CURLOPT_FRESH_CONNECT, socket ? 1L : 0L);
     set(CURLOPT_FORBID_REUSE, request.reuse ? 0L : 1L);
+    set(CURLOPT_UPLOAD_BUFFERSIZE, 16L * 1024); // the minimum; each request with TLS allocates one
     if (sessions) set(CURLOPT_SHARE, sessions.get());
 
     const std::string port = std::to_string(request.address.port);

@@ -76,7 +76,7 @@ bool left_unfenced(const ServiceState& s, const std::string& datacenter) {
 void note_end(ServiceState& s, SwitchEnd end) {
     const bool requested = end.cause >= SwitchCause::requested_failover;
     if (end.done || end.aborted || requested || !end.trail.empty()) s.ends_untold.push_back(end);
-    s.last_switch = std::move(end);
+    s.last_switch = std::make_shared<SwitchEnd>(std::move(end));
 }
 
 bool keep_end(std::vector<SwitchEnd>& ends, SwitchEnd end) {
@@ -135,7 +135,7 @@ void drop_void_switch(Turn& t) {
     said.subject = w.id;
     said.from = w.from;
     said.to = said.datacenter = w.to;
-    if (const SwitchEnd* end = ended_by(w, t.s)) t.s.last_switch = *end;
+    if (const SwitchEnd* end = ended_by(w, t.s)) t.s.last_switch = std::make_shared<SwitchEnd>(*end);
     else if (!why.empty()) note_end(t.s, end_of(w, std::move(why), t.c.now.wall));
     t.s.running.reset();
     t.noted = true;

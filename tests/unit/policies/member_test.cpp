@@ -351,9 +351,9 @@ TEST_CASE("the last three failures are kept for evidence, newest last") {
     Instant when = dawn;
     for (Reason r : {Reason::refused, Reason::reset, Reason::closed, Reason::wrong_status})
         m.observe(seen(Outcome::fail, r, when += 1s), quick(9), false, {});
-    CHECK(m.recent_failures[0] == "connection reset (reset)");
-    CHECK(m.recent_failures[1] == "connection closed (closed)");
-    CHECK(m.recent_failures[2] == "unexpected status (wrong_status)");
+    CHECK(m.recent_failures->at(0) == "connection reset (reset)");
+    CHECK(m.recent_failures->at(1) == "connection closed (closed)");
+    CHECK(m.recent_failures->at(2) == "unexpected status (wrong_status)");
 }
 
 TEST_CASE("whoever depends on a member is told of each result that moves it, and not of those that change "
