@@ -45,6 +45,7 @@ bool StartQueue::admit_at_once(const Ticket& ticket) { return empty() && spend(t
 void StartQueue::add(Ticket& ticket, Priority priority, std::coroutine_handle<> waiter) {
     ticket.priority_ = priority;
     ticket.waiter_ = waiter;
+    ticket.queued_ = loop_.now().mono;
     ticket.place_ = line(priority).insert(line(priority).end(), &ticket);
     if (!timer_) schedule();
 }
@@ -62,6 +63,7 @@ void StartQueue::start_waiting() {
         if (!spend(ticket.cost_)) return schedule();
         from.pop_front();
         ++started_;
+        waited_(loop_.now().mono - ticket.queued_);
         std::exchange(ticket.waiter_, nullptr).resume();
     }
     timer_.reset();

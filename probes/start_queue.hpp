@@ -19,8 +19,9 @@ class StartQueue {
     enum class Priority : std::uint8_t { stateful, confirming, routine };
 
     /// `cpu_time` reads the CPU clock of the thread, by which the estimated costs are corrected.
-    StartQueue(Loop& loop, std::function<Duration()> cpu_time)
-        : loop_(loop), cpu_time_(std::move(cpu_time)) {}
+    /// `waited` receives the delay of each probe that could not start at once.
+    StartQueue(Loop& loop, std::function<Duration()> cpu_time, std::function<void(Duration)> waited)
+        : loop_(loop), cpu_time_(std::move(cpu_time)), waited_(std::move(waited)) {}
 
     /// The place of one member. `co_await ticket.wait(priority)` before each probe, and `finished()` after.
     class Ticket {
@@ -50,6 +51,7 @@ class StartQueue {
         Priority priority_ = Priority::routine;
         std::coroutine_handle<> waiter_; ///< null unless it is waiting
         std::list<Ticket*>::iterator place_;
+        Instant queued_{};
     };
 
   private:
@@ -67,6 +69,7 @@ class StartQueue {
 
     Loop& loop_;
     std::function<Duration()> cpu_time_;
+    std::function<void(Duration)> waited_;
     std::array<Line, 3> lines_;
     unsigned started_ = 0;
     Instant busy_until_{}; ///< when the thread will have done the work that was started

@@ -366,6 +366,8 @@ void UvLoop::stop() {
 
 Duration UvLoop::lag() const { return impl_->lag.get(); }
 
+void UvLoop::add_lag(Duration late) { impl_->lag.add(now().mono, late); }
+
 const Duration& UvLoop::stalled() const { return impl_->stalls.total; }
 
 } // namespace fairway::probes

@@ -33,6 +33,8 @@ class UvLoop final : public Loop {
 
     /// The greatest lateness of a timer in the last 10 to 20 seconds: how far behind this thread is.
     Duration lag() const;
+    /// Counts other work that has waited for this thread toward lag().
+    void add_lag(Duration late);
 
     /// The total time in which timers or descriptors have waited for this thread longer than a turn normally
     /// takes. The reference is valid as long as the loop.

@@ -223,7 +223,7 @@ class ProbeWorker::ProbeThread {
     Resolver aliases_;
     NameWatch names_;
     Newcomers newcomers_;
-    StartQueue starts_{loop_, thread_cpu_time};
+    StartQueue starts_{loop_, thread_cpu_time, [this](Duration wait) { loop_.add_lag(wait); }};
     std::unordered_map<std::size_t, Pace> paces_; // by target_hash()
     std::unordered_map<MemberId, Member> members_;
 };

@@ -16,8 +16,8 @@ namespace {
 /// A probe thread on which the response to each HTTPS probe arrives after 100 ms, and takes CPU time.
 struct BusyThread {
     VirtualLoop loop;
-    Duration cost = 2ms, cpu{}, stalled{};
-    StartQueue queue{loop, [this] { return cpu; }};
+    Duration cost = 2ms, cpu{}, stalled{}, last_wait{};
+    StartQueue queue{loop, [this] { return cpu; }, [this](Duration wait) { last_wait = wait; }};
     CheckPtr check;
     std::map<MemberId, Reason> faults;
     std::map<MemberId, std::vector<Observation>> seen;
@@ -67,6 +67,8 @@ TEST_CASE("overload stretches all intervals evenly and fails no probe, and the i
         REQUIRE(t.seen[id].back().ended - t.seen[id].back().begun < 150ms);
         REQUIRE(t.seen[id].back().delayed);
     }
+    CHECK(t.last_wait > 2s);
+    CHECK(t.last_wait < 3200ms);
     t.monitors.resize(100); // most of the removed ones are waiting
     t.loop.advance(10s);
     for (MemberId id = 0; id < 100; ++id) {
