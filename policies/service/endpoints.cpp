@@ -97,10 +97,11 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     const bool cold = is_cold(t.s, t.c, e);
     const MemberState* m = cold ? copy_culprit(t.c, e) : culprit(t.c.bound[e], t.c.members);
     const bool asked_out = now.excluded || now.share == 0;
-    std::string why =
-        t.datacenter(e) + (now.fit     ? cold && t.s.followed ? " is a cold standby" : " is healthy"
-                                         : asked_out ? " is out of rotation: " + unfit_reason(t.s, t.c, e)
-                                                     : " is unhealthy: " + unfit_reason(t.s, t.c, e));
+    std::string why = t.datacenter(e);
+    if (now.fit) why += cold && t.s.followed ? " is a cold standby" : " is healthy";
+    else if (asked_out) why += " is out of rotation: ";
+    else why += now.readiness == Readiness::undecided ? " has no verdict: " : " is unhealthy: ";
+    if (!now.fit) why += unfit_reason(t.s, t.c, e);
     if (!now.fit && m) {
         t.evidence = evidence_of(*m);
         t.fault = m->health.first_failed;
