@@ -79,7 +79,7 @@ bool track_role(RoleTrack& t, const Observation& seen, const Check& check) {
     const auto epoch = same_epoch ? t.epoch : f.epoch;
     bool changed = t.role != f.role || t.epoch != epoch || t.system != system ||
                    (primary && t.primary_looks < 2) ||
-                   (!primary && t.otherwise < 16 && reports_of(check.kind).role);
+                   (!primary && t.otherwise < check.timing.fall && reports_of(check.kind).role);
     t.otherwise = primary ? 0 : t.otherwise + 1;
     if (primary) claim(t, seen, check.timing);
     else deny(t, seen, check.timing);

@@ -373,3 +373,22 @@ TEST_CASE("whoever depends on a member is told of each result that moves it, and
     CHECK(m.ready() == Readiness::ready);
     CHECK_FALSE(changed(passed(when += 2s)));
 }
+
+TEST_CASE("a standby causes decisions until `fall` results have confirmed its role, and no longer") {
+    for (const unsigned fall : {1u, 3u, 20u}) {
+        CAPTURE(fall);
+        Check check = quick(fall);
+        check.kind = PatroniCheck{};
+        MemberHealth m;
+        Instant when = dawn;
+        const auto changed = [&](const Facts& facts) {
+            Observation o = passed(when += 2s);
+            o.facts = facts;
+            return m.observe(o, check, false, {}).changed;
+        };
+        changed(primary(3));
+        for (unsigned i = 0; i < fall; ++i) CHECK(changed(standby(3)));
+        CHECK(m.claim.claims == false);
+        CHECK_FALSE(changed(standby(3)));
+    }
+}
