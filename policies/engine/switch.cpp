@@ -179,10 +179,13 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
         return dc + " cannot take over: " + s.endpoints[to].group_reason;
     // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has
     // failed.
-    if (is_replaced(s, c, to) && (planned || (seat && is_planned(s, c, *seat, cause))))
-        return "the database in " + dc +
-               " was replaced as the primary and has not rejoined. Make it a standby of " +
-               (seat ? c.datacenter(*seat) : "the primary") + " first";
+    if (is_replaced(s, c, to) && (planned || (seat && is_planned(s, c, *seat, cause)))) {
+        const std::string why =
+            "the database in " + dc + " was replaced as the primary and has not rejoined. ";
+        if (s.rejoin_running && s.rejoin && s.rejoin->datacenter == dc)
+            return why + "The rejoin hook is still running. Try again when it has ended";
+        return why + "Make it a standby of " + (seat ? c.datacenter(*seat) : "the primary") + " first";
+    }
     if (std::string why = follow ? unfit_to_promote(s, c, to, accepted) : ""; !why.empty()) return why;
     if (!follow && !s.endpoints[to].fit && !s.endpoints[to].serves_group)
         return dc + " cannot take over: " + unfit_reason(s, c, to);

@@ -171,6 +171,9 @@ class Scenario:
             self.world.switch_on(location)
         if was_serving and self.variant.rejoin:
             self.variant.rejoin(self, location)
+        elif was_serving and has_primary and self.layout.standby == "warm":  # Patroni runs a fenced standby while the hook copies its data
+            self.expect("G9", f"the hook rejoin succeeds for {location}",
+                        lambda: any(h.step == "rejoin" and h.end > begin and h.status == 0 for h in self.history.hooks), RECOVERY, needed=True)
         if location in self.layout.sites:
             self._expect_healthy("G9", location)
         if was_serving:

@@ -180,6 +180,7 @@ TEST_CASE("G3: no failover hook begins while the rejoin hook runs") {
     s.runs_until_hook(Hook::Step::rejoin);
     CHECK(s.runbook().runs().back().superseded);
     CHECK(s.report("shop").automatic_off == "a rejoin is in progress for east");
+    CHECK(s.failback("shop").message.find("The rejoin hook is still running") != std::string::npos);
     s.kill("west");
     s.runs(3min);
     const auto& runs = s.runbook().runs();
