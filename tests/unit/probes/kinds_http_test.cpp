@@ -177,8 +177,10 @@ TEST_CASE("http: a kept connection is asked again, and a new one made when it ha
     http.reuse = true;
     std::atomic<int> requests = 0;
     const FaultServer server([&](Peer& p) {
-        for (int i = 0; i < 2 && !p.read_until("\r\n\r\n").empty(); ++i, ++requests)
+        for (int i = 0; i < 2 && !p.read_until("\r\n\r\n").empty(); ++i) {
+            ++requests; // before the response, which lets the test continue
             p.write("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+        }
         p.finish(); // a server that keeps connections for two requests
     });
     const std::vector<Observation> seen = looks(check_of(http), at_loopback(server.port()), 5);
