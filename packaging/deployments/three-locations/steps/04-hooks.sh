@@ -1,4 +1,5 @@
 # Run as root on: ns1 ns2 ns3
+ls shared/db1.pub shared/db2.pub # fails if they have not been copied here
 apt install ./fairway_*.deb openssh-client prometheus-alertmanager
 install -m 640 -g fairway files/name-servers/etc/fairway/postgresql.conf /etc/fairway/
 install -m 750 -g fairway power-off /etc/fairway/
