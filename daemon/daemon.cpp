@@ -328,6 +328,7 @@ struct Daemon::State {
                 controller.announce(Change::state_set_aside, Severity::critical, what);
         alarms.unknown_state(unknown, unknown_until);
         if (front.snapshot()->fixed->signing) alarms.signs(restored.alive);
+        loop.update_time();
         adoption.start(first);
         if (given.from) carried.expect();
         liveness.beat(clock_now().mono);

@@ -19,8 +19,9 @@ namespace fairway::dns {
 template<class Whose> class WaitingRoom {
   public:
     using Clock = std::chrono::steady_clock;
-    /// Resolvers ask again after 0.4 to 1.5 s, and give a server up after several of those.
-    static constexpr Clock::duration patience = std::chrono::seconds(1);
+    /// Resolvers ask again after 0.4 to 1.5 s, and give a server up after several of those. It covers the
+    /// time for which a starting node waits for the others (L27); most services are decided earlier.
+    static constexpr Clock::duration patience = std::chrono::seconds(2);
     /// How often whoever has guests looks whether they can be answered.
     static constexpr std::chrono::milliseconds glance{5};
 

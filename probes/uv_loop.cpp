@@ -325,6 +325,7 @@ UvLoop::~UvLoop() {
 }
 
 Now UvLoop::now() const { return impl_->now; }
+void UvLoop::update_time() { impl_->now = clocks(); }
 
 Loop::HandlePtr UvLoop::at(Instant when, Callback f) {
     return std::make_unique<Timer>(*impl_, std::max(when, impl_->now.mono),

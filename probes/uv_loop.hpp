@@ -28,6 +28,9 @@ class UvLoop final : public Loop {
     /// Runs `f` in this loop for each signal of that number to the process.
     HandlePtr on_signal(int number, Callback f);
 
+    /// Reads the clocks again. Otherwise now() changes only between callbacks.
+    void update_time();
+
     void run();  ///< until stop()
     void stop(); ///< after what has been posted before; thread-safe, also before run()
 

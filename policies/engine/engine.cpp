@@ -363,6 +363,8 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
 
 Effects Engine::start(Now now, bool accepted) {
     State& st = *state_;
+    // No other node could be reached while the process was still opening its files.
+    if (st.votes) st.votes.connecting = st.votes.asks_until = now.mono + asks_at_start;
     Effects all = st.step(now, [&](Effects& out) {
         RecordSync(st, out, now).join_cluster();
         st.review_freezes(out, now);

@@ -59,7 +59,7 @@ class Explainer {
     void policy() {
         if (!s_.served)
             return line("policy", "", "undecided",
-                        s_.plan.undecided ? "nothing is decided yet. A client waits for a second at most"
+                        s_.plan.undecided ? "nothing is decided yet. A client waits for 2 seconds at most"
                         : s_.keeps_plan ? "the answer from before the reload stays until the new checks pass"
                         : s_.opening.provisional ? "DNS answers with the sites whose checks pass. A "
                                                    "preferred one takes over when its checks pass"

@@ -95,6 +95,16 @@ bool awaits_others(const Turn& t) {
     return goes_on(t.s) ? votes->was_away && votes->connecting.has_value() : votes->asks(t.c.now.mono);
 }
 
+/// Holds the queries of a starting service, if `needed`, for a limited time. The stored answer of a service
+/// with data may name a replaced primary, so its queries wait as long as the other nodes are awaited (G4).
+bool holds_queries(Turn& t, bool needed) {
+    const bool has_data = t.c.service.stateful || t.c.service.group || t.c.service.follows_primary();
+    const Instant until = has_data && awaits_others(t) ? t.c.votes->asks_until : t.s.born + waits_for;
+    const bool holds = needed && t.c.now.mono < until;
+    if (holds) t.due(until);
+    return holds;
+}
+
 /// The place that an active/passive service has comes first.
 std::vector<EndpointIndex> ranking(const Turn& t) {
     std::vector<EndpointIndex> order;
@@ -386,9 +396,8 @@ void open_service(Turn& t, bool claim_confirmed) {
         t.frozen = t.s.thawed = false;
     }
     if (t.s.frozen) {
-        const bool waits = awaits_others(t) && t.c.now.mono < t.s.born + waits_for;
+        const bool waits = holds_queries(t, awaits_others(t));
         if (std::exchange(t.s.plan.undecided, waits) != waits) t.out.plans.push_back(t.s.index);
-        if (waits) t.due(t.s.born + waits_for);
     }
     if (awaits_others(t)) return t.due(t.c.votes->asks_until);
     if (t.s.frozen) { // it was restored, and still holds
@@ -446,9 +455,7 @@ AnswerPlan opening_plan(Turn& t) {
         const Chosen chosen = o.provisional ? provisional(t) : Chosen{};
         plan = plan_of(t, chosen.empty() ? remembered(t) : chosen);
     }
-    const Instant until = t.s.born + waits_for;
-    plan.undecided = (!goes_on(t.s) || awaits_others(t)) && t.c.now.mono < until;
-    if (plan.undecided) t.due(until);
+    plan.undecided = holds_queries(t, !goes_on(t.s) || awaits_others(t));
     return plan;
 }
 

@@ -98,14 +98,14 @@ TEST_CASE("L20: who asks for an undecided service is answered once it is decided
     CHECK(last_answer(over_udp(udp, ask("shop.example.com."))) == east);
 }
 
-TEST_CASE("L20: nobody waits for longer than a second, whatever is decided") {
+TEST_CASE("L20: nobody waits for longer than two seconds, whatever is decided") {
     const Front front;
     const Descriptor udp = front.client(SOCK_DGRAM), tcp = front.client(SOCK_STREAM);
     const auto begun = std::chrono::steady_clock::now();
     put(udp, ask("shop.example.com."));
     send_all(tcp, framed(ask("shop.example.com.")));
     CHECK(last_answer(get(udp)) == "shop.example.com. 5 A 192.0.2.99");
-    CHECK(std::chrono::steady_clock::now() - begun >= 990ms);
+    CHECK(std::chrono::steady_clock::now() - begun >= 1990ms);
     CHECK(last_answer(receive_message(tcp)) == "shop.example.com. 5 A 192.0.2.99");
 }
 

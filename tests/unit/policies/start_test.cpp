@@ -401,3 +401,21 @@ TEST_CASE("L19: a frozen plan whose freeze is no more is not held") {
     CHECK(d.answer() == "east+west");
     CHECK(d.engine.report(d.now).services[0].state == ServiceStatus::serving);
 }
+
+TEST_CASE("G4: a starting node does not serve its stored primary while it waits for the other nodes") {
+    Model m = following();
+    Desk first(m);
+    first.everywhere(Sight::pass);
+    first.now_sees("east", "db", Sight::pass, primary(1));
+    first.now_sees("west", "db", Sight::pass, standby(1));
+    first.beats(5);
+    REQUIRE(first.answer() == "east");
+    m.cluster.nodes = {{"ns1", "east", "", 0}, {"ns2", "west", "", 0}};
+    for (const Duration downtime : {40s, 400s}) {
+        Desk d(m, first.stored(), downtime);
+        d.pass_time(1900ms);
+        CHECK(d.answer() == "undecided");
+        d.pass_time(100ms);
+        CHECK(d.answer() == "east");
+    }
+}
