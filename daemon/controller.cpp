@@ -377,6 +377,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         if (e.members_changed) assign();
         if (e.names_changed) prober.resolve(engine.names());
         if (!e.look.empty()) prober.look(e.look);
+        if (e.message.announcement) outlets.nodes_changed();
         if (!e.message.empty() && outlets.votes) outlets.votes(std::move(e.message));
         arm();
     }
@@ -542,6 +543,7 @@ void Controller::update(ModelPtr model) {
 void Controller::told(NodeIndex from, const NodeMessage& votes) {
     if (state_->still) return state_->missed.push_back([this, from, votes] { told(from, votes); });
     state_->carry_out(state_->engine.told(from, votes, state_->loop.now()));
+    if (votes.whole || votes.announcement) state_->outlets.nodes_changed();
 }
 
 void Controller::peer(NodeIndex node, const PeerState& is) {
@@ -550,6 +552,7 @@ void Controller::peer(NodeIndex node, const PeerState& is) {
     if (node < cluster.nodes.size() && node != cluster.self)
         state_->incidents.connection(cluster.nodes[node].name, is.heard, cluster, state_->loop.now().mono);
     state_->carry_out(state_->engine.peer(node, is, state_->loop.now()));
+    if (is.left) state_->outlets.nodes_changed();
 }
 
 void Controller::told_incidents(const std::string& node, const IncidentNews& news) {

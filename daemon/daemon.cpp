@@ -234,6 +234,7 @@ struct Daemon::State {
             .members = [this](auto all) { neighbours.members(all); },
             .incidents = [this](auto events, const Report& r) { recorder.incidents(events, r); },
             .incident_news = [this](const IncidentNews& news) { neighbours.tell_incidents(news); },
+            .nodes_changed = [this] { reports.changed(); },
             .last_id = last_id};
     }
 

@@ -30,6 +30,9 @@ struct Outlets {
         incidents{};
     /// Sends this node's incidents to the other nodes of a cluster.
     std::function<void(const policies::IncidentNews&)> incident_news{};
+    /// Reports that a node's ability to vote or to run hooks may have changed. That causes no transition, but
+    /// decides whether automatic failover is ready (G6).
+    std::function<void()> nodes_changed = [] {};
     /// Transitions are numbered on from this id, which is the last one in the journal.
     std::uint64_t last_id = 0;
 };

@@ -21,6 +21,9 @@ namespace {
 
 /// Who asks waits so long in the server: less than any resolver takes to give a server up.
 constexpr Duration waits_for = 1s;
+/// Held queries are released so long before the wait for other nodes ends, because the decision that follows
+/// waits for the disk.
+constexpr Duration release_margin = 50ms;
 /// A choice made before all that rank higher were judged may be taken back for so long; later it is a
 /// failback.
 constexpr Duration provisional_for = 30s;
@@ -99,7 +102,8 @@ bool awaits_others(const Turn& t) {
 /// with data may name a replaced primary, so its queries wait as long as the other nodes are awaited (G4).
 bool holds_queries(Turn& t, bool needed) {
     const bool has_data = t.c.service.stateful || t.c.service.group || t.c.service.follows_primary();
-    const Instant until = has_data && awaits_others(t) ? t.c.votes->asks_until : t.s.born + waits_for;
+    const Instant until =
+        has_data && awaits_others(t) ? t.c.votes->asks_until - release_margin : t.s.born + waits_for;
     const bool holds = needed && t.c.now.mono < until;
     if (holds) t.due(until);
     return holds;

@@ -79,6 +79,7 @@ struct Bench {
     std::map<ServiceIndex, AnswerPlan> served;
     std::vector<LoggedTransition> happened;
     std::vector<AnswerCause> answered;
+    int node_changes = 0;
     std::unique_ptr<Controller> controller;
 
     static ModelPtr model(const std::string& first = "shop") {
@@ -93,6 +94,7 @@ struct Bench {
         Outlets outlets{.publish = [this](auto changed, const auto& e, auto n) { publish(changed, e, n); },
                         .happened = [this](const LoggedTransition& h) { happened.push_back(h); },
                         .answered = [this](const AnswerCause& cause) { answered.push_back(cause); },
+                        .nodes_changed = [this] { ++node_changes; },
                         .last_id = 41};
         loop.advance(1h);
         controller =
@@ -383,4 +385,15 @@ TEST_CASE("an alarm that begins during a handover is reported only if the handov
     b.controller->go_on();
     b.controller->review_alarms();
     CHECK(b.said(Change::alarm_raised) == 1);
+}
+
+TEST_CASE("G6: another node's reload or shutdown outdates the report, and its heartbeat does not") {
+    Bench b;
+    b.controller->peer(1, {.heard = true});
+    b.controller->told(1, {});
+    CHECK(b.node_changes == 0);
+    b.controller->told(1, {.whole = true});
+    CHECK(b.node_changes == 1);
+    b.controller->peer(1, {.heard = true, .left = true});
+    CHECK(b.node_changes == 2);
 }
