@@ -452,6 +452,7 @@ void Peers::compare_answers(NodeIndex n) {
 }
 
 void Peers::take(NodeIndex n, const ServiceAnswers& theirs) {
+    if (!peers_[n].differs) return; // Only the end of a difference that this node has seen ends the alarm.
     const Model& model = callbacks_.controller.engine().model();
     std::vector<std::string> others;
     bool by_client = false;
