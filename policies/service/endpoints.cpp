@@ -255,6 +255,17 @@ bool awaits_votes(const Turn& t, EndpointIndex e) {
     return t.c.votes && t.s.endpoints[e].out_since && (t.c.votes->connecting || t.c.any_needed_member(e, is_unprobed));
 }
 
+/// Only the hold-down of other nodes keeps it out, after a failure that this node's checks have not seen. If a
+/// reload has brought those checks, the earlier ones have counted that failure already.
+bool inherits_hold_down(const ServiceContext& c, EndpointIndex e) {
+    const auto is_down = [](const MemberState& m) { return m.health.ready() == Readiness::unready; };
+    const auto has_failed = [&](const MemberState& m) {
+        const MemberHealth& h = m.health;
+        return is_down(m) && !(h.shared && h.shared->recovers && h.recent_failures->back().empty());
+    };
+    return c.any_needed_member(e, is_down) && !c.any_needed_member(e, has_failed);
+}
+
 /// What partial drains and drains of addresses say of the endpoint.
 void note_drains(const ServiceContext& c, EndpointIndex e, EndpointState& state) {
     state.kept = 1;
@@ -307,6 +318,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     const bool ends_uncounted_outage = (state.planned || !state.was_fit) && state.out_since;
     if (o) state.planned |= state.readiness != Readiness::unready;
     else if (state.planned && fit) state.planned = is_falling(t.c, e);
+    else if (state.readiness == Readiness::unready && !state.out_since) state.planned |= inherits_hold_down(t.c, e);
     note_out(t, state, decided, fit);
     expect(!fit || !state.out_since || !decided, "a site that is fit does not count as out");
     if (!changed) return;

@@ -38,7 +38,8 @@ struct EndpointState : LastingEndpoint {
     std::optional<Instant> calm_since; ///< begin of the unbroken run in which it has been ready
     std::optional<Instant> held_until{}; ///< other nodes of the cluster hold it out until then, because it flaps
     std::optional<Instant> hold_told{};  ///< this one does, and has told them so for this `calm_since`
-    /// It was healthy under an override, and has not been since that ended: its return is no flapping (L5).
+    /// It was healthy under an override, and has not been since that ended; or it went out only for the hold-down
+    /// of other nodes. Its return is no flapping (L5).
     bool planned = false;
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
 

@@ -567,4 +567,42 @@ TEST_CASE("L28: every node's history has the steps and the approver of a switch,
     CHECK(lines_with(s, {"ns3 override-ended", "by ana"}) == 1);
 }
 
+TEST_CASE("L5: a node that gets a changed check while the others wait for its hold-down sees no flapping") {
+    const std::string yaml = sites(3, {{"all", weighted}}, with_references);
+    const std::string after = with(yaml, "/healthz", "/ready, hold_down: 50s");
+    ClusterStory s{yaml, nodes, with_etcd};
+    s.runs(30s);
+    s.target(web_east, saying::refused());
+    s.reload("ns1", after), s.reload("ns2", after);
+    s.runs(20s);
+    s.target_works(web_east);
+    s.runs(40s);
+    REQUIRE(s.answers("ns3", "all") == "east+eu+west");
+    s.reload("ns3", after);
+    s.runs(30s);
+    INFO(s.journal());
+    CHECK(served(s, "all") == "east+eu+west");
+
+    s.target(web_east, saying::refused());
+    s.runs(20s);
+    s.target_works(web_east);
+    s.runs(2min);
+    CHECK(served(s, "all") == "eu+west");
+}
+
+TEST_CASE("L29: no alarm of different answers outlasts the rollout of a new datacenter name") {
+    const std::string yaml = sites(3, {{"all", weighted}}), after = with(yaml, "west", "denver");
+    const std::vector<Stands> renamed{{"ns1", "east"}, {"ns2", "denver"}, {"ns3", "eu"}};
+    for (auto pause = 9500ms; pause <= 11s; pause += 250ms) {
+        CAPTURE(pause.count());
+        ClusterStory s{yaml, nodes};
+        s.runs(5s);
+        s.reload("ns1", after, renamed), s.reload("ns3", after, renamed);
+        s.runs(pause);
+        s.reload("ns2", after, renamed);
+        s.runs(5s);
+        CHECK(s.alarm("ns2", "answers_differ_ns1") + s.alarm("ns2", "answers_differ_ns3") == "");
+    }
+}
+
 } // namespace maintenance
