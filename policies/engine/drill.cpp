@@ -2,7 +2,9 @@
 #include "config/counted.hpp"
 #include "policies/engine/record_sync.hpp"
 #include "config/sentence.hpp"
+#include "policies/service/cold.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/when.hpp"
 
@@ -52,7 +54,9 @@ std::string refuses(const ServiceState& s, const ServiceContext& c, const std::s
     if (c.service.follows_primary()) {
         if (!s.followed || !here(s.followed->endpoint)) return {};
         // The simulated loss would hide the alarms of the real one.
-        if (s.partial_failure || s.no_primary) return name + ": it is really failing in " + datacenter + ".";
+        if (s.partial_failure || s.no_primary || !s.cannot_commit.empty() || missing_primary(s, c) ||
+            has_not_started(s))
+            return name + ": it is really failing in " + datacenter + ".";
         if (!with_hooks) return {}; // its answer stays
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
             if (!here(e) && can_take_over(s, c, e)) return {};

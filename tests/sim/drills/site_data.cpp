@@ -116,6 +116,7 @@ TEST_CASE("L14: a followed datacenter without the primary of one database is a c
     s.runs(10min);
     CHECK(alarm_text(s, "missing_primary").find("10.2.0.9:5432") != std::string::npos);
     CHECK(s.report("shop").failing);
+    CHECK_FALSE(s.loses("west", 5min).accepted); // A drill would hide the alarm.
     CHECK(s.answers("shop") == "west");
     CHECK(s.runbook().runs().size() == hooks_run);
     s.server("10.2.0.9").promote();
