@@ -133,6 +133,15 @@ void compare_with_primary(PrimaryTrack& track, bool is_upstream, MemberState& m,
     if (f.applied) r.unapplied = track.behind(*f.applied);
 }
 
+/// An unreachable primary that still sends to the standby also goes on writing. Progress toward its last
+/// sample then does not reduce the lag (L16).
+Lag behind_unseen_primary(Lag lag, const std::optional<Lag>& before, const std::optional<Testimony>& heard) {
+    if (!heard || heard->after <= lag.sampled) return lag;
+    if (lag.bytes > 0) lag.time = heard->after - lag.reached();
+    if (before && before->sampled == lag.sampled) lag.time = std::max(lag.time, before->time);
+    return lag;
+}
+
 /// The only primary with this identifier, which another service probes; null: there is none, or several.
 const PrimaryTrack* namesake(const PrimaryTracks& tracks, const Facts& f) {
     constexpr int most_compared = 16;
@@ -180,13 +189,15 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     const Peers peers(c, m, f);
     const MemberState* primary = peers.primary(s);
     PrimaryTrack* track = primary ? &tracks[{f.system, track_name(primary->spec)}] : nullptr;
-    m.lag.reset();
+    const auto before = std::exchange(m.lag, std::nullopt);
     // A further database of the followed datacenter has its own epochs.
     const bool further =
         s.followed && !f.system.empty() && !s.followed->system.empty() && f.system != s.followed->system;
     const bool outdated_epoch = further && track && m.follows_epoch && m.follows_epoch < track->epoch();
     if (track && track->log() == f.log && !outdated_epoch)
         compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
+    if (m.lag && is_silence(primary->health.last.reason))
+        m.lag = behind_unseen_primary(*m.lag, before, m.replication->testimony);
     if (!m.lag && !m.replication->ahead) m.lag = hearsay(tracks, m, seen);
 }
 

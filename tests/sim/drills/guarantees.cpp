@@ -370,6 +370,20 @@ TEST_CASE("L18: the warning of the promote hook stands until the old primary has
     CHECK_FALSE(s.alarm("replication_relaxed"));
 }
 
+TEST_CASE("G2: a slow standby has not caught up when it reaches the last sample of an unreachable primary") {
+    for (const Duration lag : {2s, 13s, 25s}) {
+        CAPTURE(lag.count());
+        Verified s(2, runbook_with(""));
+        s.database("west").lags(lag);
+        s.runs(1min);
+        s.application("east", saying::nothing());
+        s.target(s.database("east").address, saying::nothing());
+        s.runs(5min);
+        CHECK(s.runbook().text() == (lag == 2s ? "fence east, promote west" : ""));
+        CHECK(s.waiting_switch("shop").empty() == (lag == 2s));
+    }
+}
+
 TEST_CASE("G2: a primary that falls silent after its replication broke may have written on") {
     Verified s(2, runbook_with(""));
     s.world().cut("east", "west");
