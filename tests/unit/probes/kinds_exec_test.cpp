@@ -76,7 +76,8 @@ TEST_CASE("exec: no shell, a clean environment, no descriptor of ours, no signal
     CHECK(exec("test -e /proc/$$/fd/" + std::to_string(open) + " && echo leaked || echo none").detail ==
           "none");
     close(open);
-    CHECK(exec("grep SigBlk /proc/$$/status | cut -f2").detail == "0000000000000000");
+    // A shell blocks all signals for a moment while it waits for a child, so it is replaced.
+    CHECK(exec("exec sed -n 's/^SigBlk:.//p' /proc/$$/status").detail == "0000000000000000");
 }
 
 TEST_CASE("exec: JSON on its output becomes facts") {
