@@ -74,7 +74,8 @@ bool is_probed_since_move(const Turn& t, EndpointIndex e) {
     return probed;
 }
 
-/// One site is waited for at a time. One that an earlier switch left takes the place if it is back first.
+/// One site is waited for at a time. One that an earlier switch left takes the place if it is back first, or
+/// if it accepts writes while a harmless one waits for an operator.
 void take_owed_rejoin(Turn& t) {
     if (!t.s.followed || !t.c.service.hooks.contains(Hook::Step::rejoin)) return;
     // A promotion may complete after its switch has ended.
@@ -92,7 +93,8 @@ void take_owed_rejoin(Turn& t) {
         t.due(t.c.now.mono + looks_again_after);
         const auto awaited = t.s.rejoin ? t.c.endpoint_in(t.s.rejoin->datacenter) : std::nullopt;
         const bool taken =
-            awaited && (!t.s.rejoin->failure.empty() || answers(t, *awaited, *state.superseded));
+            awaited && (t.s.rejoin->failure.empty() ? answers(t, *awaited, *state.superseded)
+                                                    : !t.claims[e].fresh || t.claims[*awaited].fresh);
         if (taken || !answers(t, e, *state.superseded) || !is_probed_since_move(t, e)) continue;
         if (awaited) t.s.endpoints[*awaited].owes_rejoin = true;
         const std::string& to = t.datacenter(t.s.followed->endpoint);

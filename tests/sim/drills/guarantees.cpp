@@ -173,6 +173,27 @@ TEST_CASE("G3: a switch whose fence failed ends when the primary is back") {
     CHECK(s.runbook().text() == "fence east");
 }
 
+TEST_CASE("G3: a failed rejoin does not keep the hook from another old primary that accepts writes") {
+    Verified s(3, runbook_with(and_rejoin));
+    s.program(Hook::Step::rejoin).failure = "exit status 1: errant transactions";
+    s.kill("east");
+    s.runs(2min);
+    const std::string second = s.answers("shop");
+    s.kill(second);
+    s.runs(2min);
+    REQUIRE(s.runbook().promotions().size() == 2);
+    s.revive("east");
+    s.database("east").crash();
+    s.runs(1min);
+    const std::string before = s.runbook().text();
+    REQUIRE(before.ends_with("rejoin east"));
+    s.revive(second);
+    s.database(second).recover();
+    REQUIRE(s.database(second).takes_writes());
+    s.runs(10min);
+    CHECK(s.runbook().text() == before + ", rejoin " + second);
+}
+
 TEST_CASE("G3: no failover hook begins while the rejoin hook runs") {
     Verified s(3, runbook_with(and_rejoin));
     s.program(Hook::Step::rejoin).takes = 50s;
