@@ -43,10 +43,12 @@ Readiness agreed(std::span<const Cast> casts, NodeSet passing, bool Cast::*lacks
     return lacking > having ? Readiness::unready : Readiness::ready;
 }
 
-bool any_probe_fails(std::span<const Cast> casts, NodeSet nodes) {
+/// The nodes whose latest probe has failed, whatever they vote.
+NodeSet failing_nodes(std::span<const Cast> casts) {
+    NodeSet nodes = 0;
     for (NodeIndex n = 0; n < casts.size(); ++n)
-        if ((nodes & only(n)) && casts[n].failing) return true;
-    return false;
+        if (casts[n].failing) nodes |= only(n);
+    return nodes;
 }
 
 Shared as_seen(const MemberHealth& h) {
@@ -252,6 +254,9 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     // The nodes that have connected so far, this one included, may be the only ones that see it so.
     const Readiness known = next.works == Readiness::undecided ? m.health.works.verdict : next.works;
     if (votes.connecting && known != Readiness::undecided && t.verdict != known) return;
+    // The loss of a voter brings no target back for nodes that are about to vote against it as well.
+    const NodeSet failing = failing_nodes(poll.casts);
+    if (next.works == Readiness::unready && t.verdict == Readiness::ready && (t.pass & ~failing) == 0) return;
     if (t.verdict != Readiness::undecided) next.works = t.verdict; // else nobody knows: it stays as it was
     else if (dates_are_doubtful(m) && next.works == Readiness::unready)
         next.works = Readiness::ready; // the first certificate was believed
@@ -269,8 +274,7 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     // A node that only waits for its hold-down reaches the target. That may prolong an alarm, but begins
     // none.
     const bool alarmed = poll.split && now.mono - *poll.split >= split_patience;
-    if (!seen_otherwise || !(alarmed || any_probe_fails(poll.casts, t.refused | t.silent)))
-        poll.split.reset();
+    if (!seen_otherwise || !(alarmed || (failing & (t.refused | t.silent)) != 0)) poll.split.reset();
     else if (!poll.split) poll.split = now.mono;
     if (next == before) return;
     if (next.works != before.works) next.since = now.mono;

@@ -291,11 +291,14 @@ AnswerPlan followers_plan(const Turn& t) {
     if (const auto primary = primary_site(t.c);
         primary && !t.s.endpoints[*primary].excluded && !list[*primary].answers())
         return {};
+    const auto may_serve = [&](EndpointIndex e) {
+        return !t.s.endpoints[e].excluded && !t.s.endpoints[e].superseded && list[e].answers();
+    };
     std::optional<EndpointIndex> best;
     for (const EndpointIndex e : ranking(t))
-        if (!t.s.endpoints[e].excluded && list[e].answers() && (!best || rank(e) < rank(*best))) best = e;
+        if (may_serve(e) && (!best || rank(e) < rank(*best))) best = e;
     for (EndpointIndex e = 0; e < list.size() && !best; ++e) // no order is needed to follow
-        if (!t.s.endpoints[e].excluded && list[e].answers()) best = e;
+        if (may_serve(e)) best = e;
     return best ? only(list[*best]) : AnswerPlan{};
 }
 

@@ -466,6 +466,10 @@ std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
                c.votes->names(all & ~c.votes->present() & ~c.votes->nodes_in(site)) +
                " no majority could confirm the loss of " + site;
     }
+    const NodeSet stopped = c.votes ? c.votes->departed & ~c.votes->nodes_in(site) : 0;
+    if (stopped != 0 && !c.votes->are_majority(c.votes->present(), site))
+        return "the last votes of " + c.votes->names(stopped) +
+               " count for a minute after a shutdown, and would keep " + site + " healthy";
     if (refuses(c, e) || witnessed(c, e, Instant{})) return {};
     return "only " + site +
            " and this name server's own site respond. A third site or a reference is needed to distinguish a "

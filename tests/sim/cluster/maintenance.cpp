@@ -605,4 +605,49 @@ TEST_CASE("L29: no alarm of different answers outlasts the rollout of a new data
     }
 }
 
+TEST_CASE("G4: a returning node does not serve the replaced primary while the new one is drained") {
+    auto four = nodes;
+    four.push_back({"ns4", "east"});
+    ClusterStory s{sites(3, {{"shop", automatic}}), four, with_etcd};
+    s.allow_outages();
+    s.runs(30s);
+    s.kill("east");
+    s.runs(30s);
+    REQUIRE(served(s, "shop") == "west");
+    REQUIRE(s.command("ns2", SetOverride{.scope = {.datacenter = "west"}, .reason = "work", .force = true})
+                .accepted);
+    s.revive("east");
+    s.kill_node("ns1");
+    for (int i = 0; i < 300; ++i) {
+        s.runs(10ms);
+        REQUIRE(s.answers("ns4", "shop") != "east");
+    }
+}
+
+TEST_CASE("G6: with `no_quorum: act`, the votes of a stopped node suspend the promise of a failover") {
+    ClusterStory s{sites(3, {{"shop", automatic}}, with_references), nodes, with_etcd + "\n  no_quorum: act"};
+    s.runs(30s);
+    s.stop_node("ns2");
+    s.runs(10s);
+    CHECK(off(s, "ns3").find("votes of ns2") != std::string::npos);
+    s.runs(1min);
+    CHECK(off(s, "ns3") == "");
+}
+
+TEST_CASE("L23: a voter that crashes just after a verdict does not bring the dead datacenter back") {
+    const std::vector<Stands> outside{{"ns1", "cloud1"}, {"ns2", "cloud2"}, {"ns3", "cloud3"}};
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{sites(3, {{"all", weighted}}), outside, "", seed};
+        s.runs(30s);
+        s.kill("east");
+        for (int i = 0; i < 2000 && s.answers("ns2", "all") != "eu+west"; ++i) s.runs(10ms);
+        s.kill_node("ns1");
+        for (int i = 0; i < 300; ++i) {
+            s.runs(10ms);
+            REQUIRE(s.answers("ns2", "all") == "eu+west");
+        }
+    }
+}
+
 } // namespace maintenance
