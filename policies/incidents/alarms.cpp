@@ -119,8 +119,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "Check its disk, its read-only setting and its synchronous standbys.",
      {{C::cannot_commit}}, {{C::cannot_commit_over}}},
     {A::missing_primary, "missing_primary", critical,
-     "The followed datacenter has the primary of some of its databases, and only standbys of another. Traffic stays there.",
-     "Promote the standbys that the alarm names. If the service works beside them, set `role: any` in their check."},
+     "The followed datacenter has the primary of some of its databases, but not that of another. Traffic stays there.",
+     "Promote or repair the servers that the alarm names. If the service works beside them, set `role: any` in their check."},
     {A::only_standbys, "only_standbys", warning,
      "A service without `follow` is served beside a read-only standby, or waits for an address beside its primary. Critical if "
      "it is served while the primary is in another datacenter.",

@@ -28,6 +28,14 @@ Instant standby_since(const SiteDatabase& database) {
     return since;
 }
 
+/// Since when a member that was last seen as the primary has been down, and not merely in its hold-down.
+std::optional<Instant> primary_down_since(const SiteDatabase& database) {
+    for (const MemberState* m : database.members)
+        if (m->health.claim.known == Role::primary && m->health.proved_down() && !m->health.passed())
+            return m->health.since();
+    return std::nullopt;
+}
+
 /// Without system identifiers, a check of its own may probe a local replica of a database that is here
 /// already.
 bool replicates_locally(const SiteDatabase& database, const ServiceContext& c, EndpointIndex e) {
@@ -112,17 +120,17 @@ std::optional<RoleFault> missing_primary(const ServiceState& s, const ServiceCon
     if (c.bound[e].stateful.size() == 1 && c.bound[e].stateful.front().members.size() == 1)
         return std::nullopt;
     const std::vector<SiteDatabase> databases = databases_in(c, e);
-    const auto lacks_primary = [&](const SiteDatabase& d) {
-        const auto claims = [](const MemberState* m) {
+    const auto has_primary = [](const SiteDatabase& d) {
+        return std::ranges::any_of(d.members, [](const MemberState* m) {
             return m->health.claim.known == Role::primary && m->health.claim.claims != false &&
                    !m->health.proved_down();
-        };
-        return d.needs_primary && has_member_in(d, Role::standby) &&
-               std::ranges::none_of(d.members, claims) && !replicates_locally(d, c, e);
+        });
     };
-    if (std::ranges::none_of(databases,
-                             [](const SiteDatabase& d) { return has_member_in(d, Role::primary); }))
-        return std::nullopt;
+    const auto lacks_primary = [&](const SiteDatabase& d) {
+        return d.needs_primary && (has_member_in(d, Role::standby) || primary_down_since(d)) &&
+               !has_primary(d) && !replicates_locally(d, c, e);
+    };
+    if (std::ranges::none_of(databases, has_primary)) return std::nullopt;
     RoleFault fault{.endpoint = e, .since = s.followed_since};
     std::vector<std::string> standbys;
     const auto is_writable = [&](CheckIndex check) {
@@ -135,7 +143,8 @@ std::optional<RoleFault> missing_primary(const ServiceState& s, const ServiceCon
                 if (b.check != check || !lacks_primary(d) || std::ranges::none_of(b.members, probes_it))
                     continue;
                 writable = Readiness::unready;
-                fault.since = std::max(fault.since, standby_since(d));
+                fault.since =
+                    std::max({fault.since, standby_since(d), primary_down_since(d).value_or(Instant{})});
                 if (std::string name = d.members.front()->spec.target_text();
                     std::ranges::count(standbys, name) == 0)
                     standbys.push_back(std::move(name));
@@ -145,7 +154,7 @@ std::optional<RoleFault> missing_primary(const ServiceState& s, const ServiceCon
     const bool lacks = evaluate(*c.service.stateful, is_writable) == Readiness::unready && !standbys.empty();
     if (!lacks || c.now.mono < fault.since + roles_settle_within) return std::nullopt;
     fault.text = "traffic goes to " + c.datacenter(e) +
-                 ", where not every database has its primary. Writes fail until you promote " +
+                 ", where not every database has its primary. Writes fail until you promote or repair " +
                  listed(standbys);
     return fault;
 }

@@ -124,6 +124,21 @@ TEST_CASE("L14: a followed datacenter without the primary of one database is a c
     CHECK_FALSE(s.alarm("missing_primary"));
 }
 
+TEST_CASE("G7: the crash of one of two required primaries pages until it is back") {
+    for (const bool required : {true, false}) {
+        CAPTURE(required);
+        RealSites s(layout(with_shard, required ? "{all: [db, shard]}" : "{any: [db, shard]}"));
+        s.server("10.1.0.9").crash();
+        s.runs(30s);
+        CHECK(s.report("shop").failing == required);
+        if (required) CHECK(alarm_text(s, "missing_primary").find("10.1.0.9:5432") != std::string::npos);
+        s.server("10.1.0.9").recover();
+        s.runs(10s);
+        CHECK_FALSE(s.alarm("missing_primary"));
+        CHECK_FALSE(s.fenced());
+    }
+}
+
 TEST_CASE("L16: nothing is fenced for a standby that cannot be promoted") {
     RealSites s(layout(one_each));
     std::string quoted;
