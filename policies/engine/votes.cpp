@@ -406,6 +406,7 @@ void Engine::State::review_contact(Effects& out, Now now) {
         recount_all(out, now);
         mark_all();
     }
+    contact_due = std::min(contact_due, votes.connecting.value_or(contact_due));
     const bool young = now.mono - started < first_contact;
     const bool cut = !heard_all && !young && !votes.reaches_most(now.mono - fresh_answer, votes.place_of);
     if (cut == votes.cut_off.has_value()) return;
