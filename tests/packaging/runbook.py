@@ -46,7 +46,12 @@ class World:
         self.fairway.program = shutil.copy(program("fairwayd"), prefix / "sbin")
         self.fairway.start()
         wait_until("both databases are seen", lambda: self.roles() == {"east": "primary", "west": "standby"}, 30)
-        wait_until("the lag of the standby is known", lambda: self.fairway.endpoint(SHOP, "west")["lag_ms"] is not None, 30)
+        # A standby that is probed before its primary reports a lag that no promotion may rely on until its next probe.
+        wait_until("the lag of the standby is known", self.may_fail_over, 30)
+
+    def may_fail_over(self):
+        preview = self.fairway.try_ctl("failover", SHOP, "--to", "west", "--dry-run")
+        return preview.returncode == 0 and "need approval" not in preview.stdout
 
     def env(self, **more):
         return {"FAIRWAY_POSTGRESQL": str(self.configuration), **more}
