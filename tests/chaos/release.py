@@ -27,6 +27,7 @@ def obtain(lab: Lab, built: pathlib.Path | None) -> Release:
     subprocess.run(["tar", "-x", "-C", source], input=archive, check=True)
     build = built or source / "build"
     if not built:
-        subprocess.run(["meson", "setup", build, source, "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=16"], check=True)
+        # The unit size is that of its package. In larger units its private names collide.
+        subprocess.run(["meson", "setup", build, source, "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=8"], check=True)
         subprocess.run(["meson", "compile", "-C", build, "fairwayd:executable", "fairwayctl:executable"], check=True)
     return Release(build.resolve(), source / "packaging/examples/runbook", lab.directory)
