@@ -40,7 +40,7 @@ void Engine::State::recall(ServiceState& s, Now now) {
 }
 
 void Engine::State::forget_removed(Effects& out, Now now) {
-    accepted = true;
+    model_accepted = true;
     std::erase_if(absent, [&](const auto& entry) {
         const std::string& title = entry.first;
         const Stored& record = entry.second.record;
@@ -91,7 +91,7 @@ void Engine::State::forget_removed(Effects& out, Now now) {
 bool Engine::is_removed_everywhere(const std::string& service) const {
     const State& st = *state_;
     const auto title = Title::parse(service);
-    if (!st.accepted || !title || st.model->find_service(*title) || may_be_joined(*st.model, title->name))
+    if (!st.model_accepted || !title || st.model->find_service(*title) || may_be_joined(*st.model, title->name))
         return false;
     for (NodeIndex n = 0; n < st.votes.peers.size(); ++n) {
         const auto& announced = st.votes.peers[n].announced;

@@ -127,7 +127,7 @@ struct Engine::State {
     std::map<std::string, Absent> absent;       ///< by title: services that may come back
     std::set<std::string> absent_members;       ///< the keys of records that no member has
     std::vector<SharedClaim> former_primaries; ///< that removed services have followed
-    bool accepted = false;                      ///< what the configuration lacks is meant to be gone
+    bool model_accepted = false;                ///< what the configuration lacks is meant to be gone
     void note_absent(const Model& old_model, const std::vector<ServiceState>& old_services, Now now);
     void recall(ServiceState& s, Now now); ///< what was kept of a service that is back
     void forget_removed(Effects& out, Now now);
