@@ -91,7 +91,8 @@ void Engine::State::forget_removed(Effects& out, Now now) {
 bool Engine::is_removed_everywhere(const std::string& service) const {
     const State& st = *state_;
     const auto title = Title::parse(service);
-    if (!st.model_accepted || !title || st.model->find_service(*title) || may_be_joined(*st.model, title->name))
+    if (!st.model_accepted || !title || st.model->find_service(*title) ||
+        may_be_joined(*st.model, title->name))
         return false;
     for (NodeIndex n = 0; n < st.votes.peers.size(); ++n) {
         const auto& announced = st.votes.peers[n].announced;
