@@ -127,6 +127,14 @@ void count_unanswered(MemberHealth& h, const Observation& seen) {
     h.refused |= refusal;
 }
 
+/// A claim ends when its target goes down. After a claim during the hold-down, the next outage changes no
+/// verdict, so its probes have to end the claim (L13).
+bool is_lost_again(const MemberHealth& h, const CheckTiming& timing) {
+    const bool others_reach_it = h.shared && h.shared->recovers;
+    return h.proved_down() && h.claim.claims == true && h.claim.claimed >= h.since() &&
+           h.claim.roleless >= timing.fall && !others_reach_it;
+}
+
 bool in_motion(const Run& run, const CheckTiming& timing) {
     return (run.fails > 0 && run.fails <= timing.fall) ||
            (run.verdict == Readiness::unready && run.passes > 0);
@@ -170,6 +178,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     else if (!claim.unclaimed) claim.unclaimed = seen.begun;
     const bool was_excused = excused;
     review_excuse(seen, check.timing);
+    if (is_lost_again(*this, check.timing)) claim.claims = false;
     step.named = (reports_of(check.kind).role && what_it_says() != before) || excused != was_excused;
     step.changed |= step.named;
     bool good = seen.outcome != Outcome::fail && facts.meet && facts.keep_up;

@@ -190,3 +190,26 @@ TEST_CASE("L27: a node that returns with new Sentinels and the old primary does 
     s.runs(20s);
     for (const char* n : {"ns1", "ns2", "ns3"}) CHECK(s.answers(n, "shop") == "west");
 }
+
+TEST_CASE("L26: during the hold-down, silence ends a claim only if the other nodes fail too") {
+    ClusterStory s{sites(3, {{"shop", follow + "on_no_primary: standby\n"}}), three_hooks};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(20s);
+    s.revive("east");
+    s.runs(5s);
+    SUBCASE("the site fails again") {
+        s.kill("east");
+        s.runs(90s);
+        CHECK(s.answers("ns2", "shop") == "west");
+        CHECK(s.answers("ns3", "shop") == "west");
+    }
+    SUBCASE("one node loses its route") {
+        const auto begin = s.now();
+        s.target_for("ns2", "10.1.0.1:5432", saying::nothing());
+        s.runs(90s);
+        INFO(s.journal());
+        CHECK(s.count("ns2", Change::no_primary, begin) == 0);
+        CHECK(s.answers("ns2", "shop") == "east");
+    }
+}

@@ -241,3 +241,30 @@ TEST_CASE("L13: of two primaries the followed one restarts: that is no reason to
     s.runs(1min);
     CHECK(s.answers("shop") == "east");
 }
+
+TEST_CASE("L13: silence also ends a claim that was made during the hold-down") {
+    Drill s{by_hand};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(20s);
+    const auto back = s.revive("east");
+    s.runs(5s);
+    REQUIRE(s.count(Change::no_primary_over, back) == 1);
+    REQUIRE(s.count(Change::member_up, back) == 0);
+    const auto again = s.kill("east");
+    s.runs(15s);
+    CHECK(s.count(Change::no_primary, again) == 1);
+
+    SUBCASE("the alarm becomes critical, and ends with the outage") {
+        s.runs(1min);
+        CHECK(s.count(Change::no_primary_critical, again) == 1);
+        s.revive("east");
+        s.runs(1min);
+        CHECK_FALSE(s.alarm("no_primary"));
+    }
+    SUBCASE("a promotion is followed without no_primary_hold") {
+        s.database("west").promote();
+        s.runs(10s);
+        CHECK(s.answers("shop") == "west");
+    }
+}
