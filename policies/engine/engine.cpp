@@ -240,8 +240,10 @@ static Effects take_turns(const Group& group, std::span<const ServiceContext> co
     for (const Turn& t : turned) note_state(users, t.s, t.c);
     join(group, turned);
     for (Turn& t : turned) {
+        const auto joined_at = t.s.active;
         if (t.led) go_along(t, turned.front());
         decide(t);
+        if (t.s.active != joined_at) t.due(t.c.now.mono + 1ms); // join() depends on the active site
     }
     Effects out;
     for (Turn& t : turned) out.append(end_turn(t));

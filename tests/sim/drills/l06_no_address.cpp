@@ -120,6 +120,18 @@ TEST_CASE("a group fails over past a site in which one of its services has no ad
     CHECK(s.answers("api") == "eu");
 }
 
+TEST_CASE("a group spreads no traffic to a site in which one of its services has no address") {
+    const std::string api =
+        "  api.gtm.example.com: {policy: {type: active_passive, order: [east, west, eu]}, application: web, "
+        "endpoints: {east: {alias: east.example.net.}, west: {alias: west.example.net.}, "
+        "eu: {addresses: [10.3.0.2]}}}\n"
+        "groups: {both: {services: [api.gtm.example.com, www.gtm.example.com], together: true}}\n";
+    Drill s{sites(3, {{"www", ordered("east, west, eu") + "failover: {lost_share: spread}\n"}}) + api};
+    s.runs(15s);
+    CHECK(s.answers("api") == "eu");
+    CHECK(s.answers("www") == "eu");
+}
+
 TEST_CASE("L8: on_all_down: all answers with a cname if no endpoint has an address") {
     Drill s{sites_with(2, {"www", weighted + "on_all_down: all\n"},
                        "east: {cname: " + lb +
