@@ -25,7 +25,8 @@ constexpr std::string_view opening_words =
     " secondaries see seen select service services serving set signatures simulated since something specify"
     " split starts state still stop strict such switch switches switching switchover the their then there"
     " they this timed to too traffic two under unexpected unfence unhealthy unknown unreachable until use"
-    " was weight weights will with without writes ";
+    " was weight weights will with without writes"
+    " three four five six seven eight nine ";
 
 bool is_opening_word(std::string_view word) {
     static const auto words = [] {

@@ -234,7 +234,7 @@ void faults(Context& c, const JsonValue& report) {
     const std::size_t omitted = shorten(c, all, most_notes);
     for (const auto& s : all) {
         const auto f = s.at("last_fault");
-        c.terminal.line(s.text("name") + ": The checks in " + f.text("datacenter") + " began to fail " +
+        c.terminal.line(s.text("name") + ": The last failure began in " + f.text("datacenter") + " " +
                         between(f.text("at"), report.text("at")) + " ago. " +
                         (f.text("lag_ms").empty() ? "The replication lag at that time is unknown."
                                                   : "The replication lag was " + lag(f) + "."));
