@@ -394,6 +394,19 @@ Effects Engine::tick(Now now) {
     });
 }
 
+/// Another service of the database may owe the same rejoin. It waits until probes can show the new standby.
+static void pause_other_rejoins(std::span<ServiceState> services, const ServiceState& s,
+                                const ServiceContext& c) {
+    constexpr Duration standby_seen_within = 15s;
+    const std::string& site = s.rejoin->datacenter;
+    for (const ServiceIndex index : sharing_database(s, c)) {
+        ServiceState& other = services[index];
+        const auto e = context_of(c, index).endpoint_in(site);
+        if (other.rejoin ? other.rejoin->datacenter == site : e && other.endpoints[*e].owes_rejoin)
+            other.rejoin_pause = c.now.mono + standby_seen_within;
+    }
+}
+
 void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now now) {
     const auto index = model->find_titled(result.service);
     if (!index) return;
@@ -401,6 +414,7 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
     ServiceState& s = services[*index];
     if (result.step == Hook::Step::rejoin && s.rejoin && s.rejoin_running &&
         s.rejoin->switch_id == result.switch_id) {
+        if (result.ok) pause_other_rejoins(services, s, context(*index, now));
         out.transitions.push_back(rejoin_ended(s, model->services[*index], result, now));
         out.services.push_back(stored(s, *model, now));
         return;

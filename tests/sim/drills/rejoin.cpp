@@ -149,3 +149,26 @@ TEST_CASE("L19: a freeze that ends a drill holds the rejoin that the drill has h
     s.runs(1min);
     CHECK(s.runbook().text(back) == "rejoin east");
 }
+
+TEST_CASE("L18: rejoin runs once if a service completes the failed promotion of another") {
+    std::string manual = with_rejoin;
+    manual.replace(manual.find("automatic"), std::string_view("automatic").size(), "approval");
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        Drill s{sites(2, {{"cart", manual}, {"shop", with_rejoin}}), seed};
+        s.runs(1min);
+        s.program(fairway::Hook::Step::promote) = {.takes = 20s, .failure = "the server has crashed"};
+        s.kill("east");
+        REQUIRE(s.runs_until([&] { return s.runbook().runs().size() == 2; }, 1min));
+        s.database("west").crash();
+        s.runs(1min);
+        s.program(fairway::Hook::Step::promote) = {};
+        s.reload(sites(2, {{"cart", with_rejoin}, {"shop", manual}}));
+        s.database("west").recover();
+        s.runs(2min);
+        REQUIRE(s.answers("shop") == "west");
+        const auto back = s.revive("east");
+        s.runs(2min);
+        CHECK(s.runbook().text(back) == "rejoin east");
+        CHECK(s.count(Change::rejoin_ended, back) == 2);
+    }
+}
