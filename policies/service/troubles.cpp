@@ -123,9 +123,15 @@ OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c,
     const SiteClaim claim = claim_of(second, c.bound[second], c.members, c.now.mono);
     const bool unrelated =
         !claim.system.empty() && !s.followed->system.empty() && claim.system != s.followed->system;
+    // Without a cluster, this name server may have missed a failover back to it. It may be the only primary.
+    const EndpointIndex seat = s.followed->endpoint;
+    const bool may_be_current = !c.votes && !unrelated && s.endpoints[second].superseded &&
+                                (!claim.epoch || claim.epoch > s.followed->epoch) &&
+                                !claim_of(seat, c.bound[seat], c.members, c.now.mono).fresh;
     return {std::string("Split brain: the ") + (unrelated ? "database " : "old primary ") +
-                database_address(c, second) + " accepts writes. Stop it. Traffic stays on " +
-                c.datacenter(s.followed->endpoint),
+                database_address(c, second) + " accepts writes. Stop it" +
+                (may_be_current ? ", unless another name server has promoted it again" : "") +
+                ". Traffic stays on " + c.datacenter(seat),
             {accept_claim_offer("to use it as the primary instead", c, second)}};
 }
 

@@ -77,6 +77,22 @@ TEST_CASE("L13: the advice for a split brain allows for a failover by another na
         "if another name server has promoted it, stop the one in east instead."));
 }
 
+TEST_CASE("L13: the advice for a replaced primary allows for a failover back by another name server") {
+    Drill s{sites(2, {{"shop", automatic}})};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(2min);
+    REQUIRE(s.answers("shop") == "west");
+    s.revive("east");
+    s.target(db_east, {.outcome = fairway::Outcome::pass, .facts = {.role = fairway::Role::primary, .epoch = 3}});
+    s.runs(20s);
+    CHECK(alarm_text(s, "stale_claim").find("Stop it. ") != std::string::npos);
+    s.kill("west");
+    s.runs(20s);
+    CHECK(alarm_text(s, "stale_claim").find("Stop it, unless another name server") != std::string::npos);
+    CHECK(s.answers("shop") == "west");
+}
+
 TEST_CASE(
     "L13: two fresh claims of which one is newer: nothing moves, and it is critical within an interval") {
     Drill s{by_hand};
