@@ -148,9 +148,12 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
 }
 
 std::string Grouping::state_of(const MemberReport& m, const std::string& since) {
-    if (m.verdict != Readiness::unready)
-        return " has not met its requirements since " + since +
-               (m.last ? ": " + m.last->facts->to_string() : "") + ".";
+    if (m.verdict != Readiness::unready) {
+        Facts facts = m.last ? *m.last->facts : Facts{};
+        if (m.lag) facts.lag = m.lag; // A standby with a dead connection itself reports no lag.
+        return " has not met its requirements since " + since + (m.last ? ": " + facts.to_string() : "") +
+               ".";
+    }
     if (!m.last || m.last->outcome != Outcome::fail)
         return " has been unhealthy since " + since + ", and is recovering.";
     return " has been failing since " + since + ": " + reason_with_id(m.last->reason, m.last->detail) + ".";
