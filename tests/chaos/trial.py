@@ -31,6 +31,7 @@ RECONNECT = 75  # a standby gives up a silent connection after 60 s (wal_receive
 
 class Trial:
     patience = 30  # for writes to resume, once all has healed and no hook runs
+    lagged_at = 0.0  # when a standby was last seen without the recent writes
 
     def __init__(self, store: Store, schedule: Schedule, programs: pathlib.Path, hooks: pathlib.Path) -> None:
         setup = schedule.setup
@@ -128,7 +129,9 @@ class Trial:
         if not any(w.writer == CLIENT for w in recent) or len({w.site for w in recent}) > 1:
             return quiet > history.timing.no_primary_hold + (self.patience - 15 if self.operator.withheld else self.patience)
         lagging = {site for site in history.sites if not self.store.ask(site, f"SELECT 1 FROM orders WHERE id = {recent[0].row}")}
-        if quiet < page_rules.DEADLINE + history.timing.ttl and self._is_recovering(now):
+        if quiet < RECONNECT and lagging & self._replicating():
+            self.lagged_at = now  # The page for a standby's lag cannot be resolved before it has reconnected.
+        if min(quiet, now - self.lagged_at) < page_rules.DEADLINE + history.timing.ttl and self._is_recovering(now):
             return False
         return not (lagging or self.operator.due) or quiet > (RECONNECT if lagging & self._replicating() else history.timing.ttl + 12)
 

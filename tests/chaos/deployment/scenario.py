@@ -195,6 +195,9 @@ class Scenario:
         previous, self.serving = self.serving, site
         self._expect_served("SWITCH")
         self._expect_healthy("G9", previous)
+        if self.variant.login and self.layout.standby == "warm":  # A fenced Patroni standby passes its checks before it has rejoined.
+            self.expect("G9", f"{previous} could take over again",
+                        lambda: all(self.nodes[name].service_status().get("survives") for name in self.layout.hook_runners[:1]), RECOVERY)
 
     def _expect_true_readiness(self) -> None:
         """Automatic failover is ready if, and only if, a name server that may run the hooks survives the primary's datacenter, and no backup is restored."""
