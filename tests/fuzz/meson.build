@@ -25,6 +25,7 @@ test('fuzz', executable('fuzz_test', 'fuzz_test.cpp', 'tcp_stream.cpp', 'zone_te
 
 if cpp.get_id() == 'clang'
   # The library's sources again, so that they carry the fuzzer's coverage. The linker takes these and not those of a unity object.
+  fuzzer_link_args = ['-fsanitize=fuzzer', '-Wl,--allow-multiple-definition']
   fuzzers = []
   foreach name, sources : {
     'query': ['query_world.cpp'],
@@ -32,7 +33,7 @@ if cpp.get_id() == 'clang'
     'zone': ['zone_text.cpp', '../../config/load/service_binding.cpp', '../../config/load/zone_lines.cpp'],
   }
     fuzzers += executable(name + '_fuzz', name + '_fuzz.cpp', sources, '../unit/dns/oracle.cpp', dns_sources,
-      cpp_args: '-fsanitize=fuzzer', link_args: ['-fsanitize=fuzzer', '-Wl,--allow-multiple-definition'], build_by_default: false,
+      cpp_args: '-fsanitize=fuzzer', link_args: fuzzer_link_args, build_by_default: false,
       dependencies: [config_load_dep, threads_dep, uv_dep, ldns_dep])
   endforeach
   foreach name, sources : parsers
@@ -41,7 +42,7 @@ if cpp.get_id() == 'clang'
       paths += meson.project_source_root() / source
     endforeach
     fuzzers += executable(name + '_fuzz', 'parser_fuzz.cpp', name + '_input.cpp', paths,
-      cpp_args: ['-fsanitize=fuzzer', '-DFUZZ_HARNESS=check_' + name], link_args: '-fsanitize=fuzzer', build_by_default: false,
+      cpp_args: ['-fsanitize=fuzzer', '-DFUZZ_HARNESS=check_' + name], link_args: fuzzer_link_args, build_by_default: false,
       dependencies: [json_dep, http1_parser, dependency('libbson-1.0', include_type: 'system'), dependency('libbrotlidec'),
         dependency('libcrypto'), dependency('zlib')])
   endforeach
