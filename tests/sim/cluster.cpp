@@ -214,12 +214,12 @@ struct ClusterStory::Node::Process {
         return out;
     }
 
-    void publish(const AnswerPlan& plan, const Service& service, const Model& published,
+    void publish(const AnswerPlan& plan, const Service& service, const Model& its_model,
                  std::uint64_t generation) {
         const std::string title = service.title();
-        if (auto wrong = malformed(plan, service, published); !wrong.empty())
+        if (auto wrong = malformed(plan, service, its_model); !wrong.empty())
             story.problems_ += n.name + " " + title + ": " + wrong + "\n";
-        n.answers[title].add(story.now(), plan, service, published, generation);
+        n.answers[title].add(story.now(), plan, service, its_model, generation);
         if (story.answered) story.answered(n.name, title, n.answers[title].now().text);
     }
 
