@@ -71,7 +71,9 @@ std::string who_could(const ServiceState& s, const ServiceContext& c) {
     if (s.frozen) return who + " could take over, but the service is frozen";
     if (asks && !(c.users && first_sharer(s, c, c.users->outlook.starting(c))))
         return who + " could take over, but not without approval";
-    if (asks || s.no_primary_critical || !s.followed) return who + " could take over";
+    // No hold runs for a database that only times out while its application passes.
+    if (asks || s.no_primary_critical || !s.followed || !s.site.database_down)
+        return who + " could take over";
     return who + " takes over if this lasts for " + brief(c.service.no_primary_hold) + " (no_primary_hold)";
 }
 

@@ -95,3 +95,14 @@ TEST_CASE("L14: priority, latch and failback do not apply: the role alone moves 
     CHECK(s.answers("shop") == "west");
     CHECK(s.moves("shop", 1min) == 1);
 }
+
+TEST_CASE("L14: no takeover is promised for a database that times out while its application passes") {
+    Drill s{sites(2, {{"shop", automatic}})};
+    s.runs(1min);
+    s.target(db_east, saying::nothing());
+    s.world().cut("east", "west");
+    s.runs(30s);
+    const std::string text = alarm_text(s, "no_primary");
+    CAPTURE(text);
+    CHECK(text.find("west could take over.") != std::string::npos);
+}
