@@ -71,10 +71,10 @@ foreach product : ['rbd', 'postgresql-backup']
   install_data('runbooks' / product / 'sites.conf', install_dir: doc / 'examples' / 'runbook' / product)
 endforeach
 
-install_subdir('deployments', exclude_files: ['.shellcheckrc'], install_dir: doc)
+install_subdir('deployments', exclude_files: ['.shellcheckrc'], install_dir: doc / 'packaging')
 
 # The pages link to these folders as they lie in the repository.
-foreach folder, place : {'examples': 'examples', 'recipes': 'recipes', 'deployments': 'deployments', 'runbooks': 'examples/runbook'}
+foreach folder, place : {'examples': 'examples', 'recipes': 'recipes', 'runbooks': 'examples/runbook'}
   install_symlink(folder, pointing_to: '..' / place, install_dir: doc / 'packaging')
 endforeach
 # Names of pages that other people's files and notes may hold.

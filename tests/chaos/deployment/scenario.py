@@ -48,7 +48,7 @@ class Job:
     limit: int = 1800
 
     def layout(self) -> Layout:
-        return Layout(self.tree / "usr/share/doc/fairway/deployments" / self.name)
+        return Layout(self.tree / "usr/share/doc/fairway/packaging/deployments" / self.name)
 
     def run(self) -> tuple[History, list[Violation]]:
         return Scenario(self).run()
