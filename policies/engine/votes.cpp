@@ -391,6 +391,8 @@ void Engine::State::take_sight(const Observation& seen, Effects& out, Now now) {
         if (seen.begun > last.begun && (reported || lacking)) take(seen, out, now);
         return;
     }
+    if (Instant& claimed = m.health.claim.claimed_elsewhere; seen.facts->role == Role::primary)
+        claimed = std::max(claimed, seen.ended);
     if (last.facts->role || !seen.facts->role || seen.begun <= m.health.claim.begun) return;
     judge_facts(m, seen, now);
     if (m.health.hear_role(seen, *m.spec.check)) mark(m);

@@ -59,6 +59,7 @@ struct RoleTrack {
     bool paused = false; ///< its manager was in maintenance mode, so the database may run without it
     bool serves =
         true; ///< it passed when it named its role last: a database may say "primary" while it only starts
+    Instant claimed_elsewhere{}; ///< the latest claim that another node has passed on (L26)
 };
 
 /// How long an answer about a role is believed without a new one (L13).

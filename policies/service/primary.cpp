@@ -185,6 +185,21 @@ void end_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext
     } else if (blind && !d.no_primary) d.unclaimed_since.reset();
 }
 
+/// The nodes of a cluster agree on a verdict, but no verdict changes if a primary is lost again during its
+/// hold-down. Then they count from the last claim that any of them saw (L14).
+Instant start_of_hold(const ServiceContext& c, EndpointIndex e) {
+    const MemberState* last = nullptr;
+    c.each_stateful(e, [&](const MemberState& m) {
+        if (!last || m.health.claim.claimed > last->health.claim.claimed) last = &m;
+    });
+    if (!last || !last->health.proved_down() || last->health.claim.claimed < last->health.since())
+        return c.now.mono;
+    const CheckTiming& timing = last->spec.check->timing;
+    const Duration detection = static_cast<int>(timing.fall) * (timing.interval + timing.timeout);
+    const RoleTrack& t = last->health.claim;
+    return std::clamp(std::max(t.claimed, t.claimed_elsewhere), c.now.mono - detection, c.now.mono);
+}
+
 void begin_absence(PrimaryPresence& d, const ServiceState& s, const ServiceContext& c) {
     d.no_primary = d.durable = true; // since when is durable: a restart does not begin the hold anew
     std::string risk;
@@ -211,7 +226,7 @@ PrimaryPresence judge_presence(const ServiceState& s, const ServiceContext& c,
         end_absence(d, s, c, blind, site);
         return d;
     }
-    if (!d.unclaimed_since) d.unclaimed_since = c.now.mono;
+    if (!d.unclaimed_since) d.unclaimed_since = site ? start_of_hold(c, site->endpoint) : c.now.mono;
     const bool idle = site && site->fresh &&
                       !site->serves && // it reports that it is primary, and serves nobody
                       s.endpoints[site->endpoint].assessment.stateful == Readiness::unready;

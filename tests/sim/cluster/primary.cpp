@@ -213,3 +213,24 @@ TEST_CASE("L26: during the hold-down, silence ends a claim only if the other nod
         CHECK(s.answers("ns2", "shop") == "east");
     }
 }
+
+TEST_CASE("L14: all nodes end the hold together after a brief return of the primary") {
+    for (auto away = 4000ms; away < 9000ms; away += 125ms) {
+        CAPTURE(away.count());
+        ClusterStory s{sites(3, {{"shop", follow + "on_no_primary: standby\nno_primary_hold: 15s\n"}}),
+                       three_hooks};
+        s.runs(10s);
+        s.kill("east");
+        s.runs(away);
+        s.revive("east");
+        s.runs(1500ms);
+        s.kill("east");
+        int apart = 0;
+        for (int second = 0; second < 30; ++second) {
+            s.runs(1s);
+            apart += s.answers("ns2", "shop") != s.answers("ns3", "shop");
+        }
+        CHECK(apart <= 2);
+        CHECK(s.answers("ns2", "shop") == "west");
+    }
+}
