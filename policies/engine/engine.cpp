@@ -120,6 +120,7 @@ Transition member_transition(const MemberState& m, Change change, Severity sever
                  .reason = std::move(reason),
                  .fault = m.health.first_failed,
                  .decided = now.mono};
+    if (change == Change::member_down && m.health.verdict() == Readiness::ready) return t; // a requirement
     for (const std::string& f : *m.health.recent_failures)
         if (!f.empty()) t.evidence.push_back(f);
     return t;

@@ -104,7 +104,7 @@ MemberReport report_of(const MemberState& m, Instant started) {
     for (const Run* run : {&m.health.meets, &m.health.keeps_up})
         if (r.verdict != Readiness::unready && run->verdict == Readiness::unready)
             r.failing_since = std::max(r.failing_since, run->since);
-    r.recovers = r.verdict == Readiness::unready && m.health.recovers();
+    r.recovers = m.health.ready() == Readiness::unready && m.health.recovers();
     if (m.health.last.begun != Instant{}) r.last = m.health.last;
     if (r.last && r.last->outcome == Outcome::unknown)
         r.verdict = Readiness::undecided; // never shown as up or down
@@ -127,6 +127,15 @@ double endpoint_share(const AnswerPlan& plan, std::span<const double> of_choices
     for (std::size_t i = 0; i < of_choices.size(); ++i)
         if (plan.choices[i].endpoint == e) share += of_choices[i];
     return share;
+}
+
+/// In a cluster, the latest probes of the other nodes have to pass too.
+bool has_risen(const ServiceContext& c, EndpointIndex e) {
+    const auto passes = [&](Measure measure) {
+        const Assessment a = assess(c.service, c.service.endpoints[e], c.bound[e], c.members, measure);
+        return a.application == Readiness::ready && a.stateful == Readiness::ready;
+    };
+    return passes(Measure::risen) && passes(Measure::recovering);
 }
 
 EndpointReport report_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Candidate k,
@@ -161,6 +170,7 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
     role_of(r, c.bound[e], c.members);
     r.cold = state.cold;
     r.lags = check_lags(s, c, e);
+    r.held_down = r.in_plan && state.readiness == Readiness::unready && has_risen(c, e);
     return r;
 }
 

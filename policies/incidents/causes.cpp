@@ -148,7 +148,7 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
 }
 
 std::string Grouping::state_of(const MemberReport& m, const std::string& since) {
-    if (m.verdict != Readiness::unready) {
+    if (m.verdict != Readiness::unready && !m.recovers) {
         Facts facts = m.last ? *m.last->facts : Facts{};
         if (m.lag) facts.lag = m.lag; // A standby with a dead connection itself reports no lag.
         return " has not met its requirements since " + since + (m.last ? ": " + facts.to_string() : "") +

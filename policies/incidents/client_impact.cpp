@@ -31,7 +31,7 @@ bool lasts_too_long(const Report& r, const Alarm& a, const ServiceReport& s) {
 /// Whether DNS still sends clients to the unhealthy endpoint of this alarm.
 bool serves_unhealthy(const Report& r, const Alarm& a, const ServiceReport& s) {
     const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
-    if (e == s.endpoints.end() || !e->in_plan || e->share <= 0 || is_down(s)) return false;
+    if (e == s.endpoints.end() || !e->in_plan || e->share <= 0 || e->held_down || is_down(s)) return false;
     if (e->application != Readiness::unready && (e->stateful != Readiness::unready || e->fit)) return false;
     const bool held = s.state == ServiceStatus::frozen || e->braked || !e->ordered.empty();
     return held || lasts_too_long(r, a, s);

@@ -40,8 +40,10 @@ std::vector<std::string> services_by_urgency(const PageContent& c) {
     return names;
 }
 
+bool is_split_brain(const Alarm& a) { return a.id == AlarmId::two_primaries || a.id == AlarmId::stale_claim; }
+
 int importance_of(const Alarm& a) {
-    if (a.id == AlarmId::two_primaries || a.id == AlarmId::stale_claim) return 5;
+    if (is_split_brain(a)) return 5;
     if (a.id == AlarmId::approval) return 4;
     if (a.severity == Severity::critical) return 3;
     if (a.id == AlarmId::endpoint_unfit || a.id == AlarmId::no_primary) return 2;
@@ -121,6 +123,8 @@ PageText text_of_page(const Report& r, const IncidentPage& page, PageContent& c)
                .command = command_of(page, c, services),
                .status_url = r.status_url,
                .runbook_url = r.status_url + "docs/alarms.md"};
+    if (!c.alarms.empty() && is_split_brain(*c.alarms.front()) && !page.text.starts_with("Split brain"))
+        t.summary += "Split brain in " + c.alarms.front()->service + ". ";
     t.summary += page.text;
     if (!t.summary.ends_with('.')) t.summary += '.';
     if (!page.outcome.empty()) t.summary += " " + page.outcome;

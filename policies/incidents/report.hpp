@@ -28,7 +28,7 @@ struct MemberReport {
     unsigned passes = 0, fails = 0;
     Instant since{};
     std::vector<Vote> votes{}; ///< in a cluster, by node; empty: all pass it
-    bool recovers = false;     ///< it is down, and its latest probes pass
+    bool recovers = false;     ///< it is unhealthy, and its latest probes pass and meet the requirements
     bool cold = false;         ///< it is in a cold standby, where it may be down
     bool stateful = false;
     Instant failing_since{};   ///< `since`, or since when it has not met its requirements
@@ -115,6 +115,7 @@ struct EndpointReport {
     std::optional<Instant> left_answer{};   ///< when the service last moved away from it
     bool cold = false; ///< a cold standby, which is `fit` by its copy alone, or one that has not started yet
     std::vector<CheckLag> lags{};
+    bool held_down = false; ///< it is served, has passed `rise` probes, and only waits for `hold_down`
 };
 
 /// After a switchover, the old primary has this long to become a healthy standby.

@@ -64,6 +64,7 @@ std::string degraded_text(const ServiceContext& c, EndpointIndex e) {
 
 std::vector<std::string> evidence_of(const MemberState& m) {
     std::vector<std::string> lines;
+    if (m.health.verdict() == Readiness::ready) return lines; // Its failed probes are of an earlier outage.
     for (const std::string& f : *m.health.recent_failures)
         if (!f.empty()) lines.push_back(m.spec.check->name + " " + m.spec.target_text() + " " + f);
     return lines;

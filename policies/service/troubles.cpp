@@ -131,8 +131,9 @@ OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c,
                                 (!claim.epoch || claim.epoch > s.followed->epoch) &&
                                 !claim_of(seat, c.bound[seat], c.members, c.now.mono).fresh;
     return {std::string("Split brain: the ") + (unrelated ? "database " : "old primary ") +
-                database_address(c, second) + " accepts writes. Stop it" +
-                (may_be_current ? ", unless another name server has promoted it again" : "") +
+                database_address(c, second) + " accepts writes. " +
+                (may_be_current ? "Check whether another name server has promoted it again. If not, stop it"
+                                : "Stop it") +
                 ". Traffic stays on " + c.datacenter(seat),
             {accept_claim_offer("to use it as the primary instead", c, second)}};
 }

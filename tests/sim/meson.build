@@ -41,7 +41,7 @@ scenarios = files(
   'drills/features_together.cpp', 'drills/l06_no_address.cpp', 'drills/second_events.cpp',
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
   'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
-  'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
+  'drills/recovery_pages.cpp', 'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')

@@ -89,7 +89,7 @@ TEST_CASE("L13: the advice for a replaced primary allows for a failover back by 
     CHECK(alarm_text(s, "stale_claim").find("Stop it. ") != std::string::npos);
     s.kill("west");
     s.runs(20s);
-    CHECK(alarm_text(s, "stale_claim").find("Stop it, unless another name server") != std::string::npos);
+    CHECK(alarm_text(s, "stale_claim").find("Check whether another name server") != std::string::npos);
     CHECK(s.answers("shop") == "west");
 }
 
