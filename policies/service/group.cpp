@@ -5,6 +5,7 @@
 // fit nowhere nobody moves, which L10 allows for groups alone.
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/runbook/standbys.hpp"
 
 #include <algorithm>
 
@@ -20,15 +21,17 @@ Readiness verdict(const Turn& t, EndpointIndex e) {
     // An endpoint without an address never gets a verdict, so the group does not wait for one.
     const Endpoint& endpoint = t.c.service.endpoints[e];
     if (endpoint.object && state.before && !state.before->fit) return Readiness::unready; // before a restart
-    if (endpoint.borrows() && endpoint.addresses.empty() && t.s.served && t.s.active && t.s.active != e)
+    if (lacks_address(t.c, e) && t.s.served && t.s.active && t.s.active != e)
         return Readiness::unready;
     return state.readiness == Readiness::undecided ? Readiness::undecided : Readiness::unready;
 }
 
 /// Of those not fit nowhere: these have a say in where the group is.
 bool binds_without(const Turn& t, std::optional<EndpointIndex> lost) {
-    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
-        if (e != lost && !t.s.endpoints[e].excluded && verdict(t, e) != Readiness::unready) return true;
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+        if (e == lost || t.s.endpoints[e].excluded || (t.s.served && lacks_address(t.c, e))) continue;
+        if (verdict(t, e) != Readiness::unready) return true;
+    }
     return false;
 }
 bool binds(const Turn& t) { return binds_without(t, std::nullopt); }

@@ -181,3 +181,16 @@ TEST_CASE("G7: a freeze that holds SERVFAIL is an unplanned incident") {
         return !i.planned && i.severity == policies::Severity::critical;
     }));
 }
+
+TEST_CASE("G6: a service without any address does not hold back the failover of its group") {
+    const std::string api =
+        "  api.gtm.example.com: {policy: {type: active_passive, order: [east, west]}, application: web, "
+        "endpoints: {east: {alias: east.example.net.}, west: {alias: west.example.net.}}}\n"
+        "groups: {both: {services: [www.gtm.example.com, api.gtm.example.com], together: true}}\n";
+    Drill s{sites(2, {{"www", automatic}}, with_references) + api};
+    s.runs(1min);
+    REQUIRE(s.report("www").automatic_off.empty());
+    s.kill("east");
+    s.runs(30s);
+    CHECK(s.answers("www") == "west");
+}
