@@ -260,6 +260,8 @@ Effects end_turn(Turn& t) {
     watch_divergence(t);
     share_active_site(t);
     bool opened = !t.was_served && t.s.served;
+    // The absence of a primary is judged only once the service is served, and no probe may bring a turn.
+    if (opened && t.c.service.follows_primary() && !t.s.claimed) t.due(t.c.now.mono + 1ms);
     if (opened && freezing_override(t.c)) t.s.frozen = t.s.plan, t.s.frozen_order = 0;
     if (t.latched || t.noted || opened || !t.out.services.empty() || told(t.out)) {
         t.out.services.clear();

@@ -106,3 +106,16 @@ TEST_CASE("L14: no takeover is promised for a database that times out while its 
     CAPTURE(text);
     CHECK(text.find("west could take over.") != std::string::npos);
 }
+
+TEST_CASE("L14: the hold ends in time after a reload, although no check changes any more") {
+    const std::string yaml =
+        sites(2, {{"shop", follow + "no_primary_hold: 3m\nttl: 10s\n"}}, with_references);
+    Drill s{yaml};
+    s.runs(1min);
+    s.target(db_west, saying::nothing());
+    s.target(db_east, saying::nothing());
+    s.runs(2min);
+    s.reload(yaml);
+    s.runs(65s);
+    CHECK(s.count(Change::no_primary_critical) == 1);
+}
