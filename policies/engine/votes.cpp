@@ -51,6 +51,18 @@ NodeSet failing_nodes(std::span<const Cast> casts) {
     return nodes;
 }
 
+/// The stopped nodes whose last pass is older than a failure that a node in the same location sees, but
+/// cannot vote on for want of a witness (L22).
+NodeSet outdated_voters(const Assembly& votes, std::span<const Cast> casts) {
+    NodeSet passing = 0, newer = 0;
+    for (NodeIndex n = 0; votes.departed != 0 && n < casts.size(); ++n) {
+        if (casts[n].vote == Vote::pass) passing |= only(n);
+        if (casts[n].vote == Vote::none && casts[n].failing && votes.is_present(n))
+            newer |= votes.nodes_in(votes.cluster.nodes[n].datacenter) & ~casts[n].despite;
+    }
+    return votes.departed & passing & newer;
+}
+
 Shared as_seen(const MemberHealth& h) {
     return {h.works.verdict, h.meets.verdict, h.keeps_up.verdict,
             h.whole.verdict, h.works.since,   h.works.verdict == Readiness::unready && h.passed()};
@@ -241,7 +253,8 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     MemberState& m = members[slot];
     Poll& poll = votes.polls[slot];
     const auto home = m.datacenter ? votes.place_of[*m.datacenter] : std::nullopt;
-    const NodeSet heard = of_same_target(poll.casts, votes.self(), votes.heard);
+    const NodeSet heard =
+        of_same_target(poll.casts, votes.self(), votes.heard & ~outdated_voters(votes, poll.casts));
     Tally t = count(poll.casts, heard, votes.places, home, true);
     if (t.rests_on_silence && !votes.acts()) {
         const Instant since = m.health.silent_since ? std::max(m.health.last.begun, now.mono - vote_lasts(m))

@@ -205,3 +205,16 @@ TEST_CASE("G6: failover between two datacenters is not ready while all reference
     s.runs(10s);
     CHECK(why_not_ready(s) == "");
 }
+
+TEST_CASE("G6: the last vote of a stopped node does not speak for a node beside it whose probes fail") {
+    ClusterStory s{sites(2, {{"shop", automatic}}),
+                   {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}, {"ns4", "west"}},
+                   with_etcd};
+    s.runs(1min);
+    s.stop_node("ns4");
+    s.runs(10s);
+    REQUIRE(why_not_ready(s) == "");
+    s.kill("east");
+    s.runs(30s);
+    CHECK(s.answers("ns2", "shop") == "west");
+}
