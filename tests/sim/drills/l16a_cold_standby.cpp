@@ -660,3 +660,20 @@ TEST_CASE("G7: a cold switchover pages by the length of its whole outage, whiche
             CHECK(s.answers("shop") == "west");
         }
 }
+
+TEST_CASE("L16a: a node that starts after the promotion waits for the application, as the others do") {
+    ClusterStory s{configured(Checks::database, "standby: cold\nfailover: automatic", 3), three_nodes,
+                   with_etcd};
+    Deployment d(s, 3);
+    s.runs(1min);
+    s.stop_node("ns3");
+    s.runs(10s);
+    REQUIRE(s.failover("ns2", "shop", "west").accepted);
+    for (int second = 0; second < 40 && s.alarm("ns2", "not_started").empty(); ++second) s.runs(1s);
+    s.start_node("ns3");
+    s.runs(3s);
+    REQUIRE(s.answers("ns2", "shop") == "east");
+    CHECK(s.answers("ns3", "shop") == "east");
+    s.runs(2min);
+    CHECK(s.answers("ns3", "shop") == "west");
+}
