@@ -106,10 +106,9 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
         return; // its object has new addresses, and only a failure may lead away from it
     const bool guarded = c.service.failover == Service::Failover::approval || !c.service.hooks.empty();
     if (unjudged && guarded && active.assessment.stateful == Readiness::undecided) return;
-    // A node that has just adopted the others' latch may have yet to resolve the endpoint's name.
-    if (const Instant when = s.active_since + judged_after; unjudged && c.votes && c.now.mono < when &&
-                                                            c.service.endpoints[*s.active].alias &&
-                                                            c.service.endpoints[*s.active].addresses.empty())
+    // A node that has just adopted the others' latch may have yet to resolve and probe the endpoint.
+    if (const Instant when = s.active_since + judged_after;
+        unjudged && c.votes && c.now.mono < when && c.service.endpoints[*s.active].alias)
         return d.notes.due.push_back(when);
     // Another node has counted `rise` there sooner than this one, and has moved the group.
     const auto is_failing = [](const MemberState& m) { return m.health.failing(); };

@@ -145,6 +145,19 @@ bool awaits_new_primary(const Turn& t) {
            std::ranges::none_of(t.s.plan.choices, is_excluded);
 }
 
+/// The other nodes have moved a stateless service to an alias that this one has yet to resolve. Until then
+/// the healthy site of the last answer is better than SERVFAIL (L27).
+bool awaits_alias(const Turn& t, std::span<const Candidate> list) {
+    const Service& service = t.c.service;
+    if (!t.c.votes || !t.s.active || service.stateful || service.group || !service.hooks.empty())
+        return false;
+    if (!service.endpoints[*t.s.active].alias || !service.endpoints[*t.s.active].addresses.empty())
+        return false;
+    const auto& last = t.s.plan.choices;
+    return !t.s.all_down && last.size() == 1 && last.front().endpoint < list.size() &&
+           list[last.front().endpoint].fit;
+}
+
 AnswerPlan followed_plan(const Turn& t, std::span<const Candidate> list) {
     if (const auto old = answered_during_start(t)) return only(list[*old]);
     bool standby = t.s.no_primary_critical && t.c.service.on_no_primary == Service::OnNoPrimary::standby;
@@ -230,6 +243,7 @@ AnswerPlan make_plan(Turn& t) {
     if (!t.s.served) return with_an_address(without_released(opening_plan(t), t.s, t.c), t);
     if (awaits_new_primary(t)) return t.s.plan;
     auto list = candidates(t.s, t.c);
+    if (awaits_alias(t, list)) return only(list[t.s.plan.choices.front().endpoint]);
     const Footing g = footing(t, list);
     t.s.opening.guesses = g == Footing::unjudged;
     AnswerPlan plan = with_an_address(without_released(plan_on(g, t, std::move(list)), t.s, t.c), t);

@@ -98,3 +98,20 @@ TEST_CASE("L27: a drill is played by all nodes, and ends on all when one of them
         CHECK_FALSE(s.report(n).drill->running);
     }
 }
+
+TEST_CASE("L27: a node that resolves an alias later does not undo the failback of the others") {
+    ClusterStory s{sites_with(2, {"www", ordered("east, west") + "failback: auto\n"},
+                              "east: {alias: lb.example.net.}\nwest: {addresses: [10.2.0.1]}\n"),
+                   {{"ns1", "cloud1"}, {"ns2", "cloud2"}, {"ns3", "cloud3"}}};
+    s.runs(1min);
+    s.stop_node("ns3");
+    s.runs(600ms);
+    s.start_node("ns3");
+    s.runs(57s);
+    const auto begin = s.now();
+    s.world().names["lb.example.net"].addresses = {*fairway::IpAddress::parse("10.1.0.1")};
+    s.runs(1min);
+    INFO(s.journal());
+    CHECK(s.answers("ns1", "www") == "east");
+    CHECK(s.count("ns1", Change::plan_changed, begin) == 1);
+}
