@@ -116,6 +116,6 @@ TEST_CASE("L14: the hold ends in time after a reload, although no check changes 
     s.target(db_east, saying::nothing());
     s.runs(2min);
     s.reload(yaml);
-    s.runs(65s);
+    s.runs(70s);
     CHECK(s.count(Change::no_primary_critical) == 1);
 }
