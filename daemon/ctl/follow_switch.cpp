@@ -18,9 +18,18 @@ using namespace std::chrono_literals;
 constexpr auto pause =
     300ms; // three looks a second: a step is shown as it happens, the daemon hardly notices
 constexpr auto longest = 15min; // without progress a person should look; the switch itself goes on
+constexpr int handover_looks = 10;
 
 /// A failover that follows a planned switch may have its id, but has another cause.
 std::string identity(const daemon::JsonValue& one) { return one.text("id") + " " + one.text("cause"); }
+
+/// While a switch passes from one node of a cluster to another, a third one may show none for a moment.
+bool may_change_nodes(const daemon::JsonValue& report, const daemon::JsonValue& service,
+                      const std::string& own) {
+    const auto last = service.at("last_switch");
+    return !report.at("cluster").is_null() && !own.empty() && service.at("switch").is_null() &&
+           (last.is_null() || identity(last) != own);
+}
 
 /// `to`: as it was said, or as the switch said while it ran. `own`: the identity of the switch. Both are
 /// empty if it was over before the first look.
@@ -67,6 +76,7 @@ daemon::JsonValue find_service(const daemon::JsonValue& report, const std::strin
 int follow_switch(Context& c, const std::string& service, const std::string& to) {
     std::string shown, seen, own, progress;
     std::set<std::string> warnings;
+    int missed = 0;
     auto until = std::chrono::steady_clock::now() + longest;
     while (std::chrono::steady_clock::now() < until) {
         daemon::JsonValue report;
@@ -74,6 +84,11 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         const auto now = find_service(report, service);
         const auto running = now.at("switch");
         if (own.empty() && !running.is_null()) own = identity(running);
+        missed = may_change_nodes(report, now, own) ? missed + 1 : 0;
+        if (missed > 0 && missed <= handover_looks) {
+            std::this_thread::sleep_for(pause);
+            continue;
+        }
         if (running.is_null() || identity(running) != own) return ended(c, now, to.empty() ? seen : to, own);
         seen = running.text("to");
         for (const auto& warning : running.at("warnings").items())

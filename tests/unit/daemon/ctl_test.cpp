@@ -79,6 +79,13 @@ TEST_CASE("a failover that moved nothing is a failure, whoever ended it") {
     CHECK(f.err.find("The switch to west did not complete. why") != std::string::npos);
 }
 
+TEST_CASE("in a cluster, a switch that disappears for a moment has not failed") {
+    const std::string gap = report("east").insert(1, R"("cluster": {}, )");
+    const std::string running = report("east", step("prepare", "west"));
+    CHECK(Followed({running, gap, gap, running, report("west")}, "west").exit == ok);
+    CHECK(Followed({running, gap}, "west").exit == refused);
+}
+
 TEST_CASE("a failback goes where its switch says; one that became void is no success") {
     const std::vector<std::string> away{report("west", step("failback", "east"))};
     CHECK(Followed({away[0], report("east")}, "").exit == ok);
