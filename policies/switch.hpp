@@ -42,6 +42,14 @@ enum class SwitchStep : std::uint8_t {
 };
 std::string_view to_string(SwitchStep s);
 
+/// A hook that a switch has requested.
+struct HookRun {
+    enum class Result : std::uint8_t { none, succeeded, failed, lost };
+    SwitchStep step{};
+    WallTime requested{};
+    Result result = Result::none; ///< `none`: it runs, or was interrupted
+};
+
 /// Durable: after a restart the step under way is run again with the same id (hooks are idempotent by id).
 struct Switch {
     std::string id; ///< of service, followed epoch and target: the same on a second node or after a restart
@@ -84,6 +92,8 @@ struct Switch {
     std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
     std::vector<std::string> warnings{}; ///< that its hooks have printed
     std::string progress_text{};         ///< as the running hook has reported it last
+    std::optional<HookRun> last_hook{};
+    std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
 
     bool waits() const { return step == SwitchStep::awaiting_approval; }
     SwitchStep next_step() const { return waits() ? resume : step; }

@@ -28,6 +28,8 @@ void shift(Switch& s, WallTime::duration by) {
     for (WallTime* t : {&s.started, &s.step_since}) *t += by;
     for (std::optional<WallTime>* t : {&s.stepped, &s.fenced})
         if (*t) **t += by;
+    for (std::optional<HookRun>* hook : {&s.last_hook, &s.hook_before})
+        if (*hook) (*hook)->requested += by;
 }
 
 void Engine::State::follow_clock(Effects& out, Now now) {

@@ -196,6 +196,10 @@ void Engine::State::measure_lag(MemberState& m, const Observation& seen, Now now
     const bool outdated_epoch = further && track && m.follows_epoch && m.follows_epoch < track->epoch();
     if (track && track->log() == f.log && !outdated_epoch)
         compare_with_primary(*track, peers.is_upstream(*primary), m, seen);
+    if (f.receives == true) {
+        const bool awaited = primary && peers.is_upstream(*primary) && primary->replication->awaits_all;
+        m.replication.edit().awaited = awaited ? std::optional(seen.ended) : std::nullopt;
+    }
     if (m.lag && is_silence(primary->health.last.reason))
         m.lag = behind_unseen_primary(*m.lag, before, m.replication->testimony);
     if (!m.lag && !m.replication->ahead) m.lag = hearsay(tracks, m, seen);
@@ -225,6 +229,7 @@ void Engine::State::note_facts(MemberState& m, const Observation& seen, Now now)
     if (f.limits) r.limits = f.limits;
     r.in_transactions = f.counts_transactions;
     if (primary) r.awaits_standby = f.awaits_standby;
+    if (primary) r.awaits_all = f.awaits_all;
     r.stuck = commit_failure(m, f).empty() ? std::nullopt : std::optional(r.stuck.value_or(seen.ended));
     m.synchronous = f.synchronous;
     if (f.behind) m.lags.note(seen.ended, *f.behind);

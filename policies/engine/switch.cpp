@@ -11,6 +11,7 @@
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/unobserved.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -240,6 +241,8 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     draft.approved = accepted.unknown;
     draft.shown_lag = lag_of(s, c, to);
     std::string caveat = without_positions(draft, c);
+    if (!draft.no_loss && c.service.hooks.contains(Hook::Step::promote))
+        add_sentence(caveat, unobserved_writes(s, c, to));
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.hook_running = false;

@@ -63,6 +63,16 @@ NodeSet outdated_voters(const Assembly& votes, std::span<const Cast> casts) {
     return votes.departed & passing & newer;
 }
 
+/// Whether the latest probe of another node has had a response.
+bool responds_to_another(const Assembly& votes, std::span<const Cast> casts) {
+    for (NodeIndex n = 0; n < casts.size(); ++n) {
+        const Cast& c = casts[n];
+        const bool responds = c.vote == Vote::refused || (c.vote != Vote::none && !c.failing);
+        if (responds && n != votes.self() && votes.is_present(n)) return true;
+    }
+    return false;
+}
+
 Shared as_seen(const MemberHealth& h) {
     return {h.works.verdict, h.meets.verdict, h.keeps_up.verdict,
             h.whole.verdict, h.works.since,   h.works.verdict == Readiness::unready && h.passed()};
@@ -161,6 +171,7 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     note_answer(m, seen);
     if (is_told(*m.spec.check) || played_lost(m)) return by_own_eyes(slot);
     Poll& poll = votes.polls[slot];
+    if (responds_to_another(votes, poll.casts)) m.health.responses.note(seen.ended, *m.spec.check);
     const bool passes = seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded;
     if (poll.hints != 0 && passes && seen.begun >= poll.hinted) {
         for (NodeIndex n = 0; n < poll.casts.size(); ++n) {

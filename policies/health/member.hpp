@@ -6,6 +6,7 @@
 #pragma once
 
 #include "policies/health/failure_rate.hpp"
+#include "policies/health/responses.hpp"
 #include "policies/observation.hpp"
 #include "policies/verdict.hpp"
 
@@ -101,6 +102,7 @@ struct MemberHealth {
     Sparse<std::array<std::string, 3>> recent_failures; ///< newest last, for evidence
     std::optional<Shared> shared;                       ///< unset: this node is alone
     FailureRate failure_rate;                           ///< since `works` came up
+    Responses responses;                                ///< to this node or to another one
 
     // ---- what counts: agreed on, or seen by this node where it is alone
     Readiness verdict() const { return shared ? shared->works : works.verdict; }

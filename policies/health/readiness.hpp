@@ -20,6 +20,9 @@ struct Replication {
     std::string server;                 ///< as in Facts
     bool in_transactions = false;       ///< the unit of its position
     bool awaits_standby = false;        ///< when it was a primary last
+    bool awaits_all = false;            ///< likewise
+    /// Of a standby: when it last received from a primary that awaits all. Unset: its latest one did not.
+    std::optional<Instant> awaited;
     std::optional<Instant> stuck;       ///< since when it is a primary that completes no write
     std::optional<Lag> unapplied;       ///< of a standby: its lag by what it has applied
     std::optional<ReplayLimits> limits; ///< as it reported them last

@@ -35,12 +35,15 @@ struct UnknownValue {}; ///< thrown where what is read has a form, or a word, th
 
 constexpr std::array<std::string_view, 5> plan_kinds{"servfail", "nodata", "draw", "by_client", "pooled"};
 constexpr std::array<std::string_view, 3> pool_kinds{"draw", "stick", "all"};
+constexpr std::array<std::string_view, 4> hook_results{"none", "succeeded", "failed", "lost"};
+inline std::string_view word_of(HookRun::Result r) { return hook_results[static_cast<std::size_t>(r)]; }
 inline std::string_view word_of(AnswerPlan::Kind k) { return plan_kinds[static_cast<std::size_t>(k)]; }
 inline std::string_view word_of(Pool::How h) { return pool_kinds[static_cast<std::size_t>(h)]; }
 inline std::string_view word_of(SwitchCause c) { return to_string(c); }
 inline std::string_view word_of(SwitchStep s) { return to_string(s); }
 constexpr AnswerPlan::Kind last_of(AnswerPlan::Kind) { return AnswerPlan::Kind::pooled; }
 constexpr Pool::How last_of(Pool::How) { return Pool::How::all; }
+constexpr HookRun::Result last_of(HookRun::Result) { return HookRun::Result::lost; }
 constexpr SwitchCause last_of(SwitchCause) { return SwitchCause::requested_move; }
 constexpr SwitchStep last_of(SwitchStep) { return SwitchStep::obsolete; }
 

@@ -16,6 +16,12 @@ std::optional<EndpointIndex> ArchiveContext::site_in(std::string_view datacenter
 
 // ---- the parts of a service's state that have fields of their own
 
+template<class A, Is<HookRun> S> void describe(A& a, S& s) {
+    a("step", s.step);
+    a("requested", s.requested);
+    a("result", s.result);
+}
+
 template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("id", s.id);
     a("cause", s.cause);
@@ -58,6 +64,7 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("trail", s.trail);
     a("warnings", s.warnings);
     a("progress_text", s.progress_text);
+    a("last_hook", s.last_hook);
 }
 
 template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {

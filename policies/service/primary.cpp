@@ -207,6 +207,8 @@ void begin_absence(PrimaryPresence& d, const ServiceState& s, const ServiceConte
         if (const auto begin = primary_lost(c, s.followed->endpoint)) {
             d.fault = fault_of(s, c, s.followed->endpoint, *begin);
             risk = risk_text(*d.fault);
+            if (site_is_silent(c, s.followed->endpoint))
+                risk += ". If it still runs, any writes since then may be lost too";
         }
     d.notes.say(c, Change::no_primary, Severity::warning,
                 "no database accepts writes" +

@@ -9,6 +9,7 @@
 #include "probes/checks/waits.hpp"
 #include "probes/glue/pq.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <map>
@@ -79,6 +80,7 @@ constexpr std::array postgres_known{
 // ProcessWalSndrMessage), whatever the manual calls it. PostgreSQL 10 has no sender_host, and names
 // the sender in conninfo only. Sessions and senders are read by functions, because some sites revoke the
 // views. The settings are those of replay_limit_names; max_wal_senders is one of them since PostgreSQL 12.
+// Patroni passes cluster_name on the command line (CMDLINE_OPTIONS in patroni/postgresql/config.py).
 constexpr const char* question =
     "SELECT r, current_setting('transaction_read_only'),"
     " (SELECT system_identifier FROM pg_control_system()),"
@@ -103,7 +105,10 @@ constexpr const char* question =
     " concat_ws(' ', current_setting('max_connections'), current_setting('max_worker_processes'),"
     "   CASE WHEN current_setting('server_version_num')::int < 120000 THEN '0' ELSE "
     "current_setting('max_wal_senders') END,"
-    "   current_setting('max_prepared_transactions'), current_setting('max_locks_per_transaction'))"
+    "   current_setting('max_prepared_transactions'), current_setting('max_locks_per_transaction')),"
+    " (SELECT count(*) FROM pg_stat_get_wal_senders()),"
+    " CASE WHEN NOT r AND current_setting('synchronous_standby_names') <> '' THEN"
+    "   (SELECT source = 'command line' FROM pg_show_all_settings() WHERE name = 'cluster_name') END"
     " FROM pg_is_in_recovery() r LEFT JOIN pg_stat_wal_receiver w ON r";
 
 // Amazon Aurora has no WAL functions: a writer refuses them (55000) unless wal_level is logical, a reader
@@ -130,6 +135,8 @@ enum Column : std::size_t {
     waiting_commits,
     replayed_position,
     replay_limits,
+    wal_senders,
+    run_by_patroni,
     columns
 };
 
@@ -181,6 +188,18 @@ std::uint64_t standbys_required(const std::string& names) {
     return digit < list ? number(names.substr(digit)).value_or(1) : 1;
 }
 
+bool commits_wait(const Columns& row) { return row[commit_level] != "off" && row[commit_level] != "local"; }
+
+/// No standby is connected or listed that could confirm a commit in place of another one. Patroni removes a
+/// lost standby from the list.
+bool awaits_all_standbys(const Columns& row) {
+    const std::string names = row[standby_names].value_or("");
+    const std::uint64_t required = standbys_required(names);
+    const auto listed = static_cast<std::uint64_t>(std::ranges::count(names, ',')) + 1;
+    return row[run_by_patroni] == "f" && commits_wait(row) && listed <= required &&
+           number(row[confirming_standbys]) == required && number(row[wal_senders]) == required;
+}
+
 /// Empty if nothing shows that commits are stuck. The start of a statement does not tell how long its commit
 /// has waited, so the probes measure that.
 std::string why_no_commit(const Columns& row, const Facts& facts, const Look& at) {
@@ -191,7 +210,7 @@ std::string why_no_commit(const Columns& row, const Facts& facts, const Look& at
     if (!facts.awaits_standby || facts.read_only == true) return {};
     const auto connected = number(row[confirming_standbys]);
     const std::uint64_t required = standbys_required(*row[standby_names]);
-    if (connected && *connected < required && row[commit_level] != "off" && row[commit_level] != "local")
+    if (connected && *connected < required && commits_wait(row))
         return std::to_string(*connected) + " of " + std::to_string(required) +
                " required synchronous standbys are connected";
     return waited > longest_commit_wait ? "commits wait for a synchronous standby" : "";
@@ -262,6 +281,7 @@ Task<Finding> look(const PostgresCheck& check, Look at) {
     if (answer.row.size() != columns) co_return not_understood("an answer of another shape");
     if (answer.simpler) asked_less[at.address.to_string()] = at.loop().now().mono + asked_less_for;
     Facts facts = facts_of(answer.row);
+    facts.awaits_all = facts.awaits_standby && awaits_all_standbys(answer.row);
     facts.cannot_commit = why_no_commit(answer.row, facts, at);
     const char* role = facts.role == Role::primary ? "primary" : "standby";
     co_return beside_certificate(pass(role, std::move(facts)), answer.certificate_ends, TlsSettings{},

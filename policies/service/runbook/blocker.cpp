@@ -7,7 +7,7 @@ namespace fairway::policies {
 std::string Blocker::key() const {
     static constexpr auto words = std::to_array<std::string_view>(
         {"unfenced",          "old_primary",        "old_primary_unseen", "primary_witnessed",
-         "data_at_risk",      "less_advanced",      "not_caught_up",      "backlog",
+         "data_at_risk",      "unobserved_writes", "less_advanced",      "not_caught_up",      "backlog",
          "not_promotable",    "target_unhealthy",   "never_passed",       "unknown_site",
          "target_unseen",     "reason_unconfirmed", "another_claim",      "without_cluster",
          "runs_elsewhere",    "not_current",        "needs_approval",     "no_runner",

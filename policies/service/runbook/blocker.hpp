@@ -33,6 +33,7 @@ struct Blocker {
         primary_witnessed,
         // Writes would be lost.
         data_at_risk,
+        unobserved_writes,
         less_advanced,
         not_caught_up,
         backlog,

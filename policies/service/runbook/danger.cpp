@@ -30,7 +30,7 @@ std::vector<std::string> Danger::two_primaries() const {
 
 std::vector<std::string> Danger::data() const {
     using enum Blocker::Id;
-    auto texts = texts_of(blockers, {data_at_risk, less_advanced, not_promotable});
+    auto texts = texts_of(blockers, {data_at_risk, unobserved_writes, less_advanced, not_promotable});
     if (!loss.empty() && texts_of(blockers, {data_at_risk}).empty()) texts.insert(texts.begin(), loss);
     return texts;
 }

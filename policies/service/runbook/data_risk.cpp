@@ -1,8 +1,10 @@
 // What a switch would cost in data (L16): how far each standby is behind the primary, and whether that is
 // known.
+#include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/unobserved.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -196,6 +198,12 @@ std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointInde
 std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const std::string database = "the database in " + c.datacenter(to);
     const auto lag = lag_of(s, c, to);
+    if (const std::string unobserved = unobserved_writes(s, c, to); !unobserved.empty()) {
+        std::string text;
+        add_sentence(text, loss_of(s, c, to));
+        add_sentence(text, unobserved);
+        return text;
+    }
     if (const auto risk = c.service.stateful ? rpo_guard(s, c, to) : std::nullopt) return *risk;
     if (lag && *lag < 1ms) return "no data loss is expected: " + database + " had caught up";
     if (lag) return database + " was " + brief(*lag) + " behind. A failover would lose these writes";

@@ -13,6 +13,7 @@
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/unobserved.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
 #include "policies/service/when.hpp"
@@ -58,6 +59,8 @@ class Gate {
         else {
             if (!w_.fenced) check_never_passed();
             check_forward(GateStep::promote);
+            // The operator is shown a shorter silence too, and the approval covers it however long it gets.
+            if (std::ranges::count(all_, unobserved_writes, &Blocker::id) == 0) add_unobserved_writes();
         }
         if (c_.votes && c_.votes->cluster.etcd) check_records();
         if (!w_.requested() && !w_.approved) check_other_runner();
@@ -129,6 +132,7 @@ class Gate {
         if (from_ && has(Hook::Step::promote)) add_if(cannot_commit, asks, commits_fail(c_, *from_));
         check_promotable();
         check_data();
+        check_silence();
         check_ranking();
         check_first_answer();
         add_if(outage_unproved, asks, e_.unproved);
@@ -332,6 +336,7 @@ class Gate {
         check_witnesses();
         check_promotable();
         check_data();
+        check_silence();
         check_ranking();
         check_sites();
         check_target(patient);
@@ -459,6 +464,17 @@ class Gate {
         const auto lag = lag_of(s_, c_, *to_);
         add(data_at_risk, asks, std::move(*risk)).accepted &=
             !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
+    }
+
+    void add_unobserved_writes() {
+        if (to_ && !w_.no_loss && !restores())
+            add_if(unobserved_writes, asks, policies::unobserved_writes(s_, c_, *to_));
+    }
+
+    /// The primary may go on writing until it is fenced. An operator who requests a failover has decided.
+    void check_silence() {
+        if (!to_ || !has(Hook::Step::promote) || w_.requested() || w_.fenced) return;
+        if (is_unobserved_too_long(w_, s_, c_, *to_)) add_unobserved_writes();
     }
 
     /// With synchronous replication another standby may be the only one that has the last commits.

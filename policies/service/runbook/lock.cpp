@@ -31,11 +31,12 @@ std::string lock_text(const HeldLock& lock, const ServiceContext& c) {
 }
 } // namespace
 
+Duration lock_lasts(Duration timeout) { return timeout + timeout / 100 + margin; }
+
 Duration may_run_for(const std::optional<RunbookRecord>& record, std::string_view process, Duration stood) {
     // Hooks on one database follow each other in a process, so its own has ended.
     if (!record || !record->runs || record->process == process) return {};
-    const Duration longest = record->limit + record->limit / 100 + margin;
-    return std::max(longest - stood, Duration{});
+    return std::max(lock_lasts(record->limit) - stood, Duration{});
 }
 
 bool ended_with_predecessor(const RunbookRecord& record, const LockOwner& self, const Model& model) {

@@ -9,6 +9,9 @@
 
 namespace fairway::policies {
 
+/// For how long a lock that is not released excludes other hooks, if its hook has this timeout.
+Duration lock_lasts(Duration timeout);
+
 /// How long the hook of the record may still be at work for all that `process` knows, which has seen the
 /// record stand unchanged for `stood`, by its own clock. Zero: nobody is at work.
 Duration may_run_for(const std::optional<RunbookRecord>& record, std::string_view process, Duration stood);

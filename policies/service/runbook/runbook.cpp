@@ -251,6 +251,7 @@ class Walk {
         expect(!promotes || s_.given_up.empty(), "a switch that is rolled back promotes nothing");
         hook_running_ = true;
         s_.progress_text.clear();
+        s_.hook_before = std::exchange(s_.last_hook, HookRun{.step = s_.step, .requested = view_.now.wall});
         const bool first_fence = hook == Hook::Step::fence && !s_.fence_begun;
         out_.changed |= first_fence || (promotes && !s_.promotion_begun);
         s_.fence_begun |= first_fence;
@@ -303,6 +304,7 @@ class Walk {
 RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
     if (result.first_fence) s.fence_begun = false;
     if (!s.trail.empty()) s.trail.pop_back();
+    s.last_hook = s.hook_before;
     if (result.late) return {.changed = true};
     Walk walk(s, hook_running, view);
     walk.wait(s.step, "the " + std::string(to_string(s.step)) + " hook did not begin: " + result.detail);
@@ -361,6 +363,8 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     if (result.barred) return barred(s, hook_running, result, view);
     const bool fence = result.step == Hook::Step::fence;
     s.stepped = view.now.wall;
+    using enum HookRun::Result;
+    s.last_hook->result = result.ok ? succeeded : result.lost ? lost : failed;
     ++s.progress;
     for (const std::string& warning : result.warnings)
         if (std::ranges::count(s.warnings, warning) == 0) s.warnings.push_back(warning);
