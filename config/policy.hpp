@@ -19,6 +19,8 @@ using EndpointIndex = std::uint16_t; ///< within its service
 struct ActivePassive {
     std::vector<EndpointIndex> order; ///< best first; those not named are excluded
     bool follow_primary = false;      ///< of a service's own policy only
+    /// The endpoint that `order` names first. Unset: the key is absent.
+    std::optional<EndpointIndex> first_choice{};
     bool operator==(const ActivePassive&) const = default;
 };
 /// One datacenter an answer, drawn by weight.

@@ -49,6 +49,7 @@ ActivePassive read_active_passive(const Mapping& m, bool in_branch, const Draft&
     ActivePassive p;
     if (const Node* order = m.get("order")) {
         p.order = read_order(*order, "order", d, b);
+        if (!p.order.empty()) p.first_choice = p.order.front();
     } else {
         for (std::size_t i = 0; i < d.service.endpoints.size(); ++i)
             p.order.push_back(static_cast<EndpointIndex>(i));

@@ -312,6 +312,10 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
             one("unfenced", e.unfenced);
             one("owes_rejoin", e.owes_rejoin);
         });
+    a.each("had_primary", s.endpoints, where(s.endpoints, [](auto& e) { return e.had_primary; }),
+           [](auto&, [[maybe_unused]] auto& e) {
+               if constexpr (A::reads) e.had_primary = true;
+           });
     a.each("cold", s.endpoints, where(s.endpoints, [](auto& e) { return e.cold; }), [](auto& one, auto& e) {
         one("starting_since", e.starting_since);
         one("start_due", e.start_due);

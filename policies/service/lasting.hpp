@@ -38,6 +38,8 @@ struct LastingEndpoint {
     std::optional<unsigned> ramp_step; ///< it returned, and gets this step's part of its share
     Instant ramp_since{};              ///< of the step
 
+    bool had_primary = false; ///< at any time; noted only for a service without `follow`
+
     /// Since when: Fairway has replaced its primary, which has not rejoined. Its claims are stale (L13).
     std::optional<Instant> superseded;
     bool rejoined = false; ///< it was superseded by the present primary, and is its standby now

@@ -122,7 +122,7 @@ std::vector<EndpointIndex> ranking(const Turn& t) {
 
 /// The first place is one with only standbys once no primary has been seen for 10 s.
 bool awaits_primary(const Turn& t, EndpointIndex e) {
-    return !t.s.active && t.c.now.mono - t.s.born < long_opening && has_only_standbys(t.c, e) &&
+    return !t.s.active && t.c.now.mono - t.s.born < long_opening && is_unwanted_standby(t.c, e) &&
            !primary_site(t.c);
 }
 
@@ -220,7 +220,7 @@ std::optional<Chosen> beside_database(const Turn& t) {
         return std::nullopt;
     const Chosen hopeful = passed_or_open(t);
     const auto may_write = [&](EndpointIndex e) {
-        return !hopeful.empty() && hopeful[e] && !has_only_standbys(t.c, e);
+        return !hopeful.empty() && hopeful[e] && !is_unwanted_standby(t.c, e);
     };
     const auto has_passed = [&](EndpointIndex e) {
         return may_write(e) && t.s.endpoints[e].assessment.stateful == Readiness::ready &&

@@ -60,6 +60,26 @@ bool has_only_standbys(const ServiceContext& c, EndpointIndex e) {
     return standby && !primary;
 }
 
+bool is_first_choice(const ServiceContext& c, EndpointIndex e) {
+    const auto* policy = std::get_if<ActivePassive>(&c.service.policy);
+    if (!policy || policy->first_choice != e) return false;
+    const std::vector<std::string>& joinable = c.service.join_order;
+    return !policy->follow_primary && !c.service.hooks.contains(Hook::Step::promote) &&
+           (joinable.empty() || joinable.front() == c.datacenter(e));
+}
+
+bool is_unwanted_standby(const ServiceContext& c, EndpointIndex e) {
+    return has_only_standbys(c, e) && !is_first_choice(c, e);
+}
+
+void note_primaries(Turn& t) {
+    if (!is_ordered(t.c.service) || t.c.service.follows_primary()) return;
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
+        t.c.each_stateful(e, [&](const MemberState& m) {
+            if (m.health.claim.was_primary) t.noted |= !std::exchange(t.s.endpoints[e].had_primary, true);
+        });
+}
+
 std::optional<EndpointIndex> primary_site(const ServiceContext& c) {
     if (!is_ordered(c.service)) return std::nullopt;
     const auto serves = [](const MemberState* m) {
@@ -73,7 +93,7 @@ std::optional<EndpointIndex> primary_site(const ServiceContext& c) {
 }
 
 EndpointIndex first_place(const ServiceState& s, const ServiceContext& c, EndpointIndex best) {
-    const auto primary = has_only_standbys(c, best) ? primary_site(c) : std::nullopt;
+    const auto primary = is_unwanted_standby(c, best) ? primary_site(c) : std::nullopt;
     return primary && !s.endpoints[*primary].excluded && !ruling_override(c, best) ? *primary : best;
 }
 
@@ -108,9 +128,11 @@ std::optional<RoleFault> serves_standby(const ServiceState& s, const ServiceCont
     const auto primary = primary_site(c);
     fault.text = "clients are sent to " + here + ", whose database is a read-only standby. ";
     fault.text += primary ? "The primary is in " + c.datacenter(*primary) +
-                                ". Add `follow: primary` to the policy, or move the service there"
+                                ". Add `follow: primary` to the policy, or move the service there. If the "
+                                "service only reads, set `role: any` in its check"
                           : "No primary responds. Promote the standby";
-    if (primary) fault.severity = Severity::critical;
+    const bool intended = is_first_choice(c, *s.active) && !s.endpoints[*s.active].had_primary;
+    if (primary && !intended) fault.severity = Severity::critical;
     return fault;
 }
 

@@ -11,11 +11,20 @@ namespace fairway::policies {
 /// Its databases have last reported that they are standbys, and the service needs a primary.
 bool has_only_standbys(const ServiceContext& c, EndpointIndex e);
 
+/// An explicit `order` names it first, and Fairway never promotes its database. The service may only read.
+bool is_first_choice(const ServiceContext& c, EndpointIndex e);
+
+/// It has only standbys, and the configuration does not ask for that.
+bool is_unwanted_standby(const ServiceContext& c, EndpointIndex e);
+
+/// Remembers which datacenters of a service without `follow` have had a primary.
+void note_primaries(Turn& t);
+
 /// The first datacenter in which a primary that the service needs responds, whether or not it has an address.
 std::optional<EndpointIndex> primary_site(const ServiceContext& c);
 
-/// Where an active/passive service goes first: to `best`, unless that has only standbys and the primary is
-/// elsewhere.
+/// Where an active/passive service goes first: to `best`, unless that is an unwanted standby and the primary
+/// is elsewhere.
 EndpointIndex first_place(const ServiceState& s, const ServiceContext& c, EndpointIndex best);
 
 /// The service is placed beside its primary, and that endpoint has never had an address. Nothing has failed

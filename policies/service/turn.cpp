@@ -4,6 +4,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -190,6 +191,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     if (const Override* f = freezing_override(c)) t.due(c.now.at(f->expires));
     t.was_served = s.served;
     assess_endpoints(t);
+    note_primaries(t);
     if (!c.service.group) use_last_resorts(t, !c.service.follows_primary() && none_fit(s));
     climb_ramps(t);
     pull_brake(t);
