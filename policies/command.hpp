@@ -2,6 +2,7 @@
 #pragma once
 
 #include "policies/answer_plan.hpp"
+#include "policies/observation.hpp"
 #include "policies/packed.hpp"
 #include "policies/round_trips.hpp"
 #include "policies/switch.hpp"
@@ -204,6 +205,7 @@ struct MemberRecord {
     std::optional<Named> named{};
     bool proved = true; ///< it has passed once; versions before did not write it
     bool excused = false; ///< as in MemberHealth
+    std::optional<Reason> standing_error{}; ///< likewise
 };
 
 /// What an alias' name had (L3): a restart while it cannot be resolved loses nothing.

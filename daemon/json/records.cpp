@@ -76,7 +76,8 @@ MemberRecord member_of(const Json& j) {
             .weight = opt<double>(j.value("weight", Json(nullptr))),
             .named = named_of(j),
             .proved = j.value("proved", true),
-            .excused = j.value("excused", false)};
+            .excused = j.value("excused", false),
+            .standing_error = parse_reason(j.value("standing_error", ""))};
 }
 
 AliasRecord alias_of(const Json& j) {
@@ -210,6 +211,7 @@ std::string to_json(const MemberRecord& r) {
         .field("named", named(r.named))
         .field("proved", r.proved)
         .field("excused", r.excused)
+        .field("standing_error", r.standing_error ? to_string(*r.standing_error) : "")
         .close('}')
         .take();
 }

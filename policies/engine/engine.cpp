@@ -94,6 +94,7 @@ MemberRecord record_of(const MemberState& m, Now now) {
     r.keeps_up = held(m.health.keeps_up);
     r.proved = m.health.proved;
     r.excused = m.health.excused;
+    r.standing_error = m.health.standing_error->reason;
     const RoleTrack& t = m.health.claim;
     if (t.known) {
         const auto wall = [&](bool has, Instant at) { return has ? std::optional(now.wall_at(at)) : std::nullopt; };
@@ -307,6 +308,18 @@ bool Engine::State::all_users_fail(const MemberState& m) const {
            std::ranges::none_of(m.services, [&](ServiceIndex s) { return users.served[*m.datacenter].contains(s); });
 }
 
+/// The check requires the primary, and another target of the service has become that since this one was last.
+bool Engine::State::is_succeeded(const MemberState& m, Now now) const {
+    if (m.spec.check->requirements.role != Role::primary || m.services.empty()) return false;
+    const auto is_successor = [&](const MemberState& other) {
+        return other.health.claim.known == Role::primary && other.health.claim.reign > m.health.claim.claimed;
+    };
+    const ServiceContext c = context(m.services.front(), now);
+    for (EndpointIndex e = 0; e < c.bound.size(); ++e)
+        if (c.any_member(e, is_successor)) return true;
+    return false;
+}
+
 void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (seen.member >= slot_of.size() || slot_of[seen.member] < 0) return; // of a target no longer configured
     auto slot = static_cast<MemberSlot>(slot_of[seen.member]);
@@ -327,6 +340,7 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     const auto standing = [&] { return std::pair(m.fallen, m.replication->stuck); };
     const auto stood = standing();
     MemberHealth::Facts facts = passed ? judge_facts(m, seen, now) : MemberHealth::Facts{};
+    if (seen.about_us() && m.health.verdict() == Readiness::unready) facts.meet = !is_succeeded(m, now);
     if (is_silence(seen.reason) || seen.reason == Reason::starting) m.replication.edit().unsampled = seen.ended;
     if (seen.facts->stopping) m.replication.edit().stopping = seen.ended;
     const auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
@@ -335,6 +349,7 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     const bool loaded = note_load(m, seen);
     if (step.changed || loaded || standing() != stood || applies_otherwise) stir(m, now);
     if (step.changed) tell(m, seen, step, out, now);
+    if (step.stored) out.members.push_back(record_of(m, now));
     if (votes) poll(slot, seen, out, now);
 }
 
@@ -348,7 +363,8 @@ void Engine::State::tell(const MemberState& m, const Observation& seen, const Me
                              : "the check does not meet its requirements: " + seen.facts->to_string();
         out.transitions.push_back(member_transition(m, Change::member_down, Severity::warning, why, now));
     } else if (alone && step.moved(Moved::up)) {
-        out.transitions.push_back(member_transition(m, Change::member_up, Severity::info, "the check passes", now));
+        const std::string why = seen.about_us() ? std::string(returned_with_error) : "the check passes";
+        out.transitions.push_back(member_transition(m, Change::member_up, Severity::info, why, now));
     } else if (step.held) {
         out.transitions.push_back(member_transition(
             m, Change::member_held, Severity::info,

@@ -302,6 +302,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (r.degraded) m.health.whole = {.verdict = Readiness::unready, .since = now.mono};
         m.health.weight = r.weight;
         m.health.excused = r.excused;
+        if (r.standing_error) m.health.standing_error.edit().reason = r.standing_error;
         if (r.up) m.health.last_pass = now.mono; // a witness (L4): it passed less than a minute ago
     }
     for (const MemberRecord& r : restored.members) {

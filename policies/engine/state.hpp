@@ -20,6 +20,10 @@ namespace fairway::policies {
 /// How long the nodes may disagree about a target without an alarm: they do not probe at the same moment.
 inline constexpr Duration split_patience = 10s;
 
+/// Why a target is healthy again although no probe has passed (L1a).
+inline constexpr std::string_view returned_with_error =
+    "it responds again with the probe error that it had while it was healthy";
+
 /// Self-doubt under way. The witnesses are fixed while it lasts (L4).
 struct Doubt {
     bool active = false;
@@ -171,6 +175,7 @@ struct Engine::State {
     ServiceContext context(ServiceIndex s, Now now) const;
     bool note_load(MemberState& m, const Observation& seen);
     bool all_users_fail(const MemberState& m) const;
+    bool is_succeeded(const MemberState& m, Now now) const;
     void note_promotion(ServiceIndex index, const std::string& datacenter, bool begun, Effects& out, Now now);
 
     // ---- positions and lag (replication.cpp)

@@ -184,6 +184,7 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     }
     if (seen.facts->role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
     cast(slot, out, now);
+    if (m.health.has_returned()) recount(slot, out, now);
     if (!dates_are_doubtful(m)) return;
     for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
         if (other != slot && dates_are_doubtful(members[other])) cast(other, out, now);
@@ -284,6 +285,12 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     if (t.verdict != Readiness::undecided) next.works = t.verdict; // else nobody knows: it stays as it was
     else if (dates_are_doubtful(m) && next.works == Readiness::unready)
         next.works = Readiness::ready; // the first certificate was believed
+    else if (m.health.has_returned()) {
+        m.health.note_return();
+        next.works = Readiness::ready;
+        out.members.push_back(record_of(m, now));
+    }
+    if (t.pass != 0 && m.health.standing_error->restored) m.health.standing_error.edit().restored = false;
     next.recovers =
         next.works == Readiness::unready && !m.health.last.about_us() &&
         count(after_hold_down(poll.casts), heard, votes.places, home, true).verdict == Readiness::ready;
@@ -319,7 +326,7 @@ void Engine::State::tell_agreed(const MemberState& m, const Shared& before, cons
     if (next.works == Readiness::undecided) return;
     std::string why;
     if (fit(next)) {
-        why = "passes for " + votes.names(t.pass);
+        why = m.health.standing_error->restored ? std::string(returned_with_error) : "passes for " + votes.names(t.pass);
     } else if (next.works == Readiness::unready) {
         const std::string& own = m.health.recent_failures->back();
         why = "fails for " + votes.names(t.refused | t.silent) + (own.empty() ? "" : ": " + own);

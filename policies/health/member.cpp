@@ -135,6 +135,12 @@ bool is_lost_again(const MemberHealth& h, const CheckTiming& timing) {
            h.claim.roleless >= timing.fall && !others_reach_it;
 }
 
+/// The failures of a target that is being restarted.
+bool is_absence(Reason r) {
+    using enum Reason;
+    return is_silence(r) || r == refused || r == reset || r == closed || r == starting;
+}
+
 bool in_motion(const Run& run, const CheckTiming& timing) {
     return (run.fails > 0 && run.fails <= timing.fall) ||
            (run.verdict == Readiness::unready && run.passes > 0);
@@ -157,6 +163,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     note_row(rejected_since, seen.about_us());
     note_row(delayed_since, seen.delayed);
     if (seen.about_us()) hear_of_us(seen, step);
+    review_standing_error(seen, check.timing, facts, step);
     if (seen.outcome == Outcome::unknown) return step;
 
     bool silent = is_silence(seen.reason);
@@ -211,6 +218,34 @@ void MemberHealth::hear_of_us(const Observation& seen, Step& step) {
     step.named = !claim.unreadable && claim.known.has_value();
     step.changed |= !claim.unreadable;
     if (!claim.unreadable) claim.unreadable = seen.ended;
+}
+
+void MemberHealth::review_standing_error(const Observation& seen, const CheckTiming& timing, Facts facts,
+                                         Step& step) {
+    const std::optional<Reason> before = standing_error->reason;
+    if (!seen.about_us()) {
+        if (!before || seen.outcome == Outcome::unknown) return;
+        const bool absent = seen.outcome == Outcome::fail && is_absence(seen.reason);
+        standing_error.edit() = {.reason = absent ? before : std::nullopt};
+    } else if (verdict() == Readiness::ready || (verdict() == Readiness::undecided && proved)) {
+        standing_error.edit().reason = seen.reason;
+        standing_error.edit().responses = {};
+    } else if (seen.reason == before && facts.meet) {
+        Run& run = standing_error.edit().responses;
+        if (run.verdict == Readiness::undecided) run.condemn(seen.ended);
+        run.pass(timing, seen.ended);
+    }
+    step.stored = standing_error->reason != before;
+    if (shared || !has_returned()) return; // A cluster decides when it counts the votes.
+    note_return();
+    step.works = Moved::up;
+    step.changed = true;
+}
+
+void MemberHealth::note_return() {
+    if (proved_down() && claim.claims && claim.claimed < since()) claim.claims = false;
+    works = std::exchange(standing_error.edit().responses, {});
+    standing_error.edit().restored = true;
 }
 
 void MemberHealth::review_excuse(const Observation& seen, const CheckTiming& timing) {

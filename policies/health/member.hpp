@@ -75,6 +75,14 @@ struct Shared {
     bool operator==(const Shared&) const = default;
 };
 
+/// A probe error that a target returned while it was healthy. No probe can pass while the error lasts, so
+/// after a restart of the target the same error counts toward `rise` (L1a).
+struct StandingError {
+    std::optional<Reason> reason; ///< unset: there is none, or the target has reported a failure since
+    Run responses{};              ///< with that error, while the target is unhealthy
+    bool restored = false;        ///< they have made it healthy, which says nothing about its role
+};
+
 /// Everything remembered of one member.
 struct MemberHealth {
     Run works;    ///< does it work
@@ -102,6 +110,7 @@ struct MemberHealth {
     Sparse<std::array<std::string, 3>> recent_failures; ///< newest last, for evidence
     std::optional<Shared> shared;                       ///< unset: this node is alone
     FailureRate failure_rate;                           ///< since `works` came up
+    Sparse<StandingError> standing_error;
     Responses responses;                                ///< to this node or to another one
 
     // ---- what counts: agreed on, or seen by this node where it is alone
@@ -118,6 +127,7 @@ struct MemberHealth {
         bool ranked = false; ///< `whole` or `weight` is otherwise than before
         bool held = false;   ///< its silence is not believed from now on
         bool named = false; ///< what it says of its role is another, or cannot be read any more, or can again
+        bool stored = false; ///< nothing depends on the change now, but a restart has to keep it
         bool judge = false; ///< silence is about to take it down: self-doubt has to be asked
         /// Any of these but `judge`, or another thing besides freshness: whoever depends on it decides anew.
         bool changed = false;
@@ -129,7 +139,8 @@ struct MemberHealth {
         bool meet = true, keep_up = true;
     };
 
-    /// Takes one result. `doubt`: silence is held, it moves no counter. `facts` is looked at for a pass only.
+    /// Takes one result. `doubt`: silence is held, it moves no counter. `facts` is looked at for a pass.
+    /// For a probe error, `facts.meet` is whether the target may still have the role that the check requires.
     Step observe(const Observation& seen, const Check& check, bool doubt, Facts facts);
 
     Readiness requirements() const; ///< `meets` and `keeps_up` together
@@ -141,7 +152,14 @@ struct MemberHealth {
     bool recovers() const;
 
     /// Down by evidence about the target itself, which ends its claim to be the primary (L13).
-    bool proved_down() const { return verdict() == Readiness::unready && !excused; }
+    bool proved_down() const { return (verdict() == Readiness::unready || standing_error->restored) && !excused; }
+
+    /// It is unhealthy only because it was away, and has returned its standing error for long enough since.
+    bool has_returned() const {
+        return verdict() == Readiness::unready && standing_error->responses.verdict == Readiness::ready;
+    }
+    /// To be called just before that makes it healthy.
+    void note_return();
 
     /// Nothing has answered there for `fall` looks (L15).
     bool dead(const CheckTiming& timing) const {
@@ -154,6 +172,7 @@ struct MemberHealth {
 
   private:
     void hear_of_us(const Observation& seen, Step& step);
+    void review_standing_error(const Observation& seen, const CheckTiming& timing, Facts facts, Step& step);
     void review_excuse(const Observation& seen, const CheckTiming& timing);
     void fall(const Observation& seen, const CheckTiming& timing, Step& step);
     void rise(const Observation& seen, const Check& check, Facts facts, Step& step);
