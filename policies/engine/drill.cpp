@@ -253,14 +253,19 @@ std::optional<Observation> Engine::lost_in_drill(const Observation& truth) const
 }
 
 void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
-    MemberState& m = members[static_cast<std::size_t>(slot_of[seen.member])];
+    const auto slot = static_cast<MemberSlot>(slot_of[seen.member]);
+    MemberState& m = members[slot];
     if (const auto failure = cnames.failure(m.spec, seen)) return take_truth(*failure, out, now);
     // A real loss during the drill needs the real lag for its failover (L16).
     if (seen.outcome == Outcome::pass && seen.facts->role == Role::primary && !m.fallen &&
         reports_position(m.spec, *seen.facts))
         tracks[{seen.facts->system, track_name(m.spec)}].sample(seen.ended, *seen.facts->position,
                                                                seen.facts->epoch, seen.facts->log);
-    const auto moved = drill->truth[seen.member].observe(seen, *m.spec.check, false, {});
+    MemberHealth& truth = drill->truth[seen.member];
+    const auto moved = truth.observe(seen, *m.spec.check, false, {});
+    // The votes are counted when the drill ends, which it does on each node at another moment.
+    if (votes && !is_told(*m.spec.check))
+        send_vote(slot, truth, vote_of(truth, votes.polls[slot].casts[votes.self()].vote, false), out);
     if (moved.works != Moved::down && !moved.judge) return;
     const auto is_fenced = [&](ServiceIndex s) {
         const auto* other = votes ? switch_elsewhere(services[s], context(s, now)) : nullptr;

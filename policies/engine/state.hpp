@@ -222,6 +222,7 @@ struct Engine::State {
     void convene(Now now); ///< members or nodes are others than before
     void poll(MemberSlot slot, const Observation& seen, Effects& out, Now now);
     void cast(MemberSlot slot, Effects& out, Now now);
+    bool send_vote(MemberSlot slot, const MemberHealth& health, Vote vote, Effects& out);
     void recount(MemberSlot slot, Effects& out, Now now);
     void recount_all(Effects& out, Now now);
     void by_own_eyes(MemberSlot slot);

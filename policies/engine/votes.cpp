@@ -20,10 +20,9 @@ Duration vote_lasts(const MemberState& m) {
     return 3 * timing.interval + 2 * timing.timeout;
 }
 
-Ballot ballot_of(const MemberState& m, const Cast& before, Vote vote) {
-    const MemberHealth& h = m.health;
+Ballot ballot_of(MemberId member, const MemberHealth& h, const Cast& before, Vote vote) {
     const auto lost = [](const Run& run) { return run.verdict == Readiness::unready; };
-    Ballot b{.member = m.id,
+    Ballot b{.member = member,
              .vote = vote,
              .failing = h.works.fails > 0,
              .unmet = lost(h.meets),
@@ -218,18 +217,24 @@ void Engine::State::cast(MemberSlot slot, Effects& out, Now now) {
     if (!votes) return;
     MemberState& m = members[slot];
     if (is_told(*m.spec.check) || played_lost(m)) return by_own_eyes(slot);
-    Cast& own = votes.polls[slot].casts[votes.self()];
+    const Cast& own = votes.polls[slot].casts[votes.self()];
     const bool fell_silent = m.health.works.verdict == Readiness::unready && is_silence(m.health.last.reason);
     const bool has_witness = !fell_silent || witnessed(m);
     const bool expired = now.mono - m.health.last.begun > vote_lasts(m);
     const Vote vote =
         expired || dates_are_doubtful(m) ? Vote::none : vote_of(m.health, own.vote, has_witness);
     if (!has_witness && vote == Vote::none) await_witness(slot, out);
-    const Ballot ballot = ballot_of(m, own, vote);
-    if (ballot == own.ballot(m.id)) return;
+    if (send_vote(slot, m.health, vote, out)) recount(slot, out, now);
+}
+
+/// Returns whether the ballot is news.
+bool Engine::State::send_vote(MemberSlot slot, const MemberHealth& health, Vote vote, Effects& out) {
+    Cast& own = votes.polls[slot].casts[votes.self()];
+    const Ballot ballot = ballot_of(members[slot].id, health, own, vote);
+    if (ballot == own.ballot(ballot.member)) return false;
     own.say(ballot);
     out.message.votes.ballots.push_back(ballot);
-    recount(slot, out, now);
+    return true;
 }
 
 void Engine::State::await_witness(MemberSlot slot, Effects& out) {

@@ -56,6 +56,37 @@ bool reported_weights_differ(const NodeView& a, const NodeView& b) {
                                weight);
 }
 
+bool has_address(const Target& target, const IpAddress& address) {
+    const auto host = [](const std::string& name) { return name.substr(0, name.rfind(':')); };
+    return host(target.name) == host(SocketAddress{address, 1}.to_string());
+}
+
+/// Whether a client that gets this answer can be served.
+bool serves_anybody(const AnswerPlan& plan, World& world, Moment now) {
+    for (const auto& [site, unused] : world.sites())
+        for (const Target* target : world.applications(site))
+            for (const Choice& choice : plan.choices)
+                for (const IpAddress& address : choice.addresses)
+                    if (has_address(*target, address) && world.works(*target, now)) return true;
+    return false;
+}
+
+bool has_alarm(const NodeView& node, const std::string& id, const std::string& title) {
+    return std::ranges::any_of(node.controller->report().alarms,
+                               [&](const Alarm& a) { return a.id == id && a.service == title; });
+}
+
+/// An override of this node alone has moved the service, and the place of the others has failed since. They
+/// wait for approval, and this node sends no client back there (L27).
+bool stays_away_from_failure(const NodeView& node, const std::string& title) {
+    const std::vector<SharedLatch> latches = node.controller->engine().records().latches;
+    const auto latch = std::ranges::find(latches, title, &SharedLatch::service);
+    const Report report = node.controller->report();
+    const auto service = std::ranges::find(report.services, title, &ServiceReport::name);
+    return latch != latches.end() && !latch->provisional && service->active != latch->datacenter &&
+           has_alarm(node, "approval", title);
+}
+
 bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {
     std::set<std::string_view> all, heard;
     for (const ClusterNode& listed : node.controller->engine().model().cluster.nodes) {
@@ -212,6 +243,16 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         const AnswerPlan &own = answers.now().plan, &its = other->second.now().plan;
         if (!own.choices.empty() && own.undecided == its.undecided && own.choices == its.choices) continue;
         if (a.yaml != b.yaml || may_differ(a) || may_differ(b)) return;
+        // Nobody votes in self-doubt, so each node keeps its last answer (L4).
+        if (a.controller->report().doubt && b.controller->report().doubt &&
+            !serves_anybody(own, world_, time_.now()) && !serves_anybody(its, world_, time_.now()))
+            continue;
+        // A node with a new disk does not wait for the application of a cold standby (L16a).
+        const auto waits_for_start = [&, &title = title](const NodeView& node, const NodeView& wiped) {
+            return wiped.lost_disks > 0 && has_alarm(node, "not_started", title);
+        };
+        if (waits_for_start(a, b) || waits_for_start(b, a)) continue;
+        if (stays_away_from_failure(a, title) || stays_away_from_failure(b, title)) continue;
         const Duration together = time_.now() - std::max(a.awake_since, b.awake_since);
         const bool joins = together < 5s;
         // A move without a majority binds nobody (L27), so a node that was away runs `prepare` itself.

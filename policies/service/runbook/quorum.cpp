@@ -23,7 +23,7 @@ template<class F> NodeSet nodes_where(const ServiceContext& c, const MemberState
     return nodes & c.votes->heard;
 }
 
-/// All nodes simulate its loss. Their votes are from before the drill, and say nothing about that.
+/// All nodes simulate its loss. Their votes are about its real state, and say nothing about that.
 bool is_drilled(const ServiceContext& c, const MemberState& m) {
     return c.drill && c.drill->datacenter == m.spec.datacenter;
 }

@@ -342,3 +342,78 @@ TEST_CASE("drills: every node refuses one while a switch needs approval") {
     s.runs(1min);
     for (const Stands& n : outside) CHECK_FALSE(s.lose(n.node, "eu").accepted);
 }
+
+TEST_CASE("L4: a node that returns while all nodes doubt themselves keeps its answer until a site responds") {
+    ClusterStory s{sites(3, {{"www", "policy: all\napplication: web\n"}}),
+                   {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}};
+    const std::string all[] = {web_east, web_west, "10.3.0.1:8080"};
+    s.runs(1min);
+    s.isolate("east");
+    s.runs(20s);
+    for (const std::string& web : all) s.target(web, saying::nothing());
+    s.runs(10s);
+    s.heal("east");
+    s.runs(1min);
+    for (const std::string& node : s.running()) CHECK(s.alarm(node, "self_doubt") != "");
+    for (const std::string& web : all) s.target_works(web);
+    s.runs(1min);
+    CHECK(s.equal("www"));
+}
+
+TEST_CASE("L16a: a node with a new disk joins the others when the promoted application has started") {
+    ClusterStory s{sites(2, {{"shop", automatic + "standby: cold\n"}}, with_references), outside, with_etcd};
+    s.target(web_west, saying::refused());
+    s.runs(1min);
+    REQUIRE(s.failover("ns1", "shop", "west").accepted);
+    s.runs(10s);
+    s.power_off("ns3");
+    s.lose_disk("ns3");
+    s.runs(5s);
+    const Moment started = s.start_node("ns3");
+    s.runs(30s);
+    CHECK(s.answers("ns1", "shop") == "east");
+    CHECK(s.answers("ns3", "shop") == "west");
+    s.target_works(web_west);
+    s.runs(10s);
+    CHECK(s.left("shop", "east", started) < 1min);
+}
+
+TEST_CASE("L27: the end of an override on one node sends no client to a site that has failed meanwhile") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}}, with_references), outside,
+                   with_etcd};
+    s.runs(1min);
+    REQUIRE(s.drain("ns3", "www", "east", true).accepted);
+    s.runs(1min);
+    s.target(web_east, saying::refused());
+    s.runs(30s);
+    const Moment ended = s.now();
+    REQUIRE(s.undrain("ns3", "www", "east").accepted);
+    s.runs(1min);
+    CHECK(s.moves("www", ended) == 0);
+    CHECK(s.answers("ns3", "www") == "west");
+    SUBCASE("the operator approves") {
+        REQUIRE(s.approve("ns1", s.report("ns1").services[0].running->id).accepted);
+    }
+    SUBCASE("the site recovers") { s.target_works(web_east); }
+    s.runs(1min);
+    CHECK(s.equal("www"));
+}
+
+TEST_CASE("L5: a site that recovers during a drill has returned on all nodes, or on none") {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        CAPTURE(seed);
+        ClusterStory s{sites(3, {{"www", weighted}}, with_references), outside, "", seed};
+        s.runs(1min);
+        s.target(web_west, saying::refused());
+        s.runs(20s);
+        s.target_works(web_west);
+        s.runs(10s);
+        REQUIRE(s.lose("ns1", "west").accepted);
+        s.runs(11min);
+        s.target(web_west, saying::refused());
+        s.runs(10s);
+        const Moment back = s.target_works(web_west);
+        s.runs(1min);
+        for (const std::string& node : s.running()) CHECK(s.count(node, Change::endpoint_suppressed, back) == 0);
+    }
+}

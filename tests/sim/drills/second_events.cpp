@@ -300,3 +300,20 @@ TEST_CASE("G6: a service is not ready if another one would move its database to 
     REQUIRE(s.sets(policies::Override::Kind::drain, "shop", "west").accepted);
     CHECK(s.report("api").automatic_off == "");
 }
+
+TEST_CASE("L20: all sites fail during an upgrade, and the service ends in its first one when they recover") {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        CAPTURE(seed);
+        Drill s{sites(2, {{"www", ordered("west, east") + "failback: {mode: delayed, after: 40s}\n"}}), seed};
+        s.runs(1min);
+        for (const char* site : {"east", "west"}) s.application(site, saying::refused());
+        s.runs(360ms);
+        s.restart(50ms);
+        s.runs(2min);
+        CHECK(s.alarm("all_down"));
+        CHECK((s.answers("www") == "east" || s.answers("www") == "west"));
+        for (const char* site : {"east", "west"}) s.application_works(site);
+        s.runs(2min);
+        CHECK(s.answers("www") == "west");
+    }
+}

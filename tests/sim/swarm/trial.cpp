@@ -160,6 +160,14 @@ void Trial::take_checkpoint() {
                 lines.insert(title + ": " + served.text + "; ");
     Checkpoint& c = checkpoints.emplace_back(Checkpoint{stage.now()});
     for (const std::string& line : lines) c.answers += line;
+    for (const DrawnService& s : stage.setup.services) {
+        std::optional<Moment> died = long_ago;
+        for (std::size_t site = 0; died && site < stage.setup.sites; ++site) {
+            const Fact& dead = stage.truth(s, site).dead;
+            died = dead.holds ? std::max(died, std::optional(dead.changed)) : std::nullopt;
+        }
+        c.all_died = std::max(c.all_died, died);
+    }
     for (const Server* server : stage.running())
         for (const policies::MemberReport& m : stage.report(*server).members)
             c.lag_unknown |= m.last && m.last->facts->receives == false && !m.lag;

@@ -9,6 +9,8 @@ namespace fairway::sim::swarm {
 struct Checkpoint {
     Moment at{};
     std::string answers, hooks;
+    /// The latest time at which a service lost its last site and has none yet; unset: each has one.
+    std::optional<Moment> all_died{};
     bool lag_unknown = false; ///< of a standby that receives nothing
 };
 

@@ -88,8 +88,11 @@ void compare_with(const Trial& world, Twin twin, Random& random, const Tamper& t
             return t.stage.story.journal().find(":5432 is unknown.") != std::string::npos;
         };
         const bool forgotten = (hooks && asks(trial) && !asks(world)) || (its.lag_unknown && !is.lag_unknown);
+        // A restart changes the order in which sites that fail together are found dead. None serves a client.
+        const bool races = !hooks && is.all_died && restart >= *is.all_died &&
+                           restart - *is.all_died < stage.setup.detection();
         if (twin == Twin::restart && forgotten) stage.excused(Excuse::lag_forgotten);
-        else if (depends_on_timing(world, *at, tamper))
+        else if (races || depends_on_timing(world, *at, tamper))
             ++verdict.counts[name + ": the world depends on the timing of probes"];
         else
             stage.violated(name, std::string(hooks ? "the hooks" : "the answers") + " differ at " +
