@@ -48,6 +48,7 @@ struct HookRun {
     SwitchStep step{};
     WallTime requested{};
     Result result = Result::none; ///< `none`: it runs, or was interrupted
+    bool first_promotion = false; ///< it promotes, and no earlier run may have done so; not stored
 };
 
 /// Durable: after a restart the step under way is run again with the same id (hooks are idempotent by id).

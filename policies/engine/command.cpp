@@ -114,8 +114,10 @@ CommandResult Engine::rehearse(const Command& real, Now now) const {
         std::ranges::move(failover_outlook(st.services[*moved], st.context(*moved, now)),
                           std::back_inserter(lines));
         // The first sentence reports the start, and the others are caveats.
-        if (const std::size_t end = result.message.find(". "); end != std::string::npos)
-            lines.push_back(result.message.substr(end + 2));
+        const std::size_t end = result.message.find(". ");
+        const std::string caveats = end == std::string::npos ? "" : result.message.substr(end + 2);
+        const auto states_them = [&](const std::string& line) { return line.find(caveats) != line.npos; };
+        if (!caveats.empty() && std::ranges::none_of(lines, states_them)) lines.push_back(caveats);
     } else {
         lines.push_back(result.message);
         std::ranges::move(result.details, std::back_inserter(lines));

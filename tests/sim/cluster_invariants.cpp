@@ -77,14 +77,15 @@ bool has_alarm(const NodeView& node, const std::string& id, const std::string& t
 }
 
 /// An override of this node alone has moved the service, and the place of the others has failed since. They
-/// wait for approval, and this node sends no client back there (L27).
+/// wait for approval, and this node sends no client back there before it is eligible again (L27).
 bool stays_away_from_failure(const NodeView& node, const std::string& title) {
     const std::vector<SharedLatch> latches = node.controller->engine().records().latches;
     const auto latch = std::ranges::find(latches, title, &SharedLatch::service);
     const Report report = node.controller->report();
     const auto service = std::ranges::find(report.services, title, &ServiceReport::name);
-    return latch != latches.end() && !latch->provisional && service->active != latch->datacenter &&
-           has_alarm(node, "approval", title);
+    if (latch == latches.end() || latch->provisional || service->active == latch->datacenter) return false;
+    const auto home = std::ranges::find(service->endpoints, latch->datacenter, &EndpointReport::datacenter);
+    return home != service->endpoints.end() && !home->fit && !home->excluded;
 }
 
 bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {

@@ -139,6 +139,8 @@ Facts Database::facts(Moment when) const {
     facts.position = position(when);
     if (role_ == Role::primary) facts.awaits_standby = cluster_.synchronous;
     else facts.receives = upstream_ != nullptr;
+    if (role_ == Role::primary)
+        facts.awaits_all = cluster_.strict && cluster_.servers_.size() == 2 && cluster_.has_standby(*this);
     if (role_ == Role::primary && read_only) facts.read_only = true;
     if (role_ == Role::standby && upstream_) facts.upstream = upstream_->address;
     if (role_ == Role::standby && upstream_ && cluster_.tells_primary) {
@@ -175,6 +177,7 @@ Database* Cluster::primary() {
 void Cluster::promote(Database& server, std::uint64_t timeline) {
     settle();
     auto position = server.position(time_.now());
+    strict = false; // The shipped hook relaxes it.
     server.role_ = Role::primary;
     server.fenced_ = false;
     server.timeline_ = timeline;
@@ -185,8 +188,6 @@ void Cluster::promote(Database& server, std::uint64_t timeline) {
 
 void Cluster::settle() {
     auto now = time_.now();
-    for (auto& s : servers_)
-        if (s.role_ == Role::primary) s.writes_.from(now, s.takes_writes() ? rate_ : 0);
     auto* source = primary();
     for (auto& s : servers_) {
         if (s.role_ == Role::primary) continue;
@@ -197,6 +198,13 @@ void Cluster::settle() {
         s.upstream_ = streams ? source : nullptr;
         if (streams) s.timeline_ = source->timeline_;
     }
+    for (auto& s : servers_)
+        if (s.role_ == Role::primary)
+            s.writes_.from(now, s.takes_writes() && (!strict || has_standby(s)) ? rate_ : 0);
+}
+
+bool Cluster::has_standby(const Database& primary) const {
+    return std::ranges::count(servers_, &primary, &Database::upstream_) > 0;
 }
 
 } // namespace fairway::sim

@@ -112,12 +112,15 @@ class Cluster {
     void write(double bytes_per_second);    ///< 0: idle
     bool tells_primary = false; ///< standbys tell how far their primary has written (pg_stat_wal_receiver)
     bool synchronous = false;   ///< a commit is acknowledged when any standby has it
+    /// It also commits nothing without a standby. Otherwise it falls back, as semi-synchronous replication does.
+    bool strict = false;
     Database* primary(); ///< of the highest timeline among those that take writes; null if none
     std::deque<Database>& servers() { return servers_; }
 
   private:
     friend class Database;
     void promote(Database& server, std::uint64_t timeline);
+    bool has_standby(const Database& primary) const;
 
     const Timeline& time_;
     std::string system_;

@@ -92,8 +92,9 @@ void Runbook::finish(std::size_t which, std::string wrong) {
     job.told({.service = run.service,
               .switch_id = run.id,
               .step = run.step,
-              .ok = run.ok,
-              .detail = wrong,
+              .ok = run.ok && !job.program.gets_lost,
+              .detail = job.program.gets_lost ? "the hook helper has died" : wrong,
+              .lost = job.program.gets_lost,
               .refused = wrong.starts_with("exit status 113"),
               .warnings =
                   job.program.warning.empty() ? std::vector<std::string>() : std::vector{job.program.warning},

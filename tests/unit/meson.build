@@ -44,6 +44,11 @@ units = {
     'dependencies': [builders_dep],
     'cpp_args': ['-DALARMS_PAGE="' + top / 'docs/alarms.md"'],
   },
+  'switch_search': {
+    'sources': files('policies/switch_search_test.cpp'),
+    'dependencies': [declare_dependency(dependencies: builders_dep,
+      link_with: static_library('switch_model', 'policies/switch_model.cpp', dependencies: builders_dep))],
+  },
   'probes': {
     'sources': files(
       'probes/address_book_test.cpp', 'probes/answers_test.cpp', 'probes/api_test.cpp', 'probes/async_test.cpp',

@@ -179,7 +179,9 @@ class Walk {
         return false;
     }
 
+    /// A failover would take the place of a switchover that has fenced the primary, and lose its last writes.
     bool expire() {
+        if (s_.no_loss && s_.fence_begun && s_.next_step() < SwitchStep::await_role) return false;
         if (!waited(approval_lasts)) return false;
         return end(Change::switch_obsolete, "nobody approved the switch within 24 hours");
     }
@@ -252,6 +254,7 @@ class Walk {
         hook_running_ = true;
         s_.progress_text.clear();
         s_.hook_before = std::exchange(s_.last_hook, HookRun{.step = s_.step, .requested = view_.now.wall});
+        s_.last_hook->first_promotion = promotes && !s_.promotion_begun;
         const bool first_fence = hook == Hook::Step::fence && !s_.fence_begun;
         out_.changed |= first_fence || (promotes && !s_.promotion_begun);
         s_.fence_begun |= first_fence;
@@ -303,6 +306,7 @@ class Walk {
 /// The right to run it could not be had (L28).
 RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
     if (result.first_fence) s.fence_begun = false;
+    if (s.last_hook->first_promotion) s.promotion_begun = false;
     if (!s.trail.empty()) s.trail.pop_back();
     s.last_hook = s.hook_before;
     if (result.late) return {.changed = true};
@@ -331,7 +335,13 @@ void take_failure(Walk& walk, Switch& s, const HookResult& result, const Service
         s.given_up = std::move(what);
         return walk.await_return("the failback hook has refused");
     }
-    if (s.no_loss && !result.lost && can_roll_back(s, service)) return (void)walk.give_up(std::move(what));
+    if (s.no_loss && !result.lost && can_roll_back(s, service)) {
+        walk.give_up(std::move(what));
+        // A hook that refuses speaks only for its own run.
+        if (promotes && !s.last_hook->first_promotion)
+            walk.wait(SwitchStep::unfence, "an earlier run of the promote hook may yet complete");
+        return;
+    }
     if (result.lost) what += ". Check its effects, because an approval runs it again";
     const bool passed_over = ended == SwitchStep::prepare && !result.lost;
     walk.wait(passed_over ? step_after(s, ended, service) : ended, std::move(what));
@@ -407,6 +417,16 @@ void accept_blockers(Switch& s, const RunbookView& view, Accepted flags) {
     s.shown_lag = view.lag;
 }
 
+void end_wait(Switch& s, const Service& service) {
+    // What the standby had reached before the wait proves nothing any more.
+    const bool uncut = !s.fence_begun && !s.promotion_begun && s.resume >= SwitchStep::catch_up;
+    if (uncut && (s.by_positions ? s.resume != SwitchStep::promote : s.resume == SwitchStep::catch_up))
+        s.resume = step_after(s, SwitchStep::prepare, service);
+    s.step = s.resume;
+    s.by_primary = s.by_records = false;
+    s.failure.clear();
+}
+
 RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const RunbookView& view,
                     Accepted flags) {
     accept_blockers(s, view, flags);
@@ -418,20 +438,15 @@ RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const
         s.fence_skipped = two_primaries;
         s.resume = two_primaries ? SwitchStep::promote : SwitchStep::fence;
     }
-    // What the standby had reached before the wait proves nothing any more.
-    const bool uncut = !s.fence_begun && !s.promotion_begun && s.resume >= SwitchStep::catch_up;
-    if (uncut && (s.by_positions ? s.resume != SwitchStep::promote : s.resume == SwitchStep::catch_up))
-        s.resume = step_after(s, SwitchStep::prepare, view.service);
+    end_wait(s, view.service);
     s.approved = true;
     ++s.progress;
-    s.by_primary = s.by_records = false;
     s.operator_name = who;
-    s.failure.clear();
     Walk walk(s, hook_running, view);
     const std::string approval =
         "it was approved by " + who + (owes_fence && two_primaries ? ", without the fence of " + s.from : "");
     add_to_trail(s, view.node, approval, view.now.wall);
-    walk.enter(s.resume, approval);
+    walk.enter(s.step, approval);
     return std::move(walk).said();
 }
 

@@ -57,6 +57,9 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
 RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const RunbookView& view,
                     Accepted flags = {});
 
+/// Lets a waiting switch continue, after an approval or because the cause of its wait is gone.
+void end_wait(Switch& s, const Service& service);
+
 /// Accepts the blockers that there are now, as far as the flags cover them, and no later one.
 void accept_blockers(Switch& s, const RunbookView& view, Accepted flags);
 

@@ -120,8 +120,7 @@ class Stage {
     }
 
     void resume(const std::string& why) {
-        d_.running->failure.clear();
-        d_.running->step = d_.running->resume;
+        end_wait(*d_.running, c_.service);
         begin_step(why);
     }
 
@@ -179,7 +178,6 @@ class Stage {
     void go_on_with_records() {
         if (!waits() || !d_.running->by_records || !c_.votes || !c_.votes->records_answer) return;
         if (!abandoned_lock(s_, c_).empty()) return;
-        d_.running->by_records = false;
         resume("the lock in etcd can be requested again: the switch continues");
     }
 
@@ -209,7 +207,6 @@ class Stage {
         const Blockers all = blockers(GateStep::promote, running, {s_, c_, claims_});
         await(all);
         if (std::ranges::count(all, Blocker::Id::old_primary, &Blocker::id) > 0) return;
-        running.by_primary = false;
         resume("the database in " + running.from + " no longer accepts writes, so the switch continues");
     }
 

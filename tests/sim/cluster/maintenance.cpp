@@ -1,5 +1,6 @@
 // Routine work on a cluster, alone and together with a failure (G3 to G6 and G8).
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/long_lag.hpp"
 
 #include <algorithm>
 #include <array>
@@ -239,7 +240,7 @@ TEST_CASE("L28: the next able node runs the hooks") {
 }
 
 TEST_CASE("L28: a waiting switch is handed to a node that reaches etcd") {
-    ClusterStory s{sites(3, {{"shop", automatic}}), nodes, with_etcd};
+    ClusterStory s{with_long_lag(sites(3, {{"shop", automatic}})), nodes, with_etcd};
     s.runs(30s);
     for (const char* n : {"ns2", "ns3"}) s.cut_from_etcd(n);
     s.kill("east");

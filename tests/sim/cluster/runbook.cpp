@@ -2,6 +2,7 @@
 // with an etcd that loses members, its quorum, its disk or its past.
 #include "daemon/cluster/runbook_right.hpp"
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/long_lag.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -159,7 +160,7 @@ TEST_CASE("L28: without the etcd no hook begins by itself; a person lets one nod
 }
 
 TEST_CASE("L28: what waited only for the etcd goes on when it answers again") {
-    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, with_etcd};
+    ClusterStory s{with_long_lag(sites(3, {{"shop", automatic}})), three_nodes, with_etcd};
     s.runs(1min);
     s.etcd().stopped = true;
     s.runs(10s);
@@ -231,7 +232,7 @@ TEST_CASE("L27: the first node to start again finds the drain in the etcd, thoug
 }
 
 TEST_CASE("L28: a full etcd refuses the right to run a hook, and a person is asked as long as it does") {
-    ClusterStory s{sites(3, {{"shop", automatic}}), three_nodes, with_etcd};
+    ClusterStory s{with_long_lag(sites(3, {{"shop", automatic}})), three_nodes, with_etcd};
     s.runs(1min);
     s.etcd().full = true;
     s.kill("east");

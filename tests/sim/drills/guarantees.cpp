@@ -196,7 +196,7 @@ TEST_CASE("G3: a failed rejoin does not keep the hook from another old primary t
 
 TEST_CASE("G3: no failover hook begins while the rejoin hook runs") {
     Verified s(3, runbook_with(and_rejoin));
-    s.program(Hook::Step::rejoin).takes = 50s;
+    s.program(Hook::Step::rejoin).takes = 20s;
     REQUIRE(s.move("shop", "west").accepted);
     s.runs_until_hook(Hook::Step::rejoin);
     CHECK(s.runbook().runs().back().superseded);

@@ -1,5 +1,6 @@
 // L15, principle 2: what Fairway does not know starts nothing, however it came to be unknown.
 #include "tests/sim/drill.hpp"
+#include "tests/sim/long_lag.hpp"
 
 using namespace fairway;
 using namespace fairway::sim;
@@ -136,7 +137,7 @@ TEST_CASE("L15: a primary that has come and gone three times, and stays away, go
 
 TEST_CASE("L15: a third site that cannot be read holds a switch, status says so beforehand, and it goes on "
           "by itself") {
-    Drill s{sites(3, {{"shop", automatic}})};
+    Drill s{with_long_lag(sites(3, {{"shop", automatic}}))};
     s.runs(1min);
     s.target("10.3.0.1:5432", saying::about_us());
     s.runs(1h);

@@ -1,4 +1,5 @@
 #include "tests/sim/drill.hpp"
+#include "tests/sim/long_lag.hpp"
 
 using namespace fairway::sim;
 using namespace std::chrono_literals;
@@ -53,7 +54,7 @@ TEST_CASE("L15: a site in which nothing answers any more is left at once") {
 }
 
 TEST_CASE("L15: while nothing can be stored no switch starts by itself; once it can, it does") {
-    Drill s{sites(2, {{"shop", automatic}, {"www", ordered("east, west")}})};
+    Drill s{with_long_lag(sites(2, {{"shop", automatic}, {"www", ordered("east, west")}}))};
     s.disk().failure = "read-only";
     s.runs(1min);
     CHECK(s.report("shop").automatic_off.find("the state cannot be written to disk") != std::string::npos);

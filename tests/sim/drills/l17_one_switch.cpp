@@ -1,4 +1,5 @@
 #include "tests/sim/drill.hpp"
+#include "tests/sim/long_lag.hpp"
 
 using namespace fairway::sim;
 using namespace std::chrono_literals;
@@ -26,7 +27,7 @@ TEST_CASE("L17, L20: a step interrupted by a restart is run again with the same 
         for (auto away : {1s, 30s, 600s}) {
             CAPTURE(to_string(step));
             CAPTURE(away.count());
-            Drill s{sites(2, {{"shop", automatic}})};
+            Drill s{with_long_lag(sites(2, {{"shop", automatic}}))};
             s.program(step).takes = 6s;
             s.runs(1min);
             auto death = s.kill("east");

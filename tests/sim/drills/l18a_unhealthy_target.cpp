@@ -1,5 +1,6 @@
 // L18a: the application beside a warm standby fails, as a health page does that needs a writable database.
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/long_lag.hpp"
 
 using namespace fairway::sim;
 using namespace fairway::policies;
@@ -18,7 +19,7 @@ void needs_writable_database(World& world) {
 } // namespace
 
 TEST_CASE("L18a: status offers --accept-unhealthy when the only standby's application fails") {
-    Drill s{sites(2, {{"shop", automatic}}, with_references)};
+    Drill s{with_long_lag(sites(2, {{"shop", automatic}}, with_references))};
     needs_writable_database(s.world());
     s.runs(1min);
     CHECK(s.report("shop").automatic_off != "");

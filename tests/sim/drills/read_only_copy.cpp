@@ -22,12 +22,45 @@ policies::Severity severity_of(const Story& s, const std::string& id) {
 
 } // namespace
 
-TEST_CASE("L20: the first answer is beside the primary, whatever the order") {
-    Drill s{by_order("west, east")};
+TEST_CASE("L20: the first answer is beside the primary, unless the order asks for a healthy standby") {
+    std::string yaml = by_order("west, east", hooks);
+    bool first_fails = false;
+    SUBCASE("Fairway would promote it") {}
+    SUBCASE("there is no order") {
+        yaml = sites_with(2, {"shop", "policy: active_passive\napplication: web\nstateful: db\n"},
+                          "west: {addresses: [10.2.0.1]}\neast: {addresses: [10.1.0.1]}\n");
+    }
+    SUBCASE("the first site is unhealthy") {
+        yaml = sites(3, {{"shop", ordered("eu, west, east") + "stateful: db\n"}});
+        first_fails = true;
+    }
+    Drill s{yaml};
+    if (s.database("west").role() == Role::primary) s.database("west").steps_down(), s.database("east").promote();
+    if (first_fails) s.application("eu", saying::refused());
     s.runs(1min);
     CHECK(s.answers("shop") == "east");
     CHECK_FALSE(s.named("shop", "west", {}));
     CHECK_FALSE(s.alarm("only_standbys"));
+}
+
+TEST_CASE("L20: an order that prefers the standby decides the first answer, and pages nobody") {
+    Drill s{by_order("west, east")};
+    s.runs(1min);
+    CHECK(s.answers("shop") == "west");
+    CHECK_FALSE(s.named("shop", "east", {}));
+    CHECK(severity_of(s, "only_standbys") == policies::Severity::warning);
+    CHECK_FALSE(s.critical("shop"));
+}
+
+TEST_CASE("L14: a served standby stays critical after a restart if it has been the primary, or is not first") {
+    Drill s{by_order("east, west", "failover: automatic\n")};
+    s.runs(1min);
+    SUBCASE("it has been the primary") { s.database("east").steps_down(), s.database("west").promote(); }
+    SUBCASE("it is not first") { REQUIRE(s.failover("shop", "west").accepted); }
+    s.runs(20s);
+    s.restart(5min);
+    s.runs(1min);
+    CHECK(severity_of(s, "only_standbys") == policies::Severity::critical);
 }
 
 TEST_CASE("L20: a site with a silent database is not the first answer while another has passed") {

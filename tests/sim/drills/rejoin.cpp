@@ -1,5 +1,6 @@
 // After a switch: the site that was left becomes a standby; what its fault may have cost is written down.
 #include "tests/sim/drill.hpp"
+#include "tests/sim/long_lag.hpp"
 
 #include <algorithm>
 
@@ -154,7 +155,7 @@ TEST_CASE("L18: rejoin runs once if a service completes the failed promotion of 
     std::string manual = with_rejoin;
     manual.replace(manual.find("automatic"), std::string_view("automatic").size(), "approval");
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-        Drill s{sites(2, {{"cart", manual}, {"shop", with_rejoin}}), seed};
+        Drill s{with_long_lag(sites(2, {{"cart", manual}, {"shop", with_rejoin}})), seed};
         s.runs(1min);
         s.program(fairway::Hook::Step::promote) = {.takes = 20s, .failure = "the server has crashed"};
         s.kill("east");
@@ -162,7 +163,7 @@ TEST_CASE("L18: rejoin runs once if a service completes the failed promotion of 
         s.database("west").crash();
         s.runs(1min);
         s.program(fairway::Hook::Step::promote) = {};
-        s.reload(sites(2, {{"cart", with_rejoin}, {"shop", manual}}));
+        s.reload(with_long_lag(sites(2, {{"cart", with_rejoin}, {"shop", manual}})));
         s.database("west").recover();
         s.runs(2min);
         REQUIRE(s.answers("shop") == "west");

@@ -1,6 +1,7 @@
 // L16 for datacenters with several standbys or several databases, and for standbys that receive but do not
 // apply.
 #include "tests/sim/drill.hpp"
+#include "tests/sim/long_lag.hpp"
 
 #include <algorithm>
 
@@ -140,7 +141,7 @@ TEST_CASE("G7: the crash of one of two required primaries pages until it is back
 }
 
 TEST_CASE("L16: nothing is fenced for a standby that cannot be promoted") {
-    RealSites s(layout(one_each));
+    RealSites s(with_long_lag(layout(one_each)));
     std::string quoted;
     SUBCASE("a setting") {
         s.server("10.1.0.7").max_connections = 200;

@@ -243,6 +243,20 @@ void HookJudge::ended(const Run& run) {
     });
 }
 
+/// For how long an isolated primary may have written (docs/guarantees.md, "An isolated primary"): `silence`
+/// before each hook up to the fence, and the time of these hooks. An interrupted one lasts as long as its lock.
+Duration HookJudge::unobserved_at_most(const Promotion& p, Duration silence) {
+    constexpr Duration lock_lasts = 16s;
+    Duration total{};
+    for (const Run& run : stage_.story.runbook().runs())
+        if (run.id == p.run.id && run.ended && (run.step == Hook::Step::prepare || run.step == Hook::Step::fence))
+            total += silence + (run.interrupted ? lock_lasts : *run.ended - run.begun);
+    // A primary whose application responds is not silent, and is replaced after `no_primary_hold` (L15).
+    const DrawnService& s = *stage_.setup.find(p.run.service);
+    const bool held = !stage_.truth(s, stage_.site_of(p.run.from)).application.held_for(stage_.now(), p.lost);
+    return total + (held ? stage_.setup.no_primary_hold : 0s);
+}
+
 void HookJudge::promoted(const Promotion& p) {
     const DrawnService& s = *stage_.setup.find(p.run.service);
     const DatabaseHistory& history = stage_.history(s);
@@ -258,12 +272,16 @@ void HookJudge::promoted(const Promotion& p) {
     if (p.old_primary_writes)
         stage_.violated("G3", p.run.to + " is promoted while the old primary accepts writes");
     if (history.commanded) return;
-    // An isolated primary is G2's exception. So is one whose probes are refused while it writes.
-    if (stage_.isolations.ever() || stage_.probe_errors.ever() || stage_.votes_failed) return;
-    ++stage_.counts["G2: a failover loses little"];
+    if (stage_.probe_errors.ever()) return; // Its probes may have been refused while it wrote.
     const CheckTiming& t = stage_.setup.timing;
-    if (p.lost > 10s + 2 * t.interval + t.timeout + (stage_.hook_faults.ever() ? 16s : 0s))
-        stage_.violated("G2", what);
+    const Duration bound = 10s + 2 * t.interval + t.timeout;
+    if (stage_.isolations.ever() || stage_.votes_failed) {
+        ++stage_.counts["G2: the loss of an isolated primary is bounded"];
+        if (p.lost > bound + unobserved_at_most(p, bound + stage_.setup.detection())) stage_.violated("G2", what);
+        return;
+    }
+    ++stage_.counts["G2: a failover loses little"];
+    if (p.lost > bound + (stage_.hook_faults.ever() ? 16s : 0s)) stage_.violated("G2", what);
     if (stage_.setup.synchronous && p.standby_passed_over &&
         stage_.changed < p.run.begun - 2 * reason_outlasts)
         stage_.violated("G2", p.run.id + " has passed over a synchronous standby that had more");

@@ -117,6 +117,7 @@ class HookJudge {
     void judge_step(const Run& run, const DrawnService& s, const std::string& what);
     void judge_fence(const Run& run, const DrawnService& s, const std::string& what);
     void judge_rejoin(const Run& run, const DrawnService& s, const std::string& what);
+    Duration unobserved_at_most(const Promotion& p, Duration silence);
 
     Stage& stage_;
     std::vector<Promise> promises_;

@@ -73,6 +73,18 @@ class ScheduleDraw {
         if (r_.chance(0.2)) add(hook_fault, 0s, 8s);
     }
 
+    /// For G2: the site that would run the hooks sees nothing of the primary, which goes on writing.
+    void standby_site_isolated() {
+        Setup& setup = s_.setup;
+        if (!setup.cluster) setup.nodes = {{"ns1", "west", false, false, ", datacenter: west, runbook: true"}};
+        if (setup.sections.find("references") == std::string::npos) setup.sections += with_references;
+        setup.strict = setup.synchronous && r_.chance(0.5);
+        add(standby_isolation, 10s, 10s).lasts = r_.between(5s, 2min);
+        if (r_.chance(0.5)) add(one_of(r_, {database, site_loss, site_isolation, application}), 10s, 2min).at_primary = true;
+        if (r_.chance(0.3)) add(r_.chance(0.5) ? work() : node_fault(), 10s, 2min);
+        if (r_.chance(0.2)) add(standby_isolation, 30s, 3min);
+    }
+
     /// For G5 and G8: no site, application or database fails.
     void routine() {
         if (r_.chance(0.5)) add(one_of(r_, {exclude, freeze}), 0s, 2s).lasts = 2min;
@@ -120,14 +132,16 @@ class ScheduleDraw {
 
 Schedule draw(const Script& script) {
     Random random = Random(2 * script.seed + (script.cluster ? 1 : 0)).fork();
-    enum class Theme { steady, anything, primary_site_dies, fault_during_hook, routine };
+    enum class Theme { steady, anything, primary_site_dies, fault_during_hook, routine, standby_site_isolated };
     using enum Theme;
-    const Theme theme =
+    Theme theme =
         script.cluster ? one_of(random, {steady, steady, anything, anything, primary_site_dies,
                                          fault_during_hook, routine})
                        : one_of(random, {steady, steady, steady, steady, anything, anything, anything,
                                          anything, anything, primary_site_dies, fault_during_hook, routine});
-    const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook;
+    if (script.seed % 12 == 7) theme = standby_site_isolated;
+    const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
+                         theme == standby_site_isolated;
     Schedule s{draw_setup(random.fork(),
                           {script.cluster, script.cluster && theme == steady, runbook, script.without})};
     s.seed = random.next();
@@ -138,6 +152,7 @@ Schedule draw(const Script& script) {
     case primary_site_dies: events.primary_site_dies(); break;
     case fault_during_hook: events.fault_during_hook(); break;
     case routine: events.routine(); break;
+    case standby_site_isolated: events.standby_site_isolated(); break;
     }
     if (!script.events) return s;
     std::vector<Event> kept;

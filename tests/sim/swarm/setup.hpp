@@ -63,6 +63,7 @@ struct Setup {
     CheckTiming timing;
     Duration no_primary_hold{}, hooks_take{};
     bool synchronous = false;
+    bool strict = false;    ///< as in Cluster
     bool joins = false;     ///< Kubernetes objects may join services
     bool renamable = false; ///< no other file or system has the names of the sites
     std::vector<DrawnService> services;

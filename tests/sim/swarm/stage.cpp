@@ -33,7 +33,10 @@ Stage::Stage(const Setup& drawn, std::uint64_t seed)
         story.runbook().programs[step].takes = setup.hooks_take;
     for (const Stands& n : setup.nodes) add_server(n.node, wanted);
     World& world = story.world();
-    for (Cluster& database : world.clusters()) database.synchronous = setup.synchronous;
+    for (Cluster& database : world.clusters()) {
+        database.synchronous = setup.synchronous;
+        database.strict = setup.strict;
+    }
     for (const DrawnService& s : setup.services)
         for (std::size_t site = 0; site < setup.sites; ++site) {
             const Place& p = s.places[site];

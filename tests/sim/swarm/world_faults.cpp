@@ -55,6 +55,43 @@ void isolate_site(Happening& h) {
     });
 }
 
+/// West loses its links to the other sites and to the references. Each returns at a time of its own, and so do
+/// the routes from its name servers to the applications and to the databases in east.
+void isolate_standby_site(Happening& h) {
+    Stage& stage = h.stage;
+    ClusterStory& story = stage.story;
+    const std::string site = "west";
+    const std::vector<Server*> inside = servers_in(stage, site);
+    const Duration longest = h.event.lasts + 30s;
+    const auto returns = [&](const std::string& what, const std::function<void()>& repair) {
+        Event link = h.event;
+        link.lasts += h.random.chance(0.3) ? 0s : h.random.between(0s, 30s);
+        h.trial.ends(link, site + " does not reach " + what, repair);
+    };
+    const auto hide = [&](const std::string& what, const std::vector<Target*>& targets) {
+        for (const Server* s : inside)
+            for (const Target* t : targets) story.target_for(s->name, t->name, saying::nothing());
+        returns(what, [&story, inside, targets] {
+            for (const Server* s : inside)
+                for (const Target* t : targets) story.target_works_for(s->name, t->name);
+        });
+    };
+    stage.note(site + " loses all its links");
+    stage.hold(stage.isolations, longest);
+    stage.hold(stage.network, longest);
+    for (Server* s : inside) stage.impair(*s, longest, true);
+    for (const auto& [name, other] : story.world().sites()) {
+        if (name == site) continue;
+        story.cut(site, name);
+        returns(name, [&story, site, far = name] { story.mend(site, far); });
+    }
+    std::vector<Target*> databases = story.world().targets("east");
+    std::erase_if(databases, [](const Target* t) { return !t->database; });
+    hide("the references", story.world().targets(""));
+    hide("the applications in east", story.world().applications("east"));
+    hide("the databases in east", databases);
+}
+
 void fail_targets(Happening& h, const std::vector<std::string>& names, const Sight& says,
                   const std::string& what) {
     for (const std::string& name : names) {
@@ -273,6 +310,7 @@ void strike_world(Happening& h) {
     switch (h.event.kind) {
     case site_loss: return lose_site(h);
     case site_isolation: return isolate_site(h);
+    case standby_isolation: return isolate_standby_site(h);
     case address: return fail_address(h);
     case flapping: return flap(h);
     case degraded:
