@@ -412,9 +412,10 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     void run_hook(const HookRequest& request) {
-        auto done = [weak = weak_from_this()](HookResult result) {
+        auto done = [weak = weak_from_this(), to = request.to](HookResult result) {
             const auto self = weak.lock();
             if (!self) return;
+            result.to = to;
             --self->open_hooks;
             self->carry_out(self->engine.hook_ended(result, self->loop.now()));
         };

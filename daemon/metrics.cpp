@@ -313,7 +313,7 @@ void services(Page& page, const Report& r) {
         if (!s.active.empty()) active.add({{"service", s.name}, {"datacenter", s.active}}, 1);
         if (!s.preferred.empty()) preferred.add({{"service", s.name}, {"datacenter", s.preferred}}, 1);
         if (const auto m = all_down_mode(s); !m.empty()) mode.add({{"service", s.name}, {"mode", m}}, 1);
-        if (s.running) step.add({{"service", s.name}, {"step", label(to_string(s.running->step))}}, 1);
+        if (s.running) step.add({{"service", s.name}, {"step", label(step_text(*s.running))}}, 1);
     }
 }
 

@@ -96,6 +96,7 @@ template<class A, Is<RunbookRecord> R> void describe(A&& a, R& r) {
     a(r.token, Key{"token"}, not_sent);
     a(r.limit, Key{"limit_ms"}, not_sent);
     a(r.runs, Key{"runs"}, not_sent);
+    a(r.service, Key{"service", Key::sparse}, not_sent);
 }
 
 } // namespace fairway::policies::field

@@ -52,6 +52,7 @@ struct RunbookRecord {
     std::uint64_t token = 0; ///< grows with each hook, whoever runs it
     Duration limit{};        ///< of the hook
     bool runs = false;       ///< its end is not known
+    std::string service{};   ///< by its title
 };
 
 /// A lock of another process, whose hook may still be running.

@@ -3,6 +3,7 @@
 
 #include "config/model.hpp"
 #include "config/time.hpp"
+#include "policies/waiver.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -24,8 +25,8 @@ enum class SwitchCause : std::uint8_t {
 };
 std::string_view to_string(SwitchCause c);
 
+/// In the order in which they are taken. A switch that waits keeps the step that it takes next.
 enum class SwitchStep : std::uint8_t {
-    awaiting_approval,
     preflight,
     announce, ///< planned: the TTL is down, answers with the long one are waited out
     prepare,
@@ -51,56 +52,99 @@ struct HookRun {
     bool first_promotion = false; ///< it promotes, and no earlier run may have done so; not stored
 };
 
+/// Why a switch needs approval. It ends without one if an `old_primary` stops, or the `lock` can be requested.
+struct Wait {
+    enum class Cause : std::uint8_t { other, blocker, old_primary, lock, hook_failed };
+    Cause cause = Cause::other;
+    std::string text{};
+    Waiver blocker{};   ///< blocker: the one that an approval accepts
+    std::string node{}; ///< hook_failed: where it failed, until another node takes the switch over
+};
+
+/// How far the fence of the old primary has come.
+struct Fence {
+    enum class State : std::uint8_t {
+        untouched,
+        begun,
+        failed,
+        done,
+        skipped, ///< by an operator, after it had failed
+        omitted, ///< by an operator, before it began
+        undone   ///< by a rollback
+    };
+    State state = State::untouched;
+    WallTime ended{};      ///< done: what the old primary claimed before has ended
+    std::string failure{}; ///< failed or skipped: the hook's message
+
+    bool begun() const { return state != State::untouched && state != State::omitted; }
+    bool failed() const { return state == State::failed; }
+    bool done() const { return state == State::done; }
+    bool skipped() const { return state == State::skipped || state == State::omitted; }
+    void skip() { state = begun() ? State::skipped : State::omitted; }
+};
+
+/// What shows that a switchover loses no write (L16).
+enum class Proof : std::uint8_t {
+    none,     ///< it is a failover
+    hooks,    ///< `max_lag`, and the hooks, which compare the final positions
+    positions ///< also the positions that probes report before the fence
+};
+
+struct Rollback {
+    std::string why;
+    bool done = false; ///< the fence is undone, and the old primary is awaited
+};
+
 /// Durable: after a restart the step under way is run again with the same id (hooks are idempotent by id).
 struct Switch {
     std::string id; ///< of service, followed epoch and target: the same on a second node or after a restart
     SwitchCause cause{};
-    SwitchStep step = SwitchStep::awaiting_approval;
+    SwitchStep step = SwitchStep::prepare;
     std::string from, to;      ///< datacenters; `from` is empty if nothing was followed
     std::string reason;        ///< a sentence
     std::string operator_name; ///< who asked or approved; empty: automatic
     WallTime started{};
-    WallTime step_since{};
-    SwitchStep resume = SwitchStep::prepare; ///< where approval lets it go on
-    bool fence_begun = false;
-    bool approved = false;
-    bool while_frozen = false; ///< asked for or approved under a freeze: goes on in spite of it
-    bool insisted = false;     ///< a person approved promoting although the primary may still be there
-    bool blind = false;        ///< a person was asked to let it go on although a site cannot be looked at
-    std::string unseen;        ///< which sites those were: another one asks again; empty: all are meant
-    Duration announced{};      ///< planned: how long answers live that were given before it was asked for
-    std::optional<WallTime> stepped{}; ///< end of its last hook: the reason is judged by looks that began after it
-    std::optional<WallTime> fenced{};  ///< end of a fence that succeeded: what was claimed before has ended
+    WallTime step_since{}; ///< or since it waits
+    std::optional<Wait> wait{};
+    Fence fence{};
+    Proof proof = Proof::none;
+    std::optional<Rollback> rollback{};
+    Waivers waivers{};
     std::optional<Duration> shown_lag{}; ///< what the approval was given for: a greater one asks again
-    bool alone = false;        ///< a person has said that no other name server runs its hooks (L28)
-    bool by_records = false;   ///< waits only because the shared records did not answer: goes on when they do
-    bool data_judged = false;  ///< the RPO guard let it pass (L16): stands, even if a restart forgets the lag
-    bool by_window = false;    ///< waits only because of a hold window: begins by itself when that is over
-    bool by_primary = false;   ///< waits only because the primary lives: goes on by itself when that is gone
-    std::string failure;       ///< why it waits, if a step failed
-    bool no_loss = false;      ///< it was requested while the primary was healthy, and may lose no write (L16)
-    bool by_positions = false; ///< the same, and positions show when the standby has caught up
+    bool approved = false;
+    bool while_frozen = false;    ///< asked for or approved under a freeze: goes on in spite of it
+    bool data_judged = false;     ///< the RPO guard let it pass (L16): stands, even if a restart forgets the lag
     bool promotion_begun = false; ///< promote or failback has begun, and has not refused
-    std::string fence_failure{};  ///< how the latest fence failed; empty: it did not
-    bool fence_skipped = false;   ///< an operator lets it go on without the required fence
-    std::string given_up{};       ///< why it is rolled back; empty: it is not
-    bool unfenced = false;        ///< the rollback is done, and the old primary is awaited
-    std::vector<std::string> accepted{}; ///< the blockers that an operator has accepted, by Blocker::key()
+    bool overtaken = false;       ///< another node has moved the latch while a hook was requested
+    Duration announced{};         ///< planned: how long answers live that were given before it was asked for
+    std::optional<WallTime> stepped{}; ///< end of its last hook: the reason is judged by looks that began after it
+    std::string service{};             ///< by its title
+    std::optional<std::uint64_t> epoch{}, term{}; ///< of the followed primary when it began; a term needs a cluster
     std::string instance{};              ///< in a cluster: tells it from every other switch with this id
-    std::optional<std::uint64_t> term{}; ///< of the followed primary when it began; its epoch is in the id
     std::uint64_t progress = 0;          ///< results of its hooks and approvals: tells an outdated copy
-    bool overtaken = false;              ///< another node has moved the latch while a hook was requested
     std::vector<std::string> trail{};    ///< in a cluster: its hooks and approvals, each with time and node
     std::vector<std::string> warnings{}; ///< that its hooks have printed
     std::string progress_text{};         ///< as the running hook has reported it last
     std::optional<HookRun> last_hook{};
     std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
 
-    bool waits() const { return step == SwitchStep::awaiting_approval; }
-    SwitchStep next_step() const { return waits() ? resume : step; }
+    bool waits() const { return wait.has_value(); }
+    bool waits_for(Wait::Cause what) const { return wait && wait->cause == what; }
+    std::string wait_text() const { return wait ? wait->text : ""; }
+    bool no_loss() const { return proof != Proof::none; }
+    bool by_positions() const { return proof == Proof::positions; }
+    bool rolled_back() const { return rollback && rollback->done; }
+    bool accepts_two_primaries() const { return waivers.contains({BlockerId::old_primary}); }
+    bool accepts_unknown() const { return waivers.contains({BlockerId::unknown_site}); }
+    /// An operator has confirmed that no other name server runs its hooks (L28).
+    bool alone() const { return waivers.contains({BlockerId::without_cluster}); }
     bool has_acted() const { return requested() || !trail.empty(); } ///< it matters to the other nodes
     bool requested() const { return cause >= SwitchCause::requested_failover; }
 };
+
+inline constexpr std::string_view awaiting_approval = "awaiting approval";
+/// The step as messages, JSON, metrics and records name it: `awaiting_approval` while the switch waits.
+std::string_view step_text(const Switch& s);
 
 /// That its fence has failed or was skipped, or keeps a healthy primary down, in a sentence; empty: none of these.
 std::string fence_text(const Switch& s);
@@ -162,6 +206,7 @@ struct HookResult {
     std::vector<std::string> warnings{}; ///< what a promotion has relaxed, or a preflight has noticed
     std::vector<std::string> promotes{}; ///< preflight: the servers that `promote` would act on, as HOST:PORT
     std::string cannot_fence{};          ///< preflight: why an unreachable machine could not be fenced
+    std::string to{};                    ///< as requested
 };
 
 } // namespace fairway::policies

@@ -39,17 +39,19 @@ std::string_view to_string(SwitchCause c) {
 }
 
 std::string_view to_string(SwitchStep s) {
-    static constexpr std::array<std::string_view, 14> words{
-        "awaiting approval", "preflight", "announce",   "prepare",        "catch up",    "fence", "promote",
-        "failback",          "unfence",   "await role", "after failover", "old answers", "done",  "obsolete"};
+    static constexpr std::array<std::string_view, 13> words{
+        "preflight", "announce",   "prepare",        "catch up",    "fence", "promote", "failback",
+        "unfence",   "await role", "after failover", "old answers", "done",  "obsolete"};
     return word(words, s);
 }
 
+std::string_view step_text(const Switch& s) { return s.waits() ? awaiting_approval : to_string(s.step); }
+
 std::string fence_text(const Switch& s) {
-    if (s.fenced && s.no_loss && s.waits() && !s.by_primary)
+    if (s.fence.done() && s.no_loss() && s.waits() && !s.waits_for(Wait::Cause::old_primary))
         return "Fairway has fenced the primary in " + s.from + " for a switchover, which has stopped";
-    if (s.fenced || s.unfenced || (s.fence_failure.empty() && !s.fence_skipped)) return {};
-    return "the fence of " + s.from + (s.fence_skipped ? " was skipped" : " failed") +
+    if (!s.fence.failed() && !s.fence.skipped()) return {};
+    return "the fence of " + s.from + (s.fence.skipped() ? " was skipped" : " failed") +
            ", so the database there may still accept writes";
 }
 

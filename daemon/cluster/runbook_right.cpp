@@ -158,7 +158,8 @@ void RunbookRight::take(const WishPtr& wish, std::vector<SharedStore::Write> wri
                                                        .step = std::string(step_name(wish->request.step)),
                                                        .token = token,
                                                        .limit = wish->hook.timeout,
-                                                       .runs = true});
+                                                       .runs = true,
+                                                       .service = wish->request.service});
     for (SharedStore::Write& w : writes) w.value = w.key == token_key ? std::to_string(token) : mine;
     wish->asked = loop_.now();
     callbacks_.store()->write(std::move(writes),

@@ -155,6 +155,7 @@ HookEnd HookChild::reaped(int status) {
     else if (!job_.url.empty()) end.detail = WEXITSTATUS(status) ? "POST failed" : "POST succeeded";
     else end.detail = "exit status " + std::to_string(WEXITSTATUS(status));
     end.ok = !terms_ && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+    end.refused = !terms_ && job_.url.empty() && WIFEXITED(status) && WEXITSTATUS(status) == refusal_status;
     if (const auto said = one_line(tail_); !said.empty()) end.detail += ": " + said;
     return end;
 }

@@ -39,10 +39,14 @@ struct HookEnd {
     /// Of one that still runs: its process group, for whoever outlives the helper. `detail` is then its
     /// newest progress, if it has reported any. 0: it has ended.
     std::uint64_t group = 0;
+    bool refused = false; ///< it has exited with `refusal_status`
 
     std::string pack() const;
     static std::optional<HookEnd> unpack(std::string_view message);
 };
+
+/// The exit status of a hook that has changed nothing.
+inline constexpr int refusal_status = 113;
 
 /// A message, job or end, is at most this long.
 inline constexpr std::size_t most_message = 128 * 1024;

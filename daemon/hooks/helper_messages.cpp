@@ -71,7 +71,7 @@ std::optional<HookJob> HookJob::unpack(std::string_view message) {
 }
 
 std::string HookEnd::pack() const {
-    return Packer().add(number).add(std::uint64_t{ok}).add(detail).add(group).take();
+    return Packer().add(number).add(std::uint64_t{ok}).add(detail).add(group).add(std::uint64_t{refused}).take();
 }
 
 std::optional<HookEnd> HookEnd::unpack(std::string_view message) {
@@ -81,6 +81,7 @@ std::optional<HookEnd> HookEnd::unpack(std::string_view message) {
     e.ok = u.number() != 0;
     e.detail = u.field();
     e.group = u.number();
+    e.refused = !u.at_end() && u.number() != 0; // the helper may be of an earlier version
     return u.ok() ? std::optional(std::move(e)) : std::nullopt;
 }
 

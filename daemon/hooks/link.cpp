@@ -51,7 +51,6 @@ std::vector<std::string> marked_lines(const std::string& detail, std::string_vie
 }
 
 void read_detail(policies::HookResult& result) {
-    result.refused = result.detail.starts_with("exit status 113");
     result.warnings = marked_lines(result.detail, "FAIRWAY_WARNING=");
     std::erase(result.warnings, "");
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
@@ -95,7 +94,7 @@ void HookLink::run(const Hook& hook, const Service& service, const policies::Hoo
         send(helper_.link.fd(), message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0)
         return;
     if (why.empty()) why = std::string("cannot reach the hook helper: ") + std::strerror(errno);
-    loop_.post([this, n = j.number, why] { finish(n, false, why); }); // never answered from within run()
+    loop_.post([this, n = j.number, why] { finish({n, false, why}); }); // never answered from within run()
 }
 
 void HookLink::receive() {
@@ -106,7 +105,7 @@ void HookLink::receive() {
         if (n <= 0) return lost("the hook helper has died");
         auto said = HookEnd::unpack(std::string_view(message).substr(0, static_cast<std::size_t>(n)));
         if (!said) continue;
-        if (said->group == 0) finish(said->number, said->ok, std::move(said->detail));
+        if (said->group == 0) finish(std::move(*said));
         else if (const auto r = running_.find(said->number); r != running_.end()) {
             r->second.group = static_cast<pid_t>(said->group);
             const policies::HookResult& of = r->second.result;
@@ -116,12 +115,13 @@ void HookLink::receive() {
     }
 }
 
-void HookLink::finish(std::uint64_t number, bool ok, std::string detail, bool lost) {
-    auto node = running_.extract(number);
+void HookLink::finish(HookEnd end, bool lost) {
+    auto node = running_.extract(end.number);
     if (!node) return;
     Running& r = node.mapped();
-    r.result.ok = ok;
-    r.result.detail = std::move(detail);
+    r.result.ok = end.ok;
+    r.result.refused = end.refused;
+    r.result.detail = std::move(end.detail);
     r.result.lost = lost;
     read_detail(r.result);
     r.done(std::move(r.result));

@@ -47,7 +47,7 @@ class HookLink : public HookRunner {
     };
     void listen();
     void receive();
-    void finish(std::uint64_t number, bool ok, std::string detail, bool lost = false);
+    void finish(HookEnd end, bool lost = false);
     void lost(const std::string& why);
     std::string start_another(); ///< why not, or empty
     void try_again();

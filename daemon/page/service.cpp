@@ -42,7 +42,7 @@ std::string facts(const Facts& f, const ServiceReport& s) {
     if (s.running)
         all +=
             fact("Switch", link("datacenter", s.running->from) + " → " + link("datacenter", s.running->to) +
-                               ", " + escape(to_string(s.running->step)));
+                               ", " + escape(step_text(*s.running)));
     if (s.running && !fence_text(*s.running).empty())
         all += fact("Fence", escape(as_sentence(fence_text(*s.running))));
     if (!s.missed.empty()) all += fact("Objectives not met", escape(s.missed));

@@ -58,7 +58,7 @@ std::optional<Instant> database_failing_since(const ServiceState& s, const Servi
 
 std::optional<Duration> loss_if_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
                                      Instant failure) {
-    if (s.running && s.running->no_loss) return Duration{};
+    if (s.running && s.running->no_loss()) return Duration{};
     // The record outlasts a restart, which the measurements do not.
     if (s.fault && s.fault->lag && s.fault->datacenter == c.datacenter(e) &&
         std::chrono::abs(c.now.at(s.fault->at) - failure) < 1s)
@@ -103,7 +103,7 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
                     .ttl = std::chrono::seconds(s.plan.ttl),
                     .objectives = c.service.objectives,
                     .has_database = c.service.stateful.has_value(),
-                    .switchover = s.running && s.running->no_loss,
+                    .switchover = s.running && s.running->no_loss(),
                     .joined_during_drill = state_->drill && state_->drill->spared.contains(c.service.name)};
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         view.sites.push_back(site_for_clients(s, c, e));

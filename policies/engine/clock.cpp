@@ -26,8 +26,8 @@ constexpr Duration clock_is_set_within = 10min;
 
 void shift(Switch& s, WallTime::duration by) {
     for (WallTime* t : {&s.started, &s.step_since}) *t += by;
-    for (std::optional<WallTime>* t : {&s.stepped, &s.fenced})
-        if (*t) **t += by;
+    if (s.stepped) *s.stepped += by;
+    if (s.fence.done()) s.fence.ended += by;
     for (std::optional<HookRun>* hook : {&s.last_hook, &s.hook_before})
         if (*hook) (*hook)->requested += by;
 }

@@ -73,7 +73,7 @@ std::string refuses(const ServiceState& s, const ServiceContext& c, const std::s
 
 /// A switch of the drill has fenced the service's primary, and is proceeding or has succeeded.
 bool is_fenced_by_drill(const ServiceState& s, const DrillState& drill) {
-    if (s.running) return s.running->fence_begun && !s.running->waits() && drill.switches.contains(s.running->id);
+    if (s.running) return s.running->fence.begun() && !s.running->waits() && drill.switches.contains(s.running->id);
     return s.last_switch && s.last_switch->done && drill.switches.contains(s.last_switch->id);
 }
 
@@ -270,7 +270,7 @@ void Engine::State::take_truth(const Observation& seen, Effects& out, Now now) {
     const auto is_fenced = [&](ServiceIndex s) {
         const auto* other = votes ? switch_elsewhere(services[s], context(s, now)) : nullptr;
         if (!other) return is_fenced_by_drill(services[s], *drill);
-        return drill->report.with_hooks && other->is.from == m.spec.datacenter && other->is.fence_begun &&
+        return drill->report.with_hooks && other->is.from == m.spec.datacenter && other->is.fence.begun() &&
                !other->is.waits();
     };
     if (std::ranges::any_of(m.services, is_fenced)) return;

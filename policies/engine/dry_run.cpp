@@ -32,7 +32,7 @@ std::vector<std::string> failover_outlook(const ServiceState& s, const ServiceCo
     };
     add(danger.text());
     if (const auto to = c.endpoint_in(w.to)) {
-        if (danger.data().empty() && !w.by_positions) add(data_text(s, c, *to));
+        if (danger.data().empty() && !w.by_positions()) add(data_text(s, c, *to));
         add(preflight_text(s, c, *to));
     }
     const auto asks = [](const Blocker& b) { return !b.accepted && b.hold == Blocker::Hold::asks; };

@@ -446,7 +446,7 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
     if (promoted && !s.running->promotion_begun) note_promotion(*index, s.running->to, false, out, now);
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
-    if (result.ok && result.step == Hook::Step::promote && s.running->blind)
+    if (result.ok && result.step == Hook::Step::promote && s.running->accepts_unknown())
         believe_promotion(*index, s.running->to, out, now);
     if (step.ended) {
         note_end(s, end_of(*s.running, out.transitions.back().reason, now.wall));

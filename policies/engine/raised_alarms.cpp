@@ -87,7 +87,7 @@ class Alarms {
             Alarm& a = add(AlarmId::not_started, start_text(s_, c_), *s_.endpoints[e].starting_since, dc(e));
             if (!is_starting(s_, c_)) a.severity = Severity::critical;
         }
-        if (s_.running && s_.running->step == SwitchStep::awaiting_approval)
+        if (s_.running && s_.running->waits())
             add(AlarmId::approval,
                 waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
                 c_.now.at(s_.running->step_since), s_.running->to);
@@ -379,7 +379,7 @@ std::vector<Alarm> Engine::alarms(Now now) const {
     for (const auto& [service, elsewhere] : st.votes.switches) {
         const Switch& w = elsewhere.is;
         const auto index = st.model->find_titled(service);
-        if (!index || w.step != SwitchStep::awaiting_approval) continue;
+        if (!index || !w.waits()) continue;
         const ServiceState& s = st.services[*index];
         const ServiceContext c = st.context(*index, now);
         if (!s.running && void_reason(w, s, c).empty())

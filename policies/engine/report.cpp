@@ -50,7 +50,7 @@ std::string preferred(const ServiceContext& c) {
 
 /// What keeps a switch that needs no approval from its next step; empty: nothing does.
 std::string switch_waits_for(const ServiceState& s, const ServiceContext& c) {
-    if (!s.running || s.hook_running || s.running->unfenced) return {};
+    if (!s.running || s.running->waits() || s.hook_running || s.running->rolled_back()) return {};
     if (!hook_step(s.running->step) && s.running->step != SwitchStep::catch_up) return {};
     const Blockers all = blockers(gate_step(s.running->step), *s.running, {s, c, claims_of(s, c)});
     const Blocker* first = foremost(all);
@@ -184,15 +184,19 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
                     .ttl = s.plan.ttl,
                     .running = s.running};
     if (r.state == ServiceStatus::all_down) r.state_detail = to_string(c.service.on_all_down.mode);
-    if (r.state == ServiceStatus::switching) r.state_detail = to_string(s.running->step);
+    if (r.state == ServiceStatus::switching) r.state_detail = step_text(*s.running);
     if (s.last_switch) r.last_switch = *s.last_switch;
     if (s.rejoin_running) r.rejoin_progress = s.rejoin_progress;
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
-    if (s.running && s.running->step == SwitchStep::awaiting_approval) r.stake = stake_of(s, c, *s.running);
+    if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
     r.has_database = c.service.stateful.has_value();
     r.approval_required = c.service.failover == Service::Failover::approval;
-    if (r.runs_runbook) r.automatic_off = automatic_is_off(s, c, claims_of(s, c));
+    if (r.runs_runbook) {
+        NotAutomatic off = automatic_is_off(s, c, claims_of(s, c));
+        r.automatic_off = std::move(off.text);
+        r.off_for_switch = s.running && off.switch_id == s.running->id;
+    }
     if (s.plan.choices.size() == 1 && s.plan.choices[0].endpoint != no_endpoint)
         r.active = c.model.datacenter_of(c.service, s.plan.choices[0].endpoint).name;
     if (const auto& f = s.followed)
@@ -280,13 +284,13 @@ double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) {
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
     Stake stake{.loss = danger.text(), .first = danger.act()};
-    for (const std::string& why : {w.reason, w.failure})
+    for (const std::string& why : {w.reason, w.wait_text()})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
-    if (!w.given_up.empty()) add_sentence(stake.known, "the switch is rolled back: " + w.given_up);
-    if (!w.given_up.empty())
+    if (w.rollback) add_sentence(stake.known, "the switch is rolled back: " + w.rollback->why);
+    if (w.rollback)
         add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
-    if (to && w.given_up.empty() && danger.data().empty() &&
+    if (to && !w.rollback && danger.data().empty() &&
         (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data is lost: only the DNS answer changes.";

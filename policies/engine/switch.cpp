@@ -34,12 +34,12 @@ std::string moved_by_another(const ServiceState& s, const ServiceContext& c) {
     const ServiceState* other = c.service.follows_primary() ? switching_database(s, c) : nullptr;
     if (!other) return {};
     return "switch " + other->running->id + " moves the same database (" +
-           std::string(to_string(other->running->step)) + "). Wait for it to finish";
+           std::string(step_text(*other->running)) + "). Wait for it to finish";
 }
 
 /// What a planned switch cannot prove (L16). Empty: it can, or moves no database.
 std::string without_positions(const Switch& w, const ServiceContext& c) {
-    if (!w.no_loss || w.by_positions || !c.service.follows_primary()) return {};
+    if (!w.no_loss() || w.by_positions() || !c.service.follows_primary()) return {};
     if (c.service.standby == Service::Standby::backup)
         return "The hooks have to take a final backup, and restore it in " + w.to + ".";
     return "The checks report no replication positions, so Fairway cannot prove that " + w.to +
@@ -160,8 +160,8 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     const ServiceState& s = services[index];
     ServiceContext c = context(index, now);
     const std::string& dc = c.datacenter(to);
-    if (s.running && (s.running->step != SwitchStep::awaiting_approval || s.running->to == dc))
-        return "switch " + s.running->id + " is under way (" + std::string(to_string(s.running->step)) +
+    if (s.running && (!s.running->waits() || s.running->to == dc))
+        return "switch " + s.running->id + " is under way (" + std::string(step_text(*s.running)) +
                "). Approve it, or wait for it to finish";
     if (const std::string other = moved_by_another(s, c); !other.empty()) return other;
     if (const std::string witness = never_runs_hooks(c); !witness.empty()) return witness;
@@ -213,9 +213,9 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
     draft.operator_name = who;
     note_origin(draft, s, c);
     // The primary may be down only because another planned switch has fenced it.
-    const bool replaces_planned = s.running && s.running->no_loss;
+    const bool replaces_planned = s.running && s.running->no_loss();
     if (seat && is_planned(s, c, *seat, cause)) plan_switch(draft, c.service, have_positions(c, *seat, to));
-    else if (replaces_planned && cause != SwitchCause::requested_failover) draft.no_loss = true;
+    else if (replaces_planned && cause != SwitchCause::requested_failover) draft.proof = Proof::hooks;
     // Where the TTL is one and the same, answers are as short-lived as they ever get. The second is for the
     // store, which is written before the short TTL is published.
     if (c.service.ttl.min != c.service.ttl.max) draft.announced = std::chrono::seconds(s.plan.ttl) + 1s;
@@ -233,15 +233,14 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     const auto claims = claims_of(s, c);
     // How far behind the standby is belongs to what is not known.
     if (accepted.unknown) accept_blockers(draft, view_of(draft, s, c, claims), accepted);
-    else if (accepted.unhealthy) draft.accepted.push_back(Blocker{.id = Blocker::Id::target_unhealthy}.key());
+    else if (accepted.unhealthy) draft.waivers.insert({BlockerId::target_unhealthy});
     // No option of the request accepts a restore, because the age of the backup has not been shown yet.
-    std::erase(draft.accepted, Blocker{.id = Blocker::Id::needs_approval, .subject = "restore"}.key());
-    if (accepted.two_primaries) draft.no_loss = draft.by_positions = false;
-    draft.insisted |= accepted.two_primaries;
+    draft.waivers.erase({BlockerId::needs_approval, "restore"});
+    if (accepted.two_primaries) accept_two_primaries(draft);
     draft.approved = accepted.unknown;
     draft.shown_lag = lag_of(s, c, to);
     std::string caveat = without_positions(draft, c);
-    if (!draft.no_loss && c.service.hooks.contains(Hook::Step::promote))
+    if (!draft.no_loss() && c.service.hooks.contains(Hook::Step::promote))
         add_sentence(caveat, unobserved_writes(s, c, to));
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
@@ -365,15 +364,15 @@ static std::optional<std::string> not_accepted(const Approve& a, const Danger& d
 CommandResult Engine::State::run(const Approve& a, const std::string& who, Effects& out, Now now) {
     for (ServiceState& s : services) {
         if (!s.running || s.running->id != a.switch_id) continue;
-        if (s.running->step != SwitchStep::awaiting_approval)
+        if (!s.running->waits())
             return refused("switch " + a.switch_id + " needs no approval. It is under way (" +
-                           std::string(to_string(s.running->step)) + ")");
+                           std::string(step_text(*s.running)) + ")");
         ServiceContext c = context(s.index, now);
         const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
         if (a.dry_run) return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
         if (const std::string other = moved_by_another(s, c); !other.empty()) return refused(other);
         if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
-        if (s.running->cause == SwitchCause::primary_gone && s.claimed && s.running->given_up.empty())
+        if (s.running->cause == SwitchCause::primary_gone && s.claimed && !s.running->rollback)
             return refused("the primary responds again, so there is nothing to approve. To move anyway: "
                            "fairwayctl failover " +
                            c.service.title() + " --to " + s.running->to);
@@ -381,8 +380,9 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         if (const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr)
             return refused(votes.cluster.nodes[other->node].name + " is reachable and has switch " +
                            other->is.id + ": approve that one");
-        s.running->alone =
-            danger.needs(Blocker::Flag::without_cluster); // else the records are asked all the same
+        // Without that blocker the lock is requested, whatever the options are.
+        s.running->waivers.erase({BlockerId::without_cluster});
+        if (danger.needs(Blocker::Flag::without_cluster)) s.running->waivers.insert({BlockerId::without_cluster});
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
                                    {a.accept_two_primaries, a.accept_unknown, a.accept_unhealthy});
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
@@ -422,7 +422,7 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     }
     if (const std::string failure = preflight_text(s, c, *to); !failure.empty())
         result.details.push_back(as_sentence(failure));
-    if (const auto risk = draft.by_positions ? rpo_guard(s, c, *to) : std::nullopt)
+    if (const auto risk = draft.by_positions() ? rpo_guard(s, c, *to) : std::nullopt)
         result.details.push_back("The standby may not catch up in time: " + as_sentence(*risk));
     if (std::string notice = failback_notice(s, c, *to); !notice.empty())
         result.details.push_back(std::move(notice));
@@ -454,8 +454,7 @@ CommandResult Engine::State::run(const RetryRejoin& r, const std::string&, Effec
         return refused(s.rejoin ? "the rejoin of " + s.rejoin->datacenter +
                                       " has not failed. It runs when that datacenter responds"
                                 : "no rejoin of " + r.service + " has failed");
-    const Switch left{
-        .id = rejoin->switch_id, .from = rejoin->datacenter, .to = rejoin->to, .alone = rejoin->alone};
+    const Switch left = switch_before(*rejoin);
     const Blockers all = blockers(GateStep::rejoin, left, {s, c, claims_of(s, c)});
     if (const Blocker* b = foremost(all)) return refused("the rejoin hook cannot run now: " + b->text);
     rejoin->failure.clear();
@@ -481,7 +480,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         return refused(
             "switch " + id +
             " would restart at once, because its cause persists: " + as_sentence(s.running->reason) +
-            (s.running->step == SwitchStep::awaiting_approval ? " It does nothing without your approval."
+            (s.running->waits() ? " It does nothing without your approval."
                                                               : "") +
             " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
             "--service " +

@@ -85,13 +85,13 @@ void RecordSync::take_step(ServiceIndex index, const SharedDocument& document) {
         if (!is_outdated(is_same(elsewhere) ? *elsewhere : *own, *told)) return;
         if (is_same(own) && !is_outdated(*own, *told)) return;
     } else {
-        const bool holds_primary = told->fence_begun && told->step <= SwitchStep::unfence && !s.claimed &&
+        const bool holds_primary = told->fence.begun() && told->step <= SwitchStep::unfence && !s.claimed &&
                                    now_.wall - told->started < approval_lasts;
-        const auto counts = [](const Switch* w) { return w && (w->requested() || w->fence_begun); };
+        const auto counts = [](const Switch* w) { return w && (w->requested() || w->fence.begun()); };
         if (!holds_primary || counts(elsewhere) || counts(own)) return;
-        told->resume = told->next_step();
-        told->step = SwitchStep::awaiting_approval;
-        told->failure = "the name server that had the switch is gone";
+        const bool ends_by_itself = told->waits_for(Wait::Cause::old_primary) || told->waits_for(Wait::Cause::lock);
+        if (!ends_by_itself) told->wait.emplace();
+        told->wait->text = "the name server that had the switch is gone";
     }
     shift(*told, now_.wall - told->step_since); // the times are those of another clock
     const bool streams =

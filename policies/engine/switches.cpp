@@ -18,9 +18,9 @@ namespace {
 std::string gist(const ServiceState& service) {
     const std::optional<Switch>& s = service.running;
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
-    return s->id + ' ' + std::string(to_string(s->step)) + ' ' + std::string(to_string(s->resume)) +
-           (s->approved ? " approved " : " ") + (s->fence_begun ? "fenced " : "") +
-           (s->promotion_begun ? "promoted " : "") + s->to + s->failure + s->instance +
+    return s->id + ' ' + std::string(step_text(*s)) + ' ' + std::string(to_string(s->step)) +
+           (s->approved ? " approved " : " ") + (s->fence.begun() ? "fenced " : "") +
+           (s->promotion_begun ? "promoted " : "") + s->to + s->wait_text() + s->instance +
            (s->trail.empty() ? "" : s->trail.back()) + s->progress_text;
 }
 
@@ -214,7 +214,7 @@ void Engine::State::report_switches(Report& r, Now now) const {
         const std::string& node = votes.cluster.nodes[elsewhere.node].name;
         r.services[*index].running = elsewhere.is;
         r.services[*index].running_on = node;
-        if (elsewhere.is.step != SwitchStep::awaiting_approval) continue;
+        if (!elsewhere.is.waits()) continue;
         const ServiceContext c = context(*index, now);
         r.services[*index].stake = stake_of(services[*index], c, elsewhere.is);
     }

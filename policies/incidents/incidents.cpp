@@ -165,7 +165,7 @@ bool is_down(const ServiceReport& s) {
 }
 
 bool waits_for_approval(const ServiceReport& s) {
-    return s.running && s.running->step == SwitchStep::awaiting_approval;
+    return s.running && s.running->waits();
 }
 
 void group_incidents(Report& report) { report.incidents = Grouping(report).all(); }

@@ -144,6 +144,7 @@ struct ServiceReport {
     std::string missed;                      ///< objectives that could not be met now; empty: all could
     bool runs_runbook = false; ///< it follows a primary, and has a promote hook
     std::string automatic_off; ///< why the failover would not complete if the followed site were lost now; empty: it would
+    bool off_for_switch = false; ///< `running` is that reason
     bool delays_readiness = true; ///< while it is undecided or awaited
     bool awaited = false; ///< decided for the first time, and the answer is not out yet: its write is awaited
     std::vector<std::string> tags{};

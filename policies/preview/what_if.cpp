@@ -38,7 +38,7 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
                               return e.datacenter == r->to && !can_answer(e);
                           });
     // No hook runs in a preview, so `on_no_primary` may apply there to a failover that takes seconds.
-    if (r && lost.contains(r->from) && r->step != SwitchStep::awaiting_approval && !stranded) {
+    if (r && lost.contains(r->from) && !r->waits() && !stranded) {
         line.fate = runbook;
         line.why = "The hooks fail it over to " + r->to + ". " + as_sentence(r->reason);
         // With `lost_share: spread` the answer has left already, and stays so unless the service returns
@@ -50,8 +50,8 @@ void tell_fate(WhatIf::ServiceLine& line, const ServiceReport& after, const std:
         line.fate = held;
         if (stranded) line.why = "The endpoint in " + r->to + " has no address yet.";
         else if (r) {
-            line.why = as_sentence(r->failure.empty() ? r->reason : r->failure);
-            if (r->step == SwitchStep::awaiting_approval && line.why.find("approval") == std::string::npos)
+            line.why = as_sentence(r->wait_text().empty() ? r->reason : r->wait_text());
+            if (r->waits() && line.why.find("approval") == std::string::npos)
                 line.why += " The failover needs approval.";
         } else if (after.state != ServiceStatus::serving) line.why = after.reason;
     } else if (line.before == line.after || !touched) line.fate = stays;
@@ -262,8 +262,7 @@ void add_observed(WhatIfQuestion& question, const Report& report) {
         }
         if (answers >= enough) question.observed.emplace(s.name, std::move(shares));
         // The preview itself shows what becomes of a switch that awaits approval.
-        const bool awaits_approval =
-            s.running && s.running->waits() && s.automatic_off.find(s.running->id) != std::string::npos;
+        const bool awaits_approval = s.off_for_switch && s.running->waits();
         if (s.followed && !s.automatic_off.empty() && !awaits_approval)
             question.not_ready[s.name] = {s.followed->datacenter, s.automatic_off};
     }

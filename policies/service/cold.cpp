@@ -184,7 +184,7 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
         return std::nullopt;
     // No client stays with a replaced primary that may accept writes (G4).
     const Switch* w = switch_of_database(t.s, t.c);
-    const bool unfenced = w && (w->insisted || !w->fence_failure.empty());
+    const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed());
     const SiteClaim& site = t.claims[old];
     const bool may_write = t.c.any_member(old, [](const MemberState& m) {
         return m.health.claim.known == Role::primary || (m.spec.stateful && !m.health.claim.known);
@@ -194,12 +194,12 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
 
 bool is_stopped_by_switch(const ServiceState& s, const ServiceContext& c) {
     const Switch* w = c.service.has_cold_standbys() && s.followed ? switch_of_database(s, c) : nullptr;
-    return w && !w->waits() && (w->fence_begun || w->promotion_begun) &&
+    return w && !w->waits() && (w->fence.begun() || w->promotion_begun) &&
            w->from == c.datacenter(s.followed->endpoint);
 }
 
 bool is_stopped_by_switchover(const ServiceState& s, const ServiceContext& c) {
-    return is_stopped_by_switch(s, c) && switch_of_database(s, c)->no_loss;
+    return is_stopped_by_switch(s, c) && switch_of_database(s, c)->no_loss();
 }
 
 } // namespace fairway::policies

@@ -36,7 +36,7 @@ std::string commits_fail(const ServiceContext& c, EndpointIndex e) {
 void watch_commits(Turn& t) {
     if (!t.s.served) return;
     const auto place = seat(t.s, t.c);
-    const bool moves = t.s.running && (t.s.running->fence_begun || t.s.running->promotion_begun);
+    const bool moves = t.s.running && (t.s.running->fence.begun() || t.s.running->promotion_begun);
     const MemberState* m = place && !moves ? stuck_primary(t.c, *place) : nullptr;
     // A promotion, and a standby that reconnects, hold writes for a moment.
     const Instant told = m ? *m->replication->stuck + believed_for(m->spec.check->timing) : Instant::max();

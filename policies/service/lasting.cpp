@@ -2,6 +2,7 @@
 
 #include "policies/choose/all_down.hpp"
 #include "policies/service/archive.hpp"
+#include "policies/service/runbook/switch_record.hpp"
 #include "policies/service/service.hpp"
 
 #include <algorithm>
@@ -22,7 +23,7 @@ template<class A, Is<HookRun> S> void describe(A& a, S& s) {
     a("result", s.result);
 }
 
-template<class A, Is<Switch> S> void describe(A& a, S& s) {
+template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {
     a("id", s.id);
     a("cause", s.cause);
     a("step", s.step);
@@ -65,6 +66,24 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
     a("warnings", s.warnings);
     a("progress_text", s.progress_text);
     a("last_hook", s.last_hook);
+    a("service", s.service);
+    a("epoch", s.epoch);
+    a("wait_cause", s.wait_cause);
+    a("wait_blocker", s.wait_blocker);
+    a("wait_node", s.wait_node);
+}
+
+template<class A, Is<Switch> S> void describe(A& a, S& s) {
+    if constexpr (A::reads) {
+        SwitchRecord record;
+        describe(a, record);
+        auto read = switch_of(std::move(record));
+        if (!read) throw UnknownValue{};
+        s = std::move(*read);
+    } else if constexpr (!A::renumbers) {
+        const SwitchRecord record = record_of(s);
+        describe(a, record);
+    }
 }
 
 template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {

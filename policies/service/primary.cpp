@@ -52,8 +52,8 @@ std::vector<SiteClaim> claims_of(const ServiceState& s, const ServiceContext& c)
         if (s.followed) name_followed_database(claims.back(), *s.followed, c);
         claims.back().superseded = s.endpoints[e].superseded.has_value();
         claims.back().restored = s.endpoints[e].promoted && c.service.standby == Service::Standby::backup;
-        if (s.running && s.running->fenced && c.datacenter(e) == s.running->from)
-            end_fenced(claims.back(), c.now.at(*s.running->fenced));
+        if (s.running && s.running->fence.done() && c.datacenter(e) == s.running->from)
+            end_fenced(claims.back(), c.now.at(s.running->fence.ended));
     }
     return claims;
 }
@@ -111,10 +111,10 @@ constexpr Duration first_claim_waits = 10s;
 FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
     FollowTerms terms{.now = c.now.mono, .hold = c.service.no_primary_hold};
     terms.overdue = c.now.mono >= s.born + first_claim_waits;
-    const bool goes_on = s.running && s.running->given_up.empty();
-    if (goes_on && s.running->insisted && s.running->step >= SwitchStep::promote)
+    const bool goes_on = s.running && !s.running->rollback;
+    if (goes_on && s.running->accepts_two_primaries() && s.running->step >= SwitchStep::promote)
         terms.accepted = c.endpoint_in(s.running->to);
-    if (goes_on && s.running->blind && s.running->step >= SwitchStep::await_role)
+    if (goes_on && s.running->accepts_unknown() && s.running->step >= SwitchStep::await_role)
         terms.unseen = c.endpoint_in(s.running->to);
     if (s.followed && claims[s.followed->endpoint].unconfirmed) terms.shared = followed_by_another(s, c);
     return terms;

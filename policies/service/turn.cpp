@@ -183,7 +183,7 @@ static bool follow_primary(Turn& t) {
 Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     expect_sound(s, c);
     Turn t{.s = s, .c = c};
-    bool switching = s.running && s.running->while_frozen && s.running->step != SwitchStep::awaiting_approval;
+    bool switching = s.running && s.running->while_frozen && !s.running->waits();
     s.thawed |= s.frozen && s.frozen->undecided; // A freeze holds the first answer, and not the wait for it.
     t.frozen = s.frozen && (!s.served || (!std::exchange(s.thawed, false) && !switching));
     s.due.reset();

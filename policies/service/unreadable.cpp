@@ -92,7 +92,7 @@ OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, 
         c.service.failover == Service::Failover::automatic && c.service.hooks.contains(Hook::Step::promote);
     const auto claims = claims_of(s, c);
     if (automatic && followed)
-        text += automatic_is_off(s, c, claims).empty()
+        text += automatic_is_off(s, c, claims).text.empty()
                     ? " Automatic failover is off meanwhile, unless everything in " + dc + " dies."
                     : " Automatic failover is off meanwhile.";
     add_sentence(text, refusal_text(*m));

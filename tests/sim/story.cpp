@@ -360,7 +360,7 @@ CommandResult Story::gives_up_drill() { return command(EndOverride{.kind = Overr
 
 std::string Story::waiting_switch(const std::string& name) {
     auto running = report(name).running;
-    return running && running->step == SwitchStep::awaiting_approval ? running->id : "";
+    return running && running->waits() ? running->id : "";
 }
 
 // ---- what clients were told

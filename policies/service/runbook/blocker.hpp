@@ -2,6 +2,7 @@
 #pragma once
 
 #include "policies/observation.hpp"
+#include "policies/waiver.hpp"
 
 #include <optional>
 #include <string>
@@ -25,41 +26,7 @@ enum class GateStep : std::uint8_t {
 };
 
 struct Blocker {
-    enum class Id : std::uint8_t {
-        // The old primary may accept writes.
-        unfenced,
-        old_primary,
-        old_primary_unseen,
-        primary_witnessed,
-        // Writes would be lost.
-        data_at_risk,
-        unobserved_writes,
-        less_advanced,
-        not_caught_up,
-        backlog,
-        not_promotable,
-        // Clients could not be served.
-        target_unhealthy,
-        // Something is not known.
-        never_passed,
-        unknown_site,
-        target_unseen,
-        reason_unconfirmed,
-        another_claim,
-        without_cluster,
-        runs_elsewhere,
-        not_current,
-        // No switch begins by itself.
-        needs_approval,
-        no_runner,
-        no_required_fence,
-        not_storable,
-        hold_window,
-        outage_unproved,
-        cannot_commit,
-        not_ready,
-        hook_runs
-    };
+    using Id = BlockerId;
     /// The option that an approval needs to override it.
     enum class Flag : std::uint8_t {
         none,
@@ -84,7 +51,7 @@ struct Blocker {
     std::vector<MemberId> look{}; ///< probes that may clear it
     std::optional<Instant> due{}; ///< when time alone may clear it
 
-    std::string key() const; ///< as it is stored in Switch::accepted: "unknown_site eu"
+    Waiver waiver() const { return {id, subject}; } ///< that would cover it
 };
 
 /// The `--accept-*` options of a command (L18a).

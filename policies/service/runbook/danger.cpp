@@ -24,19 +24,19 @@ std::vector<std::string> texts_of(const Blockers& all, std::initializer_list<Blo
 } // namespace
 
 std::vector<std::string> Danger::two_primaries() const {
-    using enum Blocker::Id;
+    using enum BlockerId;
     return texts_of(blockers, {unfenced, old_primary, primary_witnessed});
 }
 
 std::vector<std::string> Danger::data() const {
-    using enum Blocker::Id;
+    using enum BlockerId;
     auto texts = texts_of(blockers, {data_at_risk, unobserved_writes, less_advanced, not_promotable});
     if (!loss.empty() && texts_of(blockers, {data_at_risk}).empty()) texts.insert(texts.begin(), loss);
     return texts;
 }
 
 std::vector<std::string> Danger::unknown() const {
-    using enum Blocker::Id;
+    using enum BlockerId;
     return texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
                                without_cluster, runs_elsewhere});
 }
@@ -69,7 +69,7 @@ std::string Danger::flags() const {
 std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
     const std::string flags = danger.flags(), command = "fairwayctl approve " + s.id + flags;
     const bool risky = !flags.empty();
-    if (!s.given_up.empty()) return {{"To run the unfence hook", command, risky}};
+    if (s.rollback) return {{"To run the unfence hook", command, risky}};
     if (!danger.act().empty()) return {{"To continue anyway", command, true}};
     if (!danger.fence_again) return {{"To continue", command, risky}};
     const bool skips = danger.needs(Blocker::Flag::accept_two_primaries);
@@ -82,7 +82,7 @@ std::string to_go_on(const Switch& s, const Danger& danger) { return fairway::to
 
 OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
     std::string text = danger.text();
-    for (const std::string& why : {s.reason, s.failure})
+    for (const std::string& why : {s.reason, s.wait_text()})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
     return {text, ways_on(s, danger)};

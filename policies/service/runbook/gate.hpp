@@ -22,6 +22,9 @@ struct Evidence {
 /// `w` is the switch, or the draft of one.
 Blockers blockers(GateStep step, const Switch& w, const Evidence& e);
 
+/// What the gate needs to know of the switch that a rejoin follows.
+Switch switch_before(const Rejoin& rejoin);
+
 /// What would keep a failover that has started from completing, if the datacenter `w.from` were lost.
 Blockers blockers_after_loss(const Switch& w, const Evidence& e);
 
@@ -35,9 +38,13 @@ std::string needs_operator(const Blockers& at_start);
 /// Would the runbook start without an operator if the followed site died now?
 bool would_start(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims);
 
-/// Would the failover also complete, if the name servers and etcd members there died too (G6)? Empty: it
-/// would. Else why not, in a sentence. No decision depends on it.
-std::string automatic_is_off(const ServiceState& s, const ServiceContext& c,
+struct NotAutomatic {
+    std::string text;        ///< a sentence; empty: the failover would complete
+    std::string switch_id{}; ///< the open switch that is the reason, if one is
+};
+/// Would the failover also complete, if the name servers and etcd members there died too (G6)? No decision
+/// depends on it.
+NotAutomatic automatic_is_off(const ServiceState& s, const ServiceContext& c,
                              std::span<const SiteClaim> claims);
 
 } // namespace fairway::policies

@@ -52,9 +52,9 @@ bool ended_with_predecessor(const RunbookRecord& record, const LockOwner& self, 
 }
 
 std::optional<ServiceIndex> service_of(const RunbookRecord& record, const Model& model) {
-    for (ServiceIndex index = 0; index < model.services.size(); ++index)
-        if (record.switch_id.starts_with(model.services[index].title() + ":")) return index;
-    return std::nullopt;
+    // A record of an earlier format names the service only in the id of the switch.
+    const bool earlier = record.service.empty();
+    return model.find_titled(earlier ? record.switch_id.substr(0, record.switch_id.find(':')) : record.service);
 }
 
 std::string held_lock(const ServiceState& s, const ServiceContext& c) {

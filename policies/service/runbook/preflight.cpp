@@ -52,7 +52,7 @@ void run_preflight(Turn& t) {
 void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult& result, Effects& out) {
     const bool alone = result.switch_id == s.preflight_running;
     if (alone) s.preflight_running.clear();
-    const auto to = c.endpoint_in(result.switch_id.substr(result.switch_id.rfind(':') + 1));
+    const auto to = c.endpoint_in(result.to);
     if ((alone && std::exchange(s.preflight_outdated, false)) || !to) return;
     EndpointState& state = s.endpoints[*to];
     const bool failed_before = !state.preflight_failure.empty(), asked = alone && state.preflight_asked;

@@ -140,8 +140,7 @@ bool is_unattended(const ServiceState& s, const ServiceContext& c, EndpointIndex
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
     if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
-    const Switch left{
-        .id = rejoin.switch_id, .from = rejoin.datacenter, .to = rejoin.to, .alone = rejoin.alone};
+    const Switch left = switch_before(rejoin);
     if (foremost(blockers(GateStep::rejoin, left, {t.s, t.c, t.claims}))) return;
     t.s.rejoin_running = true;
     t.s.rejoin_progress.clear();
@@ -169,7 +168,7 @@ void await_rejoin(Turn& t, const Switch& done) {
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
         t.s.endpoints[e].owes_rejoin = t.s.endpoints[e].superseded && t.datacenter(e) != done.from;
     t.s.rejoin = Rejoin{done.id,       done.from, done.to, t.c.now.wall, "", done.promotion_begun,
-                        done.instance, done.alone};
+                        done.instance, done.alone()};
     t.s.rejoin_running = false;
     t.noted = true;
 }

@@ -27,22 +27,21 @@ class Walk {
 
     void enter(SwitchStep step, std::string why) {
         s_.step = step;
+        s_.wait.reset();
         s_.step_since = view_.now.wall;
         out_.changed = true;
         say(Change::switch_step, Severity::info, std::move(why));
     }
 
-    void wait(SwitchStep resume, std::string failure) {
-        s_.resume = resume;
-        s_.failure = std::move(failure);
-        s_.by_primary = s_.by_records = false;
-        s_.step = SwitchStep::awaiting_approval;
+    void wait(SwitchStep step, Wait why) {
+        s_.step = step;
+        s_.wait = std::move(why);
         s_.step_since = view_.now.wall;
         wake_after(approval_lasts);
         out_.changed = true;
         const Danger danger = view_.danger();
         std::string text = danger.text();
-        if (text.find(as_sentence(s_.failure)) == text.npos) add_sentence(text, s_.failure);
+        if (text.find(as_sentence(s_.wait->text)) == text.npos) add_sentence(text, s_.wait->text);
         add_sentence(text, to_go_on(s_, danger));
         say(Change::switch_waiting, Severity::critical, std::move(text));
     }
@@ -52,17 +51,16 @@ class Walk {
     /// Ends the switch, after the rollback if one is possible.
     bool give_up(std::string why) {
         if (!can_roll_back(s_, view_.service)) return end(Change::switch_obsolete, std::move(why));
-        s_.given_up = std::move(why);
-        s_.failure.clear();
-        s_.accepted.clear();
-        enter(SwitchStep::unfence, "the switch is rolled back: " + s_.given_up);
+        s_.rollback = Rollback{std::move(why)};
+        std::erase_if(s_.waivers, [](const Waiver& waiver) { return !waiver.is_option(); });
+        enter(SwitchStep::unfence, "the switch is rolled back: " + s_.rollback->why);
         return true;
     }
 
     /// The fence is undone. Until the primary is seen again its absence must start no failover.
     void await_return(std::string why) {
-        s_.unfenced = true;
-        s_.fenced.reset();
+        s_.rollback->done = true;
+        if (s_.fence.begun()) s_.fence = {Fence::State::undone};
         enter(SwitchStep::unfence, std::move(why));
     }
 
@@ -76,30 +74,30 @@ class Walk {
     /// True if the switch moved and may move further.
     bool step() {
         const bool arrived = view_.service.follows_primary() && view_.role_arrived;
-        const bool rolls_back = !s_.given_up.empty();
+        const bool rolls_back = s_.rollback.has_value();
         if (view_.role_elsewhere) return end(Change::switch_obsolete, "the primary database is at another site");
-        const bool needs_reason = !s_.fence_begun || (view_.repeats_fence && !arrived);
+        const bool needs_reason = !s_.fence.begun() || (view_.repeats_fence && !arrived);
         if (!view_.cause_holds && needs_reason && s_.step <= SwitchStep::promote && !rolls_back)
             return give_up("the cause of the switch is resolved: " + s_.reason);
         if (view_.target_failed && s_.step < SwitchStep::await_role && !rolls_back) {
             std::string why = s_.to + " can no longer take over";
-            if (!s_.no_loss) return end(Change::switch_obsolete, std::move(why));
+            if (!s_.no_loss()) return end(Change::switch_obsolete, std::move(why));
             // The old primary has every write, and is down only by this switch. If that ended, a failover
             // could lose them.
-            const bool touched = s_.fence_begun || s_.promotion_begun;
+            const bool touched = s_.fence.begun() || s_.promotion_begun;
             if (!touched || view_.source_serves || can_roll_back(s_, view_.service)) return give_up(std::move(why));
             if (s_.promotion_begun && view_.service.hooks.contains(Hook::Step::unfence))
                 why += ", and may have been promoted. To return to " + s_.from +
                        ", see \"When the target is lost\" in runbook.md";
-            if (!s_.waits()) return wait(s_.step, std::move(why)), true;
+            if (!s_.waits()) return wait(s_.step, {.text = std::move(why)}), true;
         }
         // A promote hook that was interrupted may have more to do, such as letting the new primary commit.
-        if (arrived && s_.step == SwitchStep::promote && s_.promotion_begun) {
+        if (arrived && !s_.waits() && s_.step == SwitchStep::promote && s_.promotion_begun) {
             out_.blockers = view_.gate(GateStep::after_failover);
             if (view_.service.hooks.contains(Hook::Step::promote)) return foremost(out_.blockers) ? stop_at(*foremost(out_.blockers)) : run(Hook::Step::promote);
         }
         if (arrived && s_.step < SwitchStep::await_role) {
-            s_.given_up.clear();
+            s_.rollback.reset();
             enter(SwitchStep::await_role, "the database in " + s_.to + " has become primary by other means");
             return true;
         }
@@ -107,14 +105,14 @@ class Walk {
             return end(Change::switch_obsolete, "the primary in " + s_.from +
                                                     " has failed, so a switchover without data loss is not "
                                                     "possible. The failover rules apply instead");
-        if (s_.by_positions && lost_its_primary()) return skip_catch_up();
-        if (rolls_back && (s_.unfenced || s_.waits()) && view_.source_serves) return end_rolled_back();
+        if (s_.by_positions() && lost_its_primary()) return skip_catch_up();
+        if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
         return take_step();
     }
 
     bool take_step() {
+        if (s_.waits()) return expire();
         switch (s_.step) {
-        case SwitchStep::awaiting_approval: return expire();
         case SwitchStep::await_role:
             if (!view_.role_arrived) return await_no_longer();
             if (view_.starting) return false;
@@ -128,11 +126,11 @@ class Walk {
             enter(SwitchStep::done, "no client has a cached answer for " + s_.from + " any more");
             return true;
         case SwitchStep::done: return end(Change::switch_done, "the service has moved to " + s_.to);
-        case SwitchStep::obsolete: return end(Change::switch_obsolete, s_.failure);
+        case SwitchStep::obsolete: return end(Change::switch_obsolete, s_.reason);
         case SwitchStep::unfence:
-            if (!s_.unfenced) return run_or_pass();
+            if (!s_.rolled_back()) return run_or_pass();
             if (!waited(view_.service.no_primary_hold)) return false;
-            return end(Change::switch_obsolete, as_sentence(s_.given_up) + " The switch was rolled back, but " +
+            return end(Change::switch_obsolete, as_sentence(s_.rollback->why) + " The switch was rolled back, but " +
                                                     s_.from + " does not serve yet");
         default: return run_or_pass();
         }
@@ -141,29 +139,30 @@ class Walk {
     /// The primary of a planned switch has failed before any hook touched it. Without a fence hook an operator
     /// stops it on purpose before the promotion.
     bool lost_its_primary() const {
-        const bool touched = s_.fence_begun || s_.promotion_begun || s_.unfenced;
-        return s_.no_loss && view_.source_failed && !touched && s_.step < SwitchStep::await_role &&
-               s_.next_step() != SwitchStep::promote;
+        const bool touched = s_.fence.begun() || s_.promotion_begun || s_.rolled_back();
+        return s_.no_loss() && view_.source_failed && !touched && s_.step < SwitchStep::await_role &&
+               s_.step != SwitchStep::promote;
     }
 
     /// No hook can prove any more that nothing is lost, and the switch must not keep a failover from starting.
     bool is_unplanned() const {
-        if (s_.waits() && view_.source_lost && (s_.no_loss || !s_.given_up.empty())) return true;
+        if (s_.waits() && view_.source_lost && (s_.no_loss() || s_.rollback)) return true;
         return lost_its_primary() && (view_.source_lost || s_.step == SwitchStep::preflight);
     }
 
     /// Nothing catches up with a primary that is down. max_lag applies, and the hooks compare the final positions.
     bool skip_catch_up() {
-        s_.by_positions = s_.data_judged = false;
+        s_.proof = Proof::hooks;
+        s_.data_judged = false;
         const SwitchStep cut = step_after(s_, SwitchStep::catch_up, view_.service);
-        if (s_.resume == SwitchStep::catch_up) s_.resume = cut;
+        if (s_.step == SwitchStep::catch_up && s_.waits()) s_.step = cut;
         if (s_.step == SwitchStep::catch_up) enter(cut, "the primary in " + s_.from + " has failed");
         return out_.changed = true;
     }
 
     bool end_rolled_back() {
         say(Change::switch_obsolete, Severity::warning,
-            as_sentence(s_.given_up) + " The switch was rolled back, and " + s_.from + " serves again");
+            as_sentence(s_.rollback->why) + " The switch was rolled back, and " + s_.from + " serves again");
         out_.changed = out_.ended = true;
         return false;
     }
@@ -181,7 +180,7 @@ class Walk {
 
     /// A failover would take the place of a switchover that has fenced the primary, and lose its last writes.
     bool expire() {
-        if (s_.no_loss && s_.fence_begun && s_.next_step() < SwitchStep::await_role) return false;
+        if (s_.no_loss() && s_.fence.begun() && s_.step < SwitchStep::await_role) return false;
         if (!waited(approval_lasts)) return false;
         return end(Change::switch_obsolete, "nobody approved the switch within 24 hours");
     }
@@ -210,7 +209,7 @@ class Walk {
         auto why = "the database in " + s_.to + " did not become primary within " + brief(limit);
         failed(why);
         if (view_.still_there) return end(Change::switch_obsolete, "the primary database is still in " + s_.from);
-        wait(is_direct(s_, view_.service) ? SwitchStep::failback : SwitchStep::promote, why);
+        wait(is_direct(s_, view_.service) ? SwitchStep::failback : SwitchStep::promote, {.text = why});
         return false;
     }
 
@@ -221,11 +220,15 @@ class Walk {
                               ". Nothing was fenced. Repair the replication, and try again");
         }
         if (b.hold == Blocker::Hold::patient && !waited(view_.service.no_primary_hold)) return false;
-        const bool lives = b.id == Blocker::Id::old_primary;
-        wait(s_.step, lives ? b.first + ", then the switch continues automatically" : b.text);
-        s_.by_primary = lives;
-        s_.by_records = b.id == Blocker::Id::without_cluster && view_.needs_lock;
+        wait(s_.step, wait_for(b));
         return false;
+    }
+
+    Wait wait_for(const Blocker& b) const {
+        if (b.id == Blocker::Id::old_primary)
+            return {Wait::Cause::old_primary, b.first + ", then the switch continues automatically"};
+        if (b.id == Blocker::Id::without_cluster && view_.needs_lock) return {Wait::Cause::lock, b.text};
+        return {Wait::Cause::blocker, b.text, b.waiver()};
     }
 
     bool run_or_pass() {
@@ -236,7 +239,7 @@ class Walk {
         if (judges_data && !std::exchange(s_.data_judged, true)) out_.changed = true;
         const auto hook = hook_step(s_.step);
         if (hook && view_.service.hooks.contains(*hook)) return run(*hook);
-        if (s_.step == SwitchStep::unfence) return end(Change::switch_obsolete, s_.given_up);
+        if (s_.step == SwitchStep::unfence) return end(Change::switch_obsolete, s_.rollback->why);
         enter(step_after(s_, s_.step, view_.service),
               hook ? "no " + std::string(to_string(s_.step)) + " hook is configured"
                    : "the database in " + s_.to + " has caught up");
@@ -247,17 +250,17 @@ class Walk {
         const bool promotes = hook == Hook::Step::promote || hook == Hook::Step::failback;
         expect(!foremost(out_.blockers), "a hook begins only if the gate has no blocker for it");
         expect(!hook_running_, "a switch runs one hook at a time");
-        expect(hook != Hook::Step::promote || !requires_fence(view_.service) || s_.from.empty() || s_.fenced ||
-                   s_.fence_skipped,
+        expect(hook != Hook::Step::promote || !requires_fence(view_.service) || s_.from.empty() || s_.fence.done() ||
+                   s_.fence.skipped(),
                "nothing is promoted without the required fence, unless an operator has skipped it");
-        expect(!promotes || s_.given_up.empty(), "a switch that is rolled back promotes nothing");
+        expect(!promotes || !s_.rollback, "a switch that is rolled back promotes nothing");
         hook_running_ = true;
         s_.progress_text.clear();
         s_.hook_before = std::exchange(s_.last_hook, HookRun{.step = s_.step, .requested = view_.now.wall});
         s_.last_hook->first_promotion = promotes && !s_.promotion_begun;
-        const bool first_fence = hook == Hook::Step::fence && !s_.fence_begun;
+        const bool first_fence = hook == Hook::Step::fence && !s_.fence.begun();
         out_.changed |= first_fence || (promotes && !s_.promotion_begun);
-        s_.fence_begun |= first_fence;
+        if (first_fence) s_.fence.state = Fence::State::begun;
         s_.promotion_begun |= promotes;
         const std::string what = "the " + std::string(to_string(s_.step)) + " hook ";
         const bool locks = view_.needs_lock && hook != Hook::Step::preflight;
@@ -271,15 +274,15 @@ class Walk {
                               .to = s_.to,
                               .reason = s_.reason,
                               .lag = view_.lag,
-                              .alone = s_.alone,
+                              .alone = s_.alone(),
                               .judged = view_.now,
                               .first_fence = first_fence,
-                              .no_loss = s_.no_loss});
+                              .no_loss = s_.no_loss()});
         return false;
     }
 
     bool end(Change change, std::string why) {
-        bool fenced_for_nothing = change == Change::switch_obsolete && s_.fence_begun;
+        bool fenced_for_nothing = change == Change::switch_obsolete && s_.fence.begun();
         say(change, fenced_for_nothing ? Severity::critical : Severity::info, std::move(why));
         out_.changed = out_.ended = true;
         return false;
@@ -305,14 +308,13 @@ class Walk {
 
 /// The right to run it could not be had (L28).
 RunbookStep barred(Switch& s, bool& hook_running, const HookResult& result, const RunbookView& view) {
-    if (result.first_fence) s.fence_begun = false;
+    if (result.first_fence) s.fence = {};
     if (s.last_hook->first_promotion) s.promotion_begun = false;
     if (!s.trail.empty()) s.trail.pop_back();
     s.last_hook = s.hook_before;
     if (result.late) return {.changed = true};
     Walk walk(s, hook_running, view);
-    walk.wait(s.step, "the " + std::string(to_string(s.step)) + " hook did not begin: " + result.detail);
-    s.by_records = true;
+    walk.wait(s.step, {Wait::Cause::lock, "the " + std::string(to_string(s.step)) + " hook did not begin: " + result.detail});
     return std::move(walk).said();
 }
 
@@ -323,7 +325,8 @@ std::string as_clause(const HookResult& result) {
 
 /// Nothing that failed is repeated by itself. A planned switch is rolled back if it provably has promoted nothing.
 /// Otherwise an approval goes past a failed prepare, and runs any other hook again.
-void take_failure(Walk& walk, Switch& s, const HookResult& result, const Service& service) {
+void take_failure(Walk& walk, Switch& s, const HookResult& result, const RunbookView& view) {
+    const Service& service = view.service;
     const SwitchStep ended = s.step;
     std::string what = "the " + std::string(to_string(ended)) + " hook " +
                        (result.lost ? "is not known to have ended: " : "failed: ") + as_clause(result);
@@ -332,19 +335,19 @@ void take_failure(Walk& walk, Switch& s, const HookResult& result, const Service
     const bool promotes = ended == SwitchStep::promote || ended == SwitchStep::failback;
     if (promotes && result.refused) s.promotion_begun = false;
     if (ended == SwitchStep::failback && result.refused) { // it has rolled back by itself
-        s.given_up = std::move(what);
+        s.rollback = Rollback{std::move(what)};
         return walk.await_return("the failback hook has refused");
     }
-    if (s.no_loss && !result.lost && can_roll_back(s, service)) {
+    if (s.no_loss() && !result.lost && can_roll_back(s, service)) {
         walk.give_up(std::move(what));
         // A hook that refuses speaks only for its own run.
         if (promotes && !s.last_hook->first_promotion)
-            walk.wait(SwitchStep::unfence, "an earlier run of the promote hook may yet complete");
+            walk.wait(SwitchStep::unfence, {.text = "an earlier run of the promote hook may yet complete"});
         return;
     }
-    if (result.lost) what += ". Check its effects, because an approval runs it again";
-    const bool passed_over = ended == SwitchStep::prepare && !result.lost;
-    walk.wait(passed_over ? step_after(s, ended, service) : ended, std::move(what));
+    if (result.lost) walk.wait(ended, {.text = what + ". Check its effects, because an approval runs it again"});
+    else if (ended == SwitchStep::prepare) walk.wait(step_after(s, ended, service), {.text = std::move(what)});
+    else walk.wait(ended, {.cause = Wait::Cause::hook_failed, .text = std::move(what), .node = std::string(view.node)});
 }
 
 } // namespace
@@ -378,15 +381,16 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     ++s.progress;
     for (const std::string& warning : result.warnings)
         if (std::ranges::count(s.warnings, warning) == 0) s.warnings.push_back(warning);
-    if (fence && result.ok) s.fenced = view.now.wall;
-    if (fence) s.fence_failure = result.ok ? "" : "the fence hook failed: " + as_clause(result);
+    if (fence && result.ok) s.fence = {.state = Fence::State::done, .ended = view.now.wall};
+    if (fence && !s.fence.done())
+        s.fence = {.state = Fence::State::failed, .failure = "the fence hook failed: " + as_clause(result)};
     Walk walk(s, hook_running, view);
     const std::string what = "the " + std::string(to_string(s.step)) + " hook ";
     add_to_trail(s, view.node, what + (result.ok ? "succeeded" : "failed: " + as_clause(result)),
                  view.now.wall);
     const bool may_fail = s.step == SwitchStep::after_failover ||
                           (fence && view.service.hooks.contains(result.step) && !requires_fence(view.service));
-    if (!result.ok && !may_fail) take_failure(walk, s, result, view.service);
+    if (!result.ok && !may_fail) take_failure(walk, s, result, view);
     else if (s.step == SwitchStep::unfence) walk.await_return(what + "ended");
     else {
         if (!result.ok) walk.failed(what + "failed and was not required: " + as_clause(result));
@@ -396,48 +400,48 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
 }
 
 void accept_blockers(Switch& s, const RunbookView& view, Accepted flags) {
-    using enum Blocker::Id;
+    using enum BlockerId;
     const auto [two_primaries, unknown, unhealthy] = flags;
-    s.unseen.clear();
     for (const Blocker& b : view.danger().blockers) {
         const bool named = b.flag == Blocker::Flag::accept_unknown     ? unknown
                            : b.flag == Blocker::Flag::accept_unhealthy ? unhealthy
                                                                        : b.flag == Blocker::Flag::none;
         // Whoever goes on although it is not known whether the old primary lives accepts that it may.
-        s.insisted |= b.id == old_primary_unseen && unknown;
-        if (!named || (b.hold != Blocker::Hold::asks && b.flag == Blocker::Flag::none && b.text != s.failure))
-            continue;
-        if (b.id == unknown_site) s.unseen += (s.unseen.empty() ? "" : " and ") + b.subject;
-        if (b.id == data_at_risk && s.cause == SwitchCause::requested_failover) s.no_loss = s.by_positions = false;
-        if (!b.accepted && std::ranges::count(s.accepted, b.key()) == 0) s.accepted.push_back(b.key());
+        if (b.id == old_primary_unseen && unknown) s.waivers.insert({old_primary});
+        const bool shown = b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none ||
+                           (s.waits_for(Wait::Cause::blocker) && s.wait->blocker == b.waiver());
+        if (!named || !shown) continue;
+        if (b.id == data_at_risk && s.cause == SwitchCause::requested_failover) s.proof = Proof::none;
+        if (!b.accepted) s.waivers.insert(b.waiver());
     }
-    s.insisted |= two_primaries;
-    if (two_primaries) s.no_loss = s.by_positions = false;
-    s.blind |= unknown;
+    if (two_primaries) accept_two_primaries(s);
+    if (unknown) s.waivers.insert({unknown_site});
     s.shown_lag = view.lag;
+}
+
+void accept_two_primaries(Switch& s) {
+    s.waivers.insert({BlockerId::old_primary});
+    s.proof = Proof::none;
 }
 
 void end_wait(Switch& s, const Service& service) {
     // What the standby had reached before the wait proves nothing any more.
-    const bool uncut = !s.fence_begun && !s.promotion_begun && s.resume >= SwitchStep::catch_up;
-    if (uncut && (s.by_positions ? s.resume != SwitchStep::promote : s.resume == SwitchStep::catch_up))
-        s.resume = step_after(s, SwitchStep::prepare, service);
-    s.step = s.resume;
-    s.by_primary = s.by_records = false;
-    s.failure.clear();
+    const bool uncut = !s.fence.begun() && !s.promotion_begun && s.step >= SwitchStep::catch_up &&
+                       s.step < SwitchStep::await_role;
+    if (uncut && (s.by_positions() ? s.step != SwitchStep::promote : s.step == SwitchStep::catch_up))
+        s.step = step_after(s, SwitchStep::prepare, service);
+    s.wait.reset();
 }
 
 RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const RunbookView& view,
                     Accepted flags) {
     accept_blockers(s, view, flags);
     const bool two_primaries = flags.two_primaries;
-    const bool owes_fence = requires_fence(view.service) && !s.fenced && !s.fence_skipped && !s.from.empty() &&
-                            (s.resume == SwitchStep::promote ||
-                             (s.resume == SwitchStep::fence && !s.fence_failure.empty()));
-    if (owes_fence) {
-        s.fence_skipped = two_primaries;
-        s.resume = two_primaries ? SwitchStep::promote : SwitchStep::fence;
-    }
+    const bool owes_fence = requires_fence(view.service) && !s.fence.done() && !s.fence.skipped() &&
+                            !s.from.empty() &&
+                            (s.step == SwitchStep::promote || (s.step == SwitchStep::fence && s.fence.failed()));
+    if (owes_fence && two_primaries) s.fence.skip();
+    if (owes_fence) s.step = two_primaries ? SwitchStep::promote : SwitchStep::fence;
     end_wait(s, view.service);
     s.approved = true;
     ++s.progress;

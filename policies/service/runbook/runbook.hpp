@@ -63,6 +63,9 @@ void end_wait(Switch& s, const Service& service);
 /// Accepts the blockers that there are now, as far as the flags cover them, and no later one.
 void accept_blockers(Switch& s, const RunbookView& view, Accepted flags);
 
+/// The old primary may go on writing, so nothing proves any more that no write is lost.
+void accept_two_primaries(Switch& s);
+
 /// Begins to undo the fence; can_roll_back() has to hold.
 RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view);
 

@@ -104,14 +104,11 @@ bool yields_hooks(const ServiceState& s, const ServiceContext& c, const Announce
 }
 
 /// A hook has failed on this node, perhaps for a local cause such as an ssh key, and another node could retry
-/// it. That node takes the switch over and adds to the trail, so the switch moves once for each failure.
+/// it. The switch moves once for each failure.
 bool yields_retry(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes->cluster.etcd || !s.running || !s.running->waits() || s.running->trail.empty()) return false;
+    if (!c.votes->cluster.etcd || !s.running || !s.running->waits_for(Wait::Cause::hook_failed)) return false;
     const Switch& w = *s.running;
-    const std::string failure = "the " + std::string(to_string(w.resume)) + " hook failed";
-    if (!w.failure.starts_with(failure) ||
-        w.trail.back().find(" " + c.model.node.name + ": " + failure) == std::string::npos)
-        return false;
+    if (w.wait->node != c.model.node.name) return false;
     const NodeSet others = c.votes->present() & ~only(c.votes->self()) & ~c.votes->nodes_in(w.from);
     const auto next = first_in_line(s, c, others, w.from, w.to);
     if (!next || !c.votes->peers[*next].announced) return false;
@@ -174,13 +171,13 @@ const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const Service
 
 bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const ServiceState& s,
                const ServiceContext& c) {
-    if (!void_reason(other.is, s, c).empty() && other.is.id.starts_with(c.service.title() + ":"))
+    if (!void_reason(other.is, s, c).empty() && other.is.service == c.service.title())
         return false;
     const bool announces = c.votes->peers[other.node].announced.has_value();
     const auto rank = [&](const Switch& w, NodeIndex node) {
         const Ability ability = announces ? hooks_of(node, s, c).ability : Ability::able;
-        const bool advances = !w.waits() && (w.alone || ability != Ability::none || c.votes->cluster.etcd);
-        return std::tuple(announces && w.alone, w.next_step(), advances, ability, -static_cast<int>(node));
+        const bool advances = !w.waits() && (w.alone() || ability != Ability::none || c.votes->cluster.etcd);
+        return std::tuple(announces && w.alone(), w.step, advances, ability, -static_cast<int>(node));
     };
     return rank(other.is, other.node) > rank(own, c.votes->self());
 }
@@ -239,7 +236,7 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
     const Assembly::Elsewhere& held = found->second;
     const Switch& w = held.is;
     const Ability holder = hooks_of(held.node, s, c).ability;
-    const bool may_not = !c.votes->cluster.etcd && holder == Ability::none && !w.alone &&
+    const bool may_not = !c.votes->cluster.etcd && holder == Ability::none && !w.alone() &&
                          c.votes->peers[held.node].announced.has_value();
     const bool stuck =
         (w.waits() || may_not) && holder <= Ability::asks && own_hooks(s, c).ability > Ability::asks;
@@ -249,7 +246,7 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
     // Without an etcd the others may not run it. One of them asks an operator, or hands it back to its node.
     if (!c.votes->cluster.etcd && own_hooks(s, c).ability == Ability::none) {
         const bool overdue =
-            c.votes->orphaned(held) && !takeover_due(c) && w.next_step() <= SwitchStep::unfence;
+            c.votes->orphaned(held) && !takeover_due(c) && w.step <= SwitchStep::unfence;
         return (held.forgotten || overdue) && w.has_acted() && c.endpoint_in(w.to) ? &held : nullptr;
     }
     return (approved || !inside) && is_next(held, w.from, s, c) ? &held : nullptr;
@@ -303,7 +300,7 @@ const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c
     const auto found = c.votes->switches.find(c.service.title());
     if (found == c.votes->switches.end() || !c.votes->orphaned(found->second)) return nullptr;
     const Switch& w = found->second.is;
-    const bool holds_primary = w.no_loss && w.fence_begun && w.next_step() <= SwitchStep::unfence;
+    const bool holds_primary = w.no_loss() && w.fence.begun() && w.step <= SwitchStep::unfence;
     return holds_primary && c.endpoint_in(w.to) && void_reason(w, s, c).empty() ? &w : nullptr;
 }
 

@@ -138,7 +138,7 @@ std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext&
 }
 
 bool is_at_work(const Switch& s) {
-    return s.step != SwitchStep::awaiting_approval || s.fence_begun || s.stepped.has_value();
+    return !s.waits() || s.fence.begun() || s.stepped.has_value();
 }
 
 /// The first other service of the database that had a switch or a rejoin hook, and of which `is` is true.

@@ -6,17 +6,15 @@ Switch new_switch(const Service& service, SwitchCause cause, std::string epoch, 
                   std::string to, std::string reason, std::string wait, Now now) {
     Switch s{.cause = cause, .from = std::move(from), .to = std::move(to), .reason = std::move(reason)};
     s.id = service.title() + ":" + epoch + ":" + s.to;
-    s.resume = step_after(s, SwitchStep::announce, service);
-    s.step = wait.empty() ? step_after(s, SwitchStep::preflight, service) : SwitchStep::awaiting_approval;
-    s.failure = std::move(wait);
+    s.service = service.title();
+    s.step = step_after(s, SwitchStep::preflight, service);
+    if (!wait.empty()) s.wait = Wait{.text = std::move(wait)};
     s.started = s.step_since = now.wall;
     return s;
 }
 
 void plan_switch(Switch& s, const Service& service, bool by_positions) {
-    s.no_loss = true;
-    s.by_positions = by_positions;
-    s.resume = step_after(s, SwitchStep::announce, service);
+    s.proof = by_positions ? Proof::positions : Proof::hooks;
     const bool checks =
         s.cause != SwitchCause::requested_failover && service.hooks.contains(Hook::Step::preflight);
     s.step = checks ? SwitchStep::preflight : step_after(s, SwitchStep::preflight, service);
@@ -25,7 +23,7 @@ void plan_switch(Switch& s, const Service& service, bool by_positions) {
 SwitchStep step_after(const Switch& s, SwitchStep step, const Service& service) {
     using enum SwitchStep;
     const bool direct = is_direct(s, service), announced = s.cause == SwitchCause::requested_move;
-    const SwitchStep cut = direct ? failback : fence, proved_cut = s.by_positions ? catch_up : cut;
+    const SwitchStep cut = direct ? failback : fence, proved_cut = s.by_positions() ? catch_up : cut;
     const SwitchStep first = direct ? proved_cut : prepare;
     switch (step) {
     case preflight: return announced ? announce : first;
@@ -65,20 +63,20 @@ bool requires_fence(const Service& service) {
 
 bool fence_ahead(const Switch& s, const Service& service) {
     if (is_direct(s, service)) return true;
-    if (s.fenced || !service.hooks.contains(Hook::Step::fence)) return false;
+    if (s.fence.done() || !service.hooks.contains(Hook::Step::fence)) return false;
     const bool owed =
-        s.waits() && s.resume == SwitchStep::promote && requires_fence(service) && !s.fence_skipped;
-    return owed || s.next_step() <= SwitchStep::fence;
+        s.waits() && s.step == SwitchStep::promote && requires_fence(service) && !s.fence.skipped();
+    return owed || s.step <= SwitchStep::fence;
 }
 
 bool can_roll_back(const Switch& s, const Service& service) {
-    return s.fence_begun && !s.promotion_begun && s.next_step() <= SwitchStep::promote &&
+    return s.fence.begun() && !s.promotion_begun && s.step <= SwitchStep::promote &&
            service.hooks.contains(Hook::Step::unfence);
 }
 
 std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
     std::vector<std::string> lines;
-    for (SwitchStep step = s.next_step(); step < SwitchStep::await_role;
+    for (SwitchStep step = s.step; step < SwitchStep::await_role;
          step = step_after(s, step, service)) {
         if (step == SwitchStep::announce && s.announced > Duration{})
             lines.push_back("DNS answers get a TTL of " + brief(service.ttl.min) + ", and for " +
@@ -91,7 +89,7 @@ std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
             lines.push_back("The " + std::string(to_string(step)) + " hook runs, for " +
                             brief(hook->second.timeout) + " at most.");
     }
-    if (!s.given_up.empty()) {
+    if (s.rollback) {
         lines.push_back("Traffic stays on " + s.from + ".");
         return lines;
     }
@@ -111,14 +109,15 @@ std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
 
 std::optional<std::string> past_return(const Switch& s, bool hook_running, bool forced) {
     if (hook_running) return "its " + std::string(to_string(s.step)) + " hook has not finished. Wait for it";
-    if (forced && s.step <= SwitchStep::await_role) return std::nullopt;
-    if ((s.fence_begun || s.promotion_begun) && s.step <= SwitchStep::await_role)
+    const bool open = s.waits() || s.step <= SwitchStep::await_role;
+    if (forced && open) return std::nullopt;
+    if ((s.fence.begun() || s.promotion_begun) && open)
         return std::string(s.promotion_begun ? "its promotion has begun, and may yet complete"
                                              : "its fence has begun") +
                ". Let it continue, or manually undo what its hooks did (unfence.sh, if the target is still a "
                "standby) and use --abort --force";
-    if (s.next_step() <= SwitchStep::fence) return std::nullopt;
-    return "it is past the point of no return (" + std::string(to_string(s.step)) + ")";
+    if (s.step <= SwitchStep::fence) return std::nullopt;
+    return "it is past the point of no return (" + std::string(step_text(s)) + ")";
 }
 
 } // namespace fairway::policies

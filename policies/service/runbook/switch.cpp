@@ -59,9 +59,9 @@ class Stage {
     }
 
   private:
-    bool waits() const { return d_.running && d_.running->step == SwitchStep::awaiting_approval; }
+    bool waits() const { return d_.running && d_.running->waits(); }
 
-    bool needs_reason() const { return !d_.running->fence_begun || repeats_fence(*d_.running, s_, c_); }
+    bool needs_reason() const { return !d_.running->fence.begun() || repeats_fence(*d_.running, s_, c_); }
 
     void step() {
         if (!s_.served || !s_.orphan.empty()) return;
@@ -102,7 +102,7 @@ class Stage {
     /// One that an operator has named or approved never changes (L16).
     void prefer_most_advanced() {
         Switch& running = *d_.running;
-        if (!by_itself(running) || d_.hook_running || running.promotion_begun || !running.given_up.empty() ||
+        if (!by_itself(running) || d_.hook_running || running.promotion_begun || running.rollback ||
             running.step > SwitchStep::promote)
             return;
         const auto better = more_advanced_standby(running, s_, c_);
@@ -147,21 +147,20 @@ class Stage {
         if (const auto when = takeover_due(c_)) due(*when);
         if (!left) return;
         const bool replaceable =
-            d_.running && !d_.hook_running && !d_.running->requested() && !d_.running->fence_begun;
+            d_.running && !d_.hook_running && !d_.running->requested() && !d_.running->fence.begun();
         if (replaceable && orphaned_switchover(s_, c_) && left->is.instance != d_.running->instance)
             end_waiting("switch " + left->is.id + " has fenced the primary, and is still open");
         if (d_.running) return;
         d_.running = left->is;
-        d_.running->alone = false;
+        Switch& w = *d_.running;
+        w.waivers.erase({BlockerId::without_cluster});
+        if (w.wait) w.wait->node.clear();
         // A switch from etcd's record waits for an operator, but not to complete a promotion that took
         // effect.
-        if (Switch& w = *d_.running;
-            w.waits() && w.resume == SwitchStep::promote && w.promotion_begun &&
-            seat(s_, c_) == c_.endpoint_in(w.to) && !w.trail.empty() &&
-            w.trail.back().find("the promote hook was requested") != std::string::npos) {
-            w.step = SwitchStep::promote;
-            w.failure.clear();
-        }
+        const bool interrupted = w.last_hook && w.last_hook->step == SwitchStep::promote &&
+                                 w.last_hook->result == HookRun::Result::none;
+        if (interrupted && w.step == SwitchStep::promote && w.promotion_begun && seat(s_, c_) == c_.endpoint_in(w.to))
+            w.wait.reset();
         d_.hook_running = false;
         d_.durable = true;
         const std::string why = c_.votes->cluster.nodes[left->node].name + " had this switch and " +
@@ -176,7 +175,7 @@ class Stage {
 
     /// A hook did not begin because nobody could say that it was the only one.
     void go_on_with_records() {
-        if (!waits() || !d_.running->by_records || !c_.votes || !c_.votes->records_answer) return;
+        if (!waits() || !d_.running->waits_for(Wait::Cause::lock) || !c_.votes || !c_.votes->records_answer) return;
         if (!abandoned_lock(s_, c_).empty()) return;
         resume("the lock in etcd can be requested again: the switch continues");
     }
@@ -203,7 +202,7 @@ class Stage {
         if (!waits() || !s_.followed) return;
         Switch& running = *d_.running;
         const SiteClaim& site = claims_[s_.followed->endpoint];
-        if (!running.by_primary || s_.claimed || c_.doubt || !site.known) return;
+        if (!running.waits_for(Wait::Cause::old_primary) || s_.claimed || c_.doubt || !site.known) return;
         const Blockers all = blockers(GateStep::promote, running, {s_, c_, claims_});
         await(all);
         if (std::ranges::count(all, Blocker::Id::old_primary, &Blocker::id) > 0) return;
@@ -215,7 +214,7 @@ class Stage {
     void judge_waiting_anew() {
         if (!waits()) return;
         const Switch& running = *d_.running;
-        const bool touched = running.resume != SwitchStep::prepare || running.fence_begun ||
+        const bool touched = running.step != SwitchStep::prepare || running.fence.begun() ||
                              running.stepped || running.approved;
         if (touched || running.cause >= SwitchCause::requested_failover) return;
         if (another_can_take_over()) return;
@@ -350,12 +349,12 @@ class Stage {
     void probe_source() {
         const Switch& running = *d_.running;
         if (const auto from = seat(s_, c_);
-            from && !running.given_up.empty() && running.stepped && !d_.hook_running)
+            from && running.rollback && running.stepped && !d_.hook_running)
             return c_.each_member(*from, [&](const MemberState& m) {
                 if (m.health.last.begun < c_.now.at(*running.stepped)) d_.notes.look.push_back(m.id);
             });
         if (!s_.followed || d_.hook_running || running.step > SwitchStep::promote) return;
-        if (running.step == SwitchStep::awaiting_approval) return;
+        if (running.waits()) return;
         const bool promotes = running.step == SwitchStep::promote;
         const bool open = promotes && !source_claims(running, c_, claims_[s_.followed->endpoint]);
         if (!open && (!needs_reason() || seen_since_last_step(running, s_, c_))) return;
@@ -380,10 +379,10 @@ class Stage {
             const auto to = c_.endpoint_in(d_.running->to);
             const Switch& w = *d_.running;
             // What the hooks have moved does not return to the fenced site, even if the target has failed.
-            const bool hooked = to && (w.fence_begun || w.promotion_begun) && !s_.endpoints[*to].excluded;
+            const bool hooked = to && (w.fence.begun() || w.promotion_begun) && !s_.endpoints[*to].excluded;
             if (to && s_.active != to && (hooked || !target_failed(s_, c_, *to))) {
                 d_.to = to;
-                d_.binds = !by_itself(w) || w.fence_begun || w.promotion_begun || is_backed(s_, c_, *to);
+                d_.binds = !by_itself(w) || w.fence.begun() || w.promotion_begun || is_backed(s_, c_, *to);
                 d_.why =
                     "a switch has moved it to " + d_.running->to + ". " + as_sentence(d_.running->reason);
             }

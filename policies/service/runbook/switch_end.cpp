@@ -5,7 +5,6 @@
 #include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <tuple>
 
 namespace fairway::policies {
@@ -14,26 +13,17 @@ namespace {
 
 constexpr std::size_t ends_kept = 16, longest_trail = 24, longest_line = 300;
 
-/// The id is "SERVICE:eEPOCH:TARGET" in every version.
-std::optional<std::uint64_t> epoch_of(const Switch& w) {
-    const std::size_t at = w.id.find(":e");
-    std::uint64_t epoch = 0;
-    if (at == std::string::npos) return std::nullopt;
-    const auto read = std::from_chars(w.id.data() + at + 2, w.id.data() + w.id.size(), epoch);
-    return read.ec == std::errc{} ? std::optional(epoch) : std::nullopt;
-}
-
 /// The primary has changed since the switch began, and not by its own promotion or rollback.
 bool is_overtaken(const Switch& w, const ServiceState& s, const ServiceContext& c) {
     if (w.overtaken) return true;
-    if (!s.followed || w.unfenced || c.datacenter(s.followed->endpoint) != w.from) return false;
-    const auto epoch = epoch_of(w);
-    return (w.term && round_of(s.term) > round_of(*w.term)) || (epoch && s.followed->epoch > epoch);
+    if (!s.followed || w.rolled_back() || c.datacenter(s.followed->endpoint) != w.from) return false;
+    return (w.term && round_of(s.term) > round_of(*w.term)) || (w.epoch && s.followed->epoch > w.epoch);
 }
 
 } // namespace
 
 void note_origin(Switch& w, const ServiceState& s, const ServiceContext& c) {
+    if (c.service.follows_primary() && s.followed) w.epoch = s.followed->epoch;
     if (!c.votes) return;
     w.term = s.term;
     TextHash hash;
@@ -57,7 +47,7 @@ SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
             .instance = w.instance,
             .from = w.from,
             .began_for = w.reason,
-            .fence_begun = w.fence_begun,
+            .fence_begun = w.fence.begun(),
             .promotion_begun = w.promotion_begun,
             .progress = w.progress,
             .started = w.started,
@@ -93,7 +83,7 @@ const SwitchEnd* ended_by(const Switch& w, const ServiceState& s) {
     const auto found = std::ranges::find_if(s.ends, [&](const SwitchEnd& end) {
         // An outdated copy may have lapsed on a node that was cut off. That must not abandon a fenced
         // primary.
-        const bool further = std::tuple(w.progress, w.fence_begun, w.promotion_begun) >
+        const bool further = std::tuple(w.progress, w.fence.begun(), w.promotion_begun) >
                              std::tuple(end.progress, end.fence_begun, end.promotion_begun);
         return !end.of_rejoin && !w.instance.empty() && end.instance == w.instance &&
                (end.done || end.aborted || !further);

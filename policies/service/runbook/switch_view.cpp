@@ -46,7 +46,7 @@ bool responds_without_role(const ServiceContext& c, EndpointIndex e) {
 }
 
 std::optional<Instant> positions_final(const Switch& running, const ServiceContext& c, EndpointIndex from) {
-    if (running.fenced) return c.now.at(*running.fenced);
+    if (running.fence.done()) return c.now.at(running.fence.ended);
     return witness_of(c, from).lapses ? std::nullopt : primary_lost(c, from);
 }
 
@@ -71,7 +71,7 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
 /// An interrupted promote hook may have left a primary that cannot commit, so that its application fails
 /// until the hook has run again.
 bool may_be_half_promoted(const Switch& running, const ServiceContext& c, EndpointIndex to) {
-    if (running.next_step() != SwitchStep::promote || !running.promotion_begun ||
+    if (running.step != SwitchStep::promote || !running.promotion_begun ||
         !c.service.follows_primary())
         return false;
     const SiteClaim site = claim_of(to, c.bound[to], c.members, c.now.mono);
@@ -84,9 +84,8 @@ bool may_be_half_promoted(const Switch& running, const ServiceContext& c, Endpoi
 bool is_tolerated(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!c.service.follows_primary() || s.endpoints[to].excluded) return false;
     const bool offered = w.waits() && w.cause == SwitchCause::primary_gone && !w.stepped && !w.approved;
-    if (c.service.has_cold_standbys()) return w.promotion_begun || w.blind || (offered && !site_gone(c, to));
-    const bool accepted =
-        std::ranges::count(w.accepted, Blocker{.id = Blocker::Id::target_unhealthy}.key()) > 0;
+    if (c.service.has_cold_standbys()) return w.promotion_begun || w.accepts_unknown() || (offered && !site_gone(c, to));
+    const bool accepted = w.waivers.contains({BlockerId::target_unhealthy});
     return (offered || accepted) && !target_down(c, to);
 }
 
@@ -100,8 +99,8 @@ bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex fr
 }
 
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
-    const bool paused = c.votes || !running.fence_failure.empty() || running.waits();
-    return paused && running.fence_begun && !s.hook_running && running.next_step() == SwitchStep::fence;
+    const bool paused = c.votes || running.fence.failed() || running.waits();
+    return paused && running.fence.begun() && !s.hook_running && running.step == SwitchStep::fence;
 }
 
 Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c) {
@@ -184,15 +183,15 @@ std::optional<bool> source_claims(const Switch& running, const ServiceContext& c
     const Instant since = running.stepped ? c.now.at(*running.stepped) : Instant{};
     // A fence may leave the server running read-only.
     if (site.fresh)
-        return site.latest_begun >= since ? std::optional(!running.fenced || !site.read_only) : std::nullopt;
+        return site.latest_begun >= since ? std::optional(!running.fence.done() || !site.read_only) : std::nullopt;
     if (site.unconfirmed || site.back_unseen()) return true;
-    if (!running.fenced) return site.judged || site.known ? std::optional(false) : std::nullopt;
+    if (!running.fence.done()) return site.judged || site.known ? std::optional(false) : std::nullopt;
     bool answered = false, probed = true;
     c.each_stateful(site.endpoint, [&](const MemberState& m) {
         const Observation& last = m.health.last;
         const bool back = last.heard() && last.reason != Reason::refused;
         answered |= m.health.verdict() != Readiness::unready || back;
-        probed &= m.health.last.begun >= c.now.at(*running.fenced);
+        probed &= m.health.last.begun >= c.now.at(running.fence.ended);
     });
     return !answered || probed ? std::optional(false) : std::nullopt;
 }
@@ -205,7 +204,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     const auto to = c.endpoint_in(running.to), left = seat(s, c);
     view.cause_holds = cause_holds(running, s, c, claims).value_or(true);
     if (c.votes) view.node = c.model.node.name;
-    view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone;
+    view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
         view.target_failed = target_failed(s, c, *to) && !may_be_half_promoted(running, c, *to) &&
@@ -216,7 +215,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
         const EndpointState& source = s.endpoints[*left];
         view.source_well = source.readiness != Readiness::unready && !source.excluded && !group_fails(source);
         view.source_failed = primary_failed(c, *left);
-        view.source_lost = running.fenced ? site_is_silent(c, *left) : site_gone(c, *left);
+        view.source_lost = running.fence.done() ? site_is_silent(c, *left) : site_gone(c, *left);
         view.source_serves = source_serves(running, c, *left);
     } else view.source_well = false;
     if (!c.service.follows_primary()) {

@@ -89,7 +89,7 @@ TEST_CASE("G1: a switch right after a rollback is a planned one, too") {
     REQUIRE(s.database("east").takes_writes());
     s.program(Hook::Step::promote) = {};
     REQUIRE(s.move("shop", "west").accepted);
-    CHECK(s.report("shop").running->no_loss);
+    CHECK(s.report("shop").running->no_loss());
 }
 
 TEST_CASE("G3: a promotion that timed out is not rolled back") {

@@ -652,7 +652,7 @@ TEST_CASE("G7: a cold switchover pages by the length of its whole outage, whiche
             s.runs(1min);
             Pages pages(s);
             REQUIRE(s.move("shop", "west").accepted);
-            REQUIRE(s.runs_until([&] { return s.report("shop").running->fence_begun; }, 5min));
+            REQUIRE(s.runs_until([&] { return s.report("shop").running->fence.begun(); }, 5min));
             d.at["east"].serves_from = s.now() + 1h; // The fence stops the application first.
             CHECK(pages.after(45s).empty() != row.pages);
             CHECK(s.report("shop").failing == row.pages);

@@ -293,7 +293,7 @@ TEST_CASE("L17: what waits because promoting would make two goes on once the pri
         CHECK(s.runbook().runs().empty()); // nothing is promoted beside a living primary
         CHECK(s.answers("shop") == "east");
         REQUIRE_FALSE(s.waiting_switch("shop").empty());
-        CHECK(s.report("shop").running->failure ==
+        CHECK(s.report("shop").running->wait_text() ==
               "stop the database in east (10.1.0.1:5432), then the switch continues automatically");
         s.restart(5s);
         s.runs(1min);

@@ -343,7 +343,7 @@ void HookJudge::audit(Server& server, const policies::Report& report) {
         if (other.blind.within(stage_.now(), stage_.setup.detection()) && other.blind.open == 0) return;
     for (const policies::ServiceReport& r : report.services) {
         const DrawnService* s = stage_.setup.find(r.name);
-        if (!s || !s->follows || !r.group.empty() || !r.running || r.running->fence_begun ||
+        if (!s || !s->follows || !r.group.empty() || !r.running || r.running->fence.begun() ||
             r.running->requested())
             continue;
         const std::size_t from = stage_.site_of(r.running->from);

@@ -53,7 +53,8 @@ Report worst_moment() {
             s.running = Switch{.id = s.name + ":e1:west",
                                .from = "east",
                                .to = "west",
-                               .reason = "nothing in east answers any more"};
+                               .reason = "nothing in east answers any more",
+                               .wait = Wait{}};
             s.stake = Stake{.known = "Nothing in east answers any more.",
                             .loss = "The database in west was <3s> behind.",
                             .first = {},

@@ -205,7 +205,7 @@ TEST_CASE("L17: a fence that says it worked while the primary still answers prom
     d.hook_ends(true);
     d.beats(3);
     CHECK(d.hooks.back().step == Hook::Step::fence);
-    CHECK(d.engine.report(d.now).services[shop].running->step == SwitchStep::awaiting_approval);
+    CHECK(d.engine.report(d.now).services[shop].running->waits());
     CHECK(d.answer(shop) == "east");
 }
 

@@ -98,7 +98,7 @@ TEST_CASE("a service says how it stands: its worst alarm, and since when it is i
 TEST_CASE("an approval that would make two primaries is not the next step: to stop the old one is") {
     Report r{.at = at(1h)};
     ServiceReport shop{.name = "shop.test", .state = ServiceStatus::switching};
-    shop.running = Switch{.id = "shop.test:e1:west", .from = "east", .to = "west"};
+    shop.running = Switch{.id = "shop.test:e1:west", .from = "east", .to = "west", .wait = Wait{}};
     shop.stake =
         Stake{.first = "stop the database in east", .command = "fairwayctl approve shop.test:e1:west"};
     r.services.push_back(shop);

@@ -45,40 +45,32 @@ ServiceState eventful(const Model& m) {
                        .operator_name = "ann",
                        .started = now.wall - 2min,
                        .step_since = now.wall - 1min,
-                       .resume = SwitchStep::fence,
-                       .fence_begun = true,
+                       .wait = Wait{Wait::Cause::blocker, "exit status 1", {BlockerId::less_advanced, "eu"}, "ns2"},
+                       .fence = {.state = Fence::State::done, .ended = now.wall - 40s},
+                       .proof = Proof::positions,
+                       .rollback = Rollback{"it refused", true},
+                       .waivers = {{BlockerId::old_primary}, {BlockerId::unknown_site}, {BlockerId::unknown_site, "eu"}},
+                       .shown_lag = 1500ms,
                        .approved = true,
                        .while_frozen = true,
-                       .insisted = true,
-                       .blind = true,
-                       .unseen = "eu",
+                       .data_judged = true,
+                       .promotion_begun = true,
+                       .overtaken = true,
                        .announced = 60s,
                        .stepped = now.wall - 50s,
-                       .fenced = now.wall - 40s,
-                       .shown_lag = 1500ms,
-                       .data_judged = true,
-                       .by_window = true,
-                       .by_primary = true,
-                       .failure = "exit status 1",
-                       .no_loss = true,
-                       .by_positions = true,
-                       .promotion_begun = true,
-                       .fence_failure = "exit status 3",
-                       .fence_skipped = true,
-                       .given_up = "it refused",
-                       .unfenced = true,
-                       .accepted = {"unknown_site eu"},
-                       .instance = "1f",
+                       .service = "www.test",
+                       .epoch = 7,
                        .term = 33,
+                       .instance = "1f",
                        .progress = 2,
-                       .overtaken = true,
-                       .trail = {"a step"}};
+                       .trail = {"a step"},
+                       .last_hook = HookRun{SwitchStep::fence, now.wall - 55s, HookRun::Result::lost}};
     s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
     s.relaxed = "no standby confirms";
     s.relaxed_since = now.mono - 4min;
     s.endpoints[0].superseded = now.mono - 5min;
     s.endpoints[0].promoted = s.endpoints[0].unfenced = s.endpoints[0].owes_rejoin = true;
-    s.endpoints[0].cold = true;
+    s.endpoints[0].cold = s.endpoints[0].had_primary = true;
     s.endpoints[0].starting_since = s.endpoints[0].start_due = s.endpoints[0].superseded;
     s.endpoints[0].preflight_ended = now.mono - 6min;
     s.endpoints[0].preflight_failure = "exit status 4";

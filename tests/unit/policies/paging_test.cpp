@@ -212,7 +212,7 @@ TEST_CASE(
     "paging: a page names the service, the database to stop and the failed step, and approves nothing") {
     Report r{.at = at(1h), .status_url = "http://ns1/"};
     ServiceReport shop{.name = "shop.test", .state = ServiceStatus::switching};
-    shop.running = Switch{.id = "shop.test:e1:west", .from = "east", .to = "west"};
+    shop.running = Switch{.id = "shop.test:e1:west", .from = "east", .to = "west", .wait = Wait{}};
     shop.stake =
         Stake{.first = "stop 10.1.0.7:5432 (east)", .command = "fairwayctl approve shop.test:e1:west"};
     r.services.push_back(shop);

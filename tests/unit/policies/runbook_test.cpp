@@ -26,7 +26,7 @@ struct Walkthrough {
         const auto gate = [this](GateStep step) -> Blockers {
             if (!guard || step > GateStep::promote) return {};
             Blocker b{.id = Blocker::Id::data_at_risk, .text = *guard};
-            b.accepted = std::ranges::count(s.accepted, b.key()) > 0;
+            b.accepted = s.waivers.contains(b.waiver());
             return {b};
         };
         return {.service = model.services[0],
@@ -135,10 +135,10 @@ TEST_CASE("L17: a required fence that fails stops the switch; approval runs it a
     Walkthrough w({Step::fence, Step::promote});
     w.go();
     w.hook(Step::fence, false, "exit status 1");
-    CHECK(w.s.step == SwitchStep::awaiting_approval);
+    CHECK(w.s.waits());
     CHECK(w.says(Change::switch_failed));
     CHECK(w.said.back().severity == Severity::critical);
-    CHECK(w.s.failure.find("exit status 1") != std::string::npos);
+    CHECK(w.s.wait_text().find("exit status 1") != std::string::npos);
     w.go();
     CHECK(w.order() == Steps{Step::fence}); // nothing is repeated, nothing promoted
     w.approved();
@@ -162,7 +162,7 @@ TEST_CASE("L17: prepare that fails waits and is not repeated; approval goes past
     Walkthrough w({Step::prepare, Step::fence, Step::promote});
     w.go();
     w.hook(Step::prepare, false, "timed out after 60s");
-    CHECK(w.s.step == SwitchStep::awaiting_approval);
+    CHECK(w.s.waits());
     w.approved();
     CHECK(w.order() == Steps{Step::prepare, Step::fence});
 }
@@ -171,7 +171,7 @@ TEST_CASE("L17: promote that fails waits; approval asks for it once more with th
     Walkthrough w({Step::promote});
     w.go();
     w.hook(Step::promote, false, "exit status 2");
-    CHECK(w.s.step == SwitchStep::awaiting_approval);
+    CHECK(w.s.waits());
     w.approved();
     REQUIRE(w.asked.size() == 2);
     CHECK(w.asked[0].switch_id == w.asked[1].switch_id);
@@ -186,8 +186,8 @@ TEST_CASE("a fence that is not known to have ended is neither passed over nor ru
                       w.view()));
     w.go();
     CHECK(w.order() == Steps{Step::fence});
-    CHECK(w.s.step == SwitchStep::awaiting_approval);
-    CHECK(w.s.failure.starts_with("the fence hook is not known to have ended: its helper died"));
+    CHECK(w.s.waits());
+    CHECK(w.s.wait_text().starts_with("the fence hook is not known to have ended: its helper died"));
     w.approved();
     CHECK(w.order() == Steps{Step::fence, Step::fence});
 }
@@ -233,7 +233,7 @@ TEST_CASE("L17: the reason gone before a fence has begun ends the switch as obso
 TEST_CASE("L17: once a fence has begun the switch goes on, the old site may be cut off already") {
     Walkthrough w({Step::fence, Step::promote});
     w.go();
-    CHECK(w.s.fence_begun);
+    CHECK(w.s.fence.begun());
     w.cause_holds = false;
     w.hook(Step::fence, true);
     CHECK_FALSE(w.ended);
@@ -276,9 +276,9 @@ TEST_CASE("L16: with data at risk nothing is promoted before a person has seen w
     Walkthrough w({Step::fence, Step::promote});
     w.guard = "data at risk: 12s behind";
     w.go();
-    CHECK(w.s.step == SwitchStep::awaiting_approval);
+    CHECK(w.s.waits());
     CHECK(w.asked.empty());
-    CHECK(w.s.failure == "data at risk: 12s behind");
+    CHECK(w.s.wait_text() == "data at risk: 12s behind");
     CHECK(w.said.back().severity == Severity::critical);
     w.approved();
     CHECK(w.order() == Steps{Step::fence});
@@ -292,7 +292,7 @@ TEST_CASE("L16: data found at risk after the fence holds the promotion") {
     w.guard = "data at risk";
     w.hook(Step::fence, true);
     CHECK(w.order() == Steps{Step::fence});
-    CHECK(w.s.step == SwitchStep::awaiting_approval);
+    CHECK(w.s.waits());
     w.approved();
     CHECK(w.order() == Steps{Step::fence, Step::promote});
 }
@@ -310,7 +310,7 @@ TEST_CASE("somebody else promoted the target: the switch runs no promotion and e
     Walkthrough w({Step::fence, Step::promote, Step::after_failover});
     w.go();
     w.hook(Step::fence, false, "exit status 1");
-    REQUIRE(w.s.step == SwitchStep::awaiting_approval);
+    REQUIRE(w.s.waits());
     w.role_arrived = true;
     w.go();
     CHECK(w.order() == Steps{Step::fence, Step::after_failover});

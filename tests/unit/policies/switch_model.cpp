@@ -17,12 +17,10 @@ constexpr Duration a_while = 2min;
 
 /// The part of a switch that decides its future. Times and texts do not.
 std::string key_of(const Switch& s) {
-    std::string key{static_cast<char>('a' + static_cast<int>(s.step)),
-                    static_cast<char>('a' + static_cast<int>(s.next_step()))};
-    for (const bool flag : {s.fence_begun, s.fenced.has_value(), s.fence_failure.empty(), s.fence_skipped,
-                            s.unfenced, s.promotion_begun, s.no_loss, s.by_positions, s.insisted, s.by_primary,
-                            s.by_records, s.given_up.empty(), s.accepted.empty()})
-        key += flag ? '1' : '0';
+    const auto letter = [](auto value) { return static_cast<char>('a' + static_cast<int>(value)); };
+    std::string key{letter(s.step), s.wait ? letter(s.wait->cause) : '-', letter(s.fence.state), letter(s.proof),
+                    letter(s.promotion_begun), s.rollback ? letter(s.rollback->done) : '-'};
+    for (const Waiver& waiver : s.waivers) key += letter(waiver.id);
     return key;
 }
 
@@ -89,7 +87,7 @@ class SwitchModel::Run {
     void approve(bool two_primaries) {
         const Danger danger = view().danger();
         world().risk_accepted |= two_primaries;
-        world().rollback_approved = !s().given_up.empty();
+        world().rollback_approved = s().rollback;
         world().loss_accepted |= two_primaries || !danger.data().empty();
         call([&] { return policies::approve(s(), hook_running_, "ann", view(), {.two_primaries = two_primaries}); });
     }
@@ -161,38 +159,38 @@ class SwitchModel::Run {
         if (request.step == Step::unfence && (w.promoted || w.may_yet_promote) && !w.rollback_approved)
             violate("G3: the fence is undone beside a promotion");
         if (promotes && must_keep_writes() && !request.no_loss) violate("G1: a promotion may lose writes");
-        if (request.first_fence && s().by_positions && !w.proved)
+        if (request.first_fence && s().by_positions() && !w.proved)
             violate("G1: the primary is fenced although the standby may not have caught up");
         state_.hook = request;
     }
 
     void add(Blockers& all, Blocker blocker) {
         blocker.accepted |=
-            blocker.hold != Blocker::Hold::waits && std::ranges::count(s().accepted, blocker.key()) > 0;
+            blocker.hold != Blocker::Hold::waits && s().waivers.contains(blocker.waiver());
         all.push_back(std::move(blocker));
     }
 
     void add_primary_blockers(Blockers& all) {
-        using enum Blocker::Id;
+        using enum BlockerId;
         using enum Blocker::Hold;
         constexpr auto flag = Blocker::Flag::accept_two_primaries;
         const bool ahead = fence_ahead(s(), service());
-        if (!s().fenced && requires_fence(service()) && !(ahead && s().fence_failure.empty()))
+        if (!s().fence.done() && requires_fence(service()) && !(ahead && !s().fence.failed()))
             add(all, {.id = unfenced,
                       .hold = ahead ? waits : asks,
                       .text = "unfenced",
                       .flag = ahead ? Blocker::Flag::none : flag,
-                      .accepted = s().fence_skipped});
+                      .accepted = s().fence.skipped()});
         if (world().source_runs && world().source_reachable)
             add(all, {.id = old_primary,
                       .hold = ahead ? waits : asks,
                       .text = "it writes",
                       .flag = ahead ? Blocker::Flag::none : flag,
-                      .accepted = s().insisted});
+                      .accepted = s().accepts_two_primaries()});
     }
 
     Blockers gate(GateStep step) {
-        using enum Blocker::Id;
+        using enum BlockerId;
         using enum Blocker::Hold;
         const SwitchWorld& w = world();
         Blockers all;
@@ -203,9 +201,9 @@ class SwitchModel::Run {
             return all;
         }
         if (step == GateStep::promote) add_primary_blockers(all);
-        const bool by_hand = s().next_step() == SwitchStep::promote && !s().fence_begun;
+        const bool by_hand = s().step == SwitchStep::promote && !s().fence.begun();
         const bool proves =
-            s().by_positions && !by_hand && (s().cause != SwitchCause::requested_failover || s().fence_begun);
+            s().by_positions() && !by_hand && (s().cause != SwitchCause::requested_failover || s().fence.begun());
         if (w.target_behind && !proves) add(all, {data_at_risk, asks, "it is behind"});
         if (!w.target_runs) add(all, {target_unseen, waits, "it does not respond"});
         if (step == GateStep::catch_up && w.target_behind) add(all, {not_caught_up, waits, "it catches up"});
@@ -217,7 +215,7 @@ class SwitchModel::Run {
         const SwitchWorld& w = world();
         const bool serves = w.source_runs && w.source_reachable;
         const auto danger = [this] {
-            return Danger{gate(s().given_up.empty() ? GateStep::promote : GateStep::unfence)};
+            return Danger{gate(!s().rollback ? GateStep::promote : GateStep::unfence)};
         };
         // Once the target is followed, it is the place of the service.
         const bool left_well = w.followed ? w.target_runs : serves;
@@ -233,7 +231,7 @@ class SwitchModel::Run {
                 .source_serves = left_well,
                 .still_there = serves && !w.followed,
                 .now = now_,
-                .repeats_fence = s().fence_begun && !hook_running_ && s().next_step() == SwitchStep::fence,
+                .repeats_fence = s().fence.begun() && !hook_running_ && s().step == SwitchStep::fence,
                 .needs_lock = true};
     }
 
@@ -294,7 +292,7 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
     move("two minutes pass", Kind::progress, !from.hook, [](Run& run) { run.wait(a_while); });
     move("a day passes", Kind::other, s.waits(), [](Run& run) { run.wait(approval_lasts); });
     move("the daemon restarts", Kind::other, !from.hook, [](Run& run) { run.restart(); });
-    move("etcd returns", Kind::repair, s.waits() && s.by_records, [](Run& run) { run.get_lock(); });
+    move("etcd returns", Kind::repair, s.waits_for(Wait::Cause::lock), [](Run& run) { run.get_lock(); });
     move("an operator approves", Kind::approval, s.waits(), [](Run& run) { run.approve(run.needs_risk()); });
     move("an operator accepts two primaries", Kind::other, s.waits(), [](Run& run) { run.approve(true); });
     move("an operator aborts", Kind::other, !from.hook && can_roll_back(s, model_.services[0]),

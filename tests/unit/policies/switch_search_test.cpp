@@ -85,7 +85,7 @@ class Search {
     std::string path_to(std::size_t n) const {
         if (n == 0) return "it starts";
         const SwitchState& state = nodes_[n].state;
-        const std::string step = state.running ? std::string(to_string(state.running->next_step())) : "ended";
+        const std::string step = state.running ? std::string(to_string(state.running->step)) : "ended";
         return path_to(nodes_[n].parent) + "; " + nodes_[n].event + " [" + step +
                (state.running && state.running->waits() ? ", waits]" : "]");
     }

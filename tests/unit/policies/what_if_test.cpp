@@ -152,9 +152,9 @@ TEST_CASE("an approval tells lag and data at risk; asked for alone it approves n
     const Report report = engine.report(at(90s));
     CHECK(engine.if_approved(running->id, report, at(90s)) == asked.details); // what the page shows
     CHECK(engine.if_approved("another", report, at(90s)).empty());
-    CHECK(engine.report(at(90s)).services[0].running->step == SwitchStep::awaiting_approval);
+    CHECK(engine.report(at(90s)).services[0].running->waits());
     const auto approved = engine.command({Approve{running->id}, "ana"}, at(90s)).result;
     CHECK(approved.accepted);
     CHECK(approved.details.size() == 1);
-    CHECK(engine.report(at(90s)).services[0].running->step != SwitchStep::awaiting_approval);
+    CHECK_FALSE(engine.report(at(90s)).services[0].running->waits());
 }

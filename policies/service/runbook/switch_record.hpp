@@ -1,0 +1,46 @@
+// A switch as it is stored and sent to other nodes (docs/internals/formats.md).
+//
+// Released versions read and write these fields, so each keeps its meaning. What their records hold only in a
+// sentence or an id is recovered here, and nowhere else.
+#pragma once
+
+#include "policies/switch.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace fairway::policies {
+
+struct SwitchRecord {
+    std::string id, from, to, reason, operator_name;
+    SwitchCause cause{};
+    std::string step{awaiting_approval};
+    std::string resume = "prepare"; ///< the step of a switch that waits
+    WallTime started{}, step_since{};
+    std::optional<WallTime> stepped, fenced;
+    std::optional<Duration> shown_lag;
+    Duration announced{};
+    bool approved = false, while_frozen = false, data_judged = false, promotion_begun = false, overtaken = false;
+    bool fence_begun = false, fence_skipped = false, unfenced = false;
+    bool no_loss = false, by_positions = false;
+    bool insisted = false, blind = false, alone = false;
+    bool by_window = false, by_primary = false, by_records = false;
+    std::string failure, fence_failure, given_up, unseen, instance, progress_text;
+    std::vector<std::string> accepted, trail, warnings;
+    std::optional<std::uint64_t> term;
+    std::uint64_t progress = 0;
+
+    // Format 5. An earlier version drops them when it passes a switch on.
+    std::string service; ///< empty: the record is of an earlier format
+    std::optional<std::uint64_t> epoch;
+    std::optional<HookRun> last_hook;
+    std::string wait_cause, wait_blocker, wait_node;
+};
+
+SwitchRecord record_of(const Switch& s);
+
+/// Unset: this version does not know its step.
+std::optional<Switch> switch_of(SwitchRecord record);
+
+} // namespace fairway::policies
