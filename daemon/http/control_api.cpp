@@ -80,12 +80,14 @@ void add_admin_routes(Routes& routes, ControlThread& control, Loader& loader, Ha
         if (auto invalid = read_reason(body, asker)) return *invalid;
         asker.forced = body.flag("force");
         auto result = loader.reload(asker, asker.forced);
-        if (result.wait_for(loading_timeout) == std::future_status::ready)
-            return command_response(result.get());
-        return command_response(
-            {false,
-             "The configuration is still loading after a minute. To see the result later: fairwayctl history",
-             {}});
+        policies::CommandResult done{
+            false,
+            "The configuration is still loading after a minute. To see the result later: fairwayctl history",
+            {}};
+        if (result.wait_for(loading_timeout) == std::future_status::ready) done = result.get();
+        if (const JsonValue force = body.at("force"); !force.is_null() && !force.is_flag())
+            done.details.emplace_back("Warning: force has no effect unless it is true or false.");
+        return command_response(done);
     };
     const auto upgrade = [&](const JsonValue& body, Asker asker) {
         if (auto invalid = read_reason(body, asker)) return *invalid;

@@ -64,6 +64,9 @@ void add_latency_routes(Routes& routes, ControlThread& control, const Controller
     routes.add("POST /v1/latency", {}, [&](const HttpRequest& request, Asker asker) {
         const auto json = JsonValue::parse(request.body);
         if (!json || !json->is_object()) return not_an_object();
+        // Collectors may send fields of their own, but this one asks that nothing is changed.
+        if (const JsonValue dry_run = json->at("dry_run"); !dry_run.is_null() && dry_run.text() != "false")
+            return error(400, "unknown field dry_run");
         if (auto invalid = read_reason(*json, asker)) return *invalid;
         auto read = read_measurements(*json);
         if (const auto* why = std::get_if<std::string>(&read)) return error(400, *why);

@@ -1,8 +1,10 @@
 #include "daemon/http/routes.hpp"
 
 #include "config/load/node.hpp"
+#include "policies/commands.hpp"
 
 #include <algorithm>
+#include <cctype>
 
 namespace fairway::daemon {
 
@@ -13,6 +15,19 @@ bool is_api(std::string_view path) { return path.starts_with("/v1/"); }
 bool matches_prefix(std::string_view pattern, std::string_view path) {
     return pattern.ends_with('*') && path.starts_with(pattern.substr(0, pattern.size() - 1)) &&
            is_api(pattern) == is_api(path);
+}
+
+/// Whether a command has this option, in any spelling: `dry_run`, `dry-run` or `dryRun`.
+bool is_command_option(std::string_view name) {
+    const auto letters = [](std::string_view word) {
+        std::string lower;
+        for (const unsigned char letter : word)
+            if (std::isalpha(letter)) lower += static_cast<char>(std::tolower(letter));
+        return lower;
+    };
+    return std::ranges::any_of(policies::command_kinds(), [&, wanted = letters(name)](const auto& kind) {
+        return std::ranges::count(policies::options_of(kind.blank), wanted, letters) > 0;
+    });
 }
 
 }
@@ -47,9 +62,13 @@ HttpResponse Routes::answer(const HttpRequest& request, const std::string& who) 
     if (request.anybody && route.options.own_token) return no_such_path();
     // A misspelled parameter would otherwise be answered as if it had not been given.
     const auto& known = route.options.parameters;
-    for (const auto& [key, value] : request.query)
+    for (const auto& [key, value] : request.query) {
         if (!known.empty() && std::ranges::find(known, key) == known.end())
             return error(400, "there is no parameter " + load::with_nearest(key, known));
+        if (post && !route.options.own_token && is_command_option(key))
+            return error(400,
+                         "there is no parameter " + key + ". A command has its options in the JSON body");
+    }
     const Asker asker{who, request.peer.empty() ? control_socket : request.peer, request.permissions};
     const auto handle = [&] { return route.handler(request, asker); };
     return post && route.options.idempotency_key ? once_.once(request, asker, handle) : handle();
