@@ -1,5 +1,6 @@
 // What nodes say to each other: it arrives as it was sent, and nothing that is broken does harm.
 #include "daemon/cluster/messages.hpp"
+#include "policies/commands.hpp"
 
 #include <doctest/doctest.h>
 
@@ -21,6 +22,13 @@ template<class M> M sent(const M& m, Now at = now) {
     REQUIRE(std::holds_alternative<M>(*back));
     return std::get<M>(*back);
 }
+
+/// Reads the flags of a command, and first sets the one named `set`.
+struct CommandFlags : OptionVisitor<CommandFlags> {
+    std::string_view set;
+    std::map<std::string_view, bool> values{};
+    void flag(const char* name, bool& value) { values[name] = value |= name == set; }
+};
 
 Observation sight() {
     Observation o{.member = 300, .outcome = Outcome::pass, .reason = Reason::ok, .detail = "fine"};
@@ -133,6 +141,21 @@ TEST_CASE("commands about a switch arrive as they were given, and so does what c
     CHECK(end.number == 7);
     CHECK(end.result.message.size() == 5000);
     CHECK(end.result.details == std::vector<std::string>{"one", "two"});
+}
+
+TEST_CASE("every flag in the description of a forwarded command arrives") {
+    for (const Command& blank : {Command{Failover{}}, Command{Failback{}}, Command{Approve{}},
+                                 Command{Move{}}, Command{Abort{}}, Command{RetryRejoin{}}})
+        for (const std::string_view option : options_of(blank)) {
+            if (option == "accept_claim") continue; // such a failover is not forwarded
+            Command command = blank;
+            CommandFlags given{{}, option}, arrived{{}, ""};
+            describe_command(given, command);
+            command = sent(Order{7, command}).command;
+            describe_command(arrived, command);
+            INFO(std::string(kind_of(blank).route), " ", std::string(option));
+            CHECK(arrived.values == given.values);
+        }
 }
 
 TEST_CASE("a forwarded dry run keeps its reason, and is no failover for an older node") {
