@@ -2,13 +2,16 @@
 #include "config/sentence.hpp"
 #include "daemon/ctl/command.hpp"
 #include "daemon/json/trailing_command.hpp"
+#include "policies/commands.hpp"
 
 #include <grp.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
+#include <deque>
 
 namespace fairway::ctl {
 
@@ -83,30 +86,45 @@ int show_result(Context& c, const Answer& answer) {
     return accepted ? ok : refused;
 }
 
-int post_command(Context& c, const std::string& path, std::initializer_list<const char*> texts,
-                 std::initializer_list<const char*> flags) {
-    std::vector<daemon::JsonField> fields;
-    for (const char* field : texts) fields.emplace_back(field, c.text(field));
-    for (const char* field : flags) {
-        std::string argument = field;
-        std::ranges::replace(argument, '_', '-');
-        if (c.flag(argument))
-            fields.emplace_back(field, true); // An older daemon refuses what it does not know.
-    }
-    return post_with_reason(c, path, fields);
+void warn_of_no_effect(const Terminal& terminal, const std::string& what, const std::string& when) {
+    terminal.note("Warning: " + what + " has no effect " + when + ".");
 }
 
-int post_with_reason(Context& c, const std::string& path, const std::vector<daemon::JsonField>& fields,
-                     Client::Patience patience) {
-    std::vector<daemon::JsonField> all = fields;
-    if (!c.text("reason").empty()) all.emplace_back("reason", c.text("reason"));
-    Answer answer = c.client.post(path, daemon::json_object(all), patience);
+void ignore_arguments(Context& c, std::initializer_list<std::string_view> names, const std::string& when) {
+    for (const Argument& a : c.arguments) {
+        if (c.text(a.name).empty() || std::ranges::count(names, a.name) == 0) continue;
+        warn_of_no_effect(c.terminal, a.spelling(), when);
+        c.said.erase(a.name);
+    }
+}
+
+int post_command(Context& c, const std::string& route, const PostOptions& options) {
+    const auto kinds = policies::command_kinds();
+    const auto kind = std::ranges::find(kinds, route, &policies::CommandKind::route);
+    std::vector<daemon::JsonField> fields = options.converted;
+    std::deque<std::string> keys; // a field does not own its key
+    for (const Argument& a : c.arguments) {
+        if (c.text(a.name).empty() || std::ranges::count(options.handled, a.name) > 0) continue;
+        std::string& key = keys.emplace_back(a.name);
+        std::ranges::replace(key, '-', '_');
+        if (kind != kinds.end() && std::ranges::count(policies::options_of(kind->blank), key) == 0)
+            return complain(c, "The command `" + std::string(kind->recorded) + "` takes no " + a.spelling() +
+                                   ". Nothing was changed.");
+        if (a.kind == Argument::Kind::flag) fields.emplace_back(key.c_str(), true);
+        else fields.emplace_back(key.c_str(), c.text(a.name));
+    }
+    // Every release refuses a field that it does not know.
+    const auto post = [&] {
+        return c.client.post("/v1/" + route, daemon::json_object(fields), options.patience);
+    };
+    Answer answer = post();
     const auto rejected = [&](const char* why) {
         return answer.status == 400 && answer.body.text("error") == why;
     };
     if (rejected("unknown field reason")) {
-        c.terminal.note("The running daemon is older, and does not record the reason of this command.");
-        answer = c.client.post(path, daemon::json_object(fields), patience);
+        warn_of_no_effect(c.terminal, "--reason", "with the running daemon, which is older");
+        std::erase_if(fields, [](const auto& field) { return std::string_view(field.first) == "reason"; });
+        answer = post();
     }
     if (c.flag("dry-run") && (rejected("unknown field dry_run") || rejected("reason is required")))
         return complain(
@@ -118,6 +136,13 @@ int read_report(Context& c, daemon::JsonValue& report, bool detailed) {
     const Answer answer = c.client.status(detailed);
     report = answer.body;
     return answer.ok() ? ok : complain(c, answer);
+}
+
+std::string Argument::spelling() const {
+    if (kind != Kind::positional && kind != Kind::positionals) return "--" + name;
+    std::string upper = name;
+    for (char& letter : upper) letter = static_cast<char>(std::toupper(letter));
+    return upper;
 }
 
 std::string Context::text(const std::string& name) const {

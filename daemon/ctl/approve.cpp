@@ -6,14 +6,9 @@ namespace fairway::ctl {
 namespace {
 
 int approve(Context& c, const std::string& id, bool dry_run) {
-    std::vector<daemon::JsonField> fields{{"id", id},
-                                          {"dry_run", dry_run},
-                                          {"accept_two_primaries", c.flag("accept-two-primaries")},
-                                          {"accept_unknown", c.flag("accept-unknown")},
-                                          {"without_cluster", c.flag("without-cluster")},
-                                          {"while_frozen", c.flag("while-frozen")}};
-    if (c.flag("accept-unhealthy")) fields.emplace_back("accept_unhealthy", true); // unknown to an older daemon
-    const int result = post_with_reason(c, "/v1/approve", fields);
+    const int result = post_command(
+        c, "approve",
+        {.handled = {"id", "dry-run", "yes", "wait"}, .converted = {{"id", id}, {"dry_run", dry_run}}});
     const bool waits = result == ok && !dry_run && c.flag("wait");
     return waits ? follow_switch(c, id.substr(0, id.find(':')), "") : result;
 }
@@ -45,11 +40,13 @@ int approve_of_service(Context& c) {
     const std::string id = waiting_switch(report, one->service);
     if (id.empty()) return complain(c, "No switch of " + one->service + " needs approval.");
     if (c.flag("dry-run")) return approve(c, id, true);
+    ignore_arguments(c, {"yes"}, "without the switch ID");
     if (c.terminal.converses()) return approve_shown(c, id);
     return complain(c, "Without a terminal, the switch id is required: fairwayctl approve " + id);
 }
 
 int run_approve(Context& c) {
+    if (c.flag("dry-run")) ignore_arguments(c, {"wait"}, "with --dry-run");
     const std::string id = c.text("id");
     if (id.find(':') == id.npos) return approve_of_service(c);
     const bool asks = !c.flag("dry-run") && !c.flag("yes") && !c.json && c.terminal.converses() &&

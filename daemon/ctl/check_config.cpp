@@ -336,7 +336,10 @@ int complete_file(Context& c) {
 }
 
 int run_check_config(Context& c) {
-    if (c.flag("keys")) return list_keys(c);
+    if (c.flag("keys")) {
+        ignore_arguments(c, {"file"}, "with --keys, which validates nothing");
+        return list_keys(c);
+    }
     if (const int failed = complete_file(c)) return failed;
     Diagnostics problems;
     load::Texts texts;
@@ -372,13 +375,14 @@ int run_check_config(Context& c) {
 
 Command check_config() {
     using enum Argument::Kind;
-    return {"check-config",
-            "Validate a configuration, and show what a reload would change.",
-            {{positional, "file",
-              "The configuration file, or - for standard input (default: the running daemon's file)."},
-             {flag, "offline", "Do not compare with the running configuration."},
-             {flag, "keys", "List all configuration keys with their types and defaults."}},
-            run_check_config};
+    return {
+        "check-config",
+        "Validate a configuration, and show what a reload would change.",
+        {selector({positional, "file",
+                   "The configuration file, or - for standard input (default: the running daemon's file)."}),
+         {flag, "offline", "Do not compare with the running configuration."},
+         {flag, "keys", "List all configuration keys with their types and defaults."}},
+        run_check_config};
 }
 
 } // namespace fairway::ctl

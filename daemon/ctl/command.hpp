@@ -7,6 +7,7 @@
 
 #include <initializer_list>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,17 @@ struct Argument {
     std::string name; ///< without dashes
     std::string help;
     bool required = false;
+    bool selects = false; ///< an empty value is refused: without it the command applies to something else
+
+    std::string spelling() const; ///< as the manual writes it: "--to" or "DATACENTER"
 };
+
+/// Marks an argument that selects what the command applies to. An unset variable in a script must not turn
+/// the drain of one service into that of a datacenter.
+inline Argument selector(Argument argument) {
+    argument.selects = true;
+    return argument;
+}
 
 /// Everything a command needs: what was said, whom to ask, where to print.
 struct Context {
@@ -29,6 +40,7 @@ struct Context {
     bool json = false;
     Client& client;
     Terminal& terminal;
+    std::span<const Argument> arguments{}; ///< all that the command has
 
     std::string text(const std::string& name) const;
     bool flag(const std::string& name) const { return text(name) == "true"; }
@@ -59,15 +71,23 @@ int complain(Context& c, const Answer& answer);
 /// Prints the result of a command that was posted: accepted or refused, with its details.
 int show_result(Context& c, const Answer& answer);
 
-/// Posts a command and shows its result. The body has these fields, each with the value of the argument of
-/// the same name: `while_frozen` is --while-frozen. --reason is added.
-int post_command(Context& c, const std::string& path, std::initializer_list<const char*> texts,
-                 std::initializer_list<const char*> flags = {});
+/// Prints the warning that `what`, such as "--for", has no effect `when`, such as "with --end".
+void warn_of_no_effect(const Terminal& terminal, const std::string& what, const std::string& when);
 
-/// Posts `fields` and --reason, and shows the result. A daemon that is too old for the reason gets the command
-/// without it.
-int post_with_reason(Context& c, const std::string& path, const std::vector<daemon::JsonField>& fields,
-                     Client::Patience patience = Client::usual);
+/// Removes those of these arguments that were given, each with a warning. This is only for combinations that
+/// a release has accepted, and that are harmless.
+void ignore_arguments(Context& c, std::initializer_list<std::string_view> names, const std::string& when);
+
+struct PostOptions {
+    std::vector<std::string_view> handled{}; ///< arguments that the caller honors itself, such as "no-wait"
+    std::vector<daemon::JsonField> converted{}; ///< fields that the caller has made of such arguments
+    Client::Patience patience = Client::usual;
+};
+
+/// Posts every argument that was given to /v1/ROUTE, and shows the result: --while-frozen is the field
+/// `while_frozen`. If policies/commands.hpp describes the route without such a field, nothing is posted and
+/// the result is `bad_input`. A daemon that is too old for --reason gets the command without it.
+int post_command(Context& c, const std::string& route, const PostOptions& options = {});
 
 /// Reads the daemon's report. Unless it returns `ok`, it has complained, and that is what to end with.
 /// `detailed` is as in Client::status().

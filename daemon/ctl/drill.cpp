@@ -50,6 +50,7 @@ void show_drill_result(Context& c, const JsonValue& stored) {
 }
 
 int status(Context& c) {
+    ignore_arguments(c, {"datacenter", "for", "reason", "with-hooks"}, "with drill status");
     JsonValue report;
     if (const int failed = read_report(c, report)) return failed;
     const JsonValue d = report.at("drill");
@@ -67,14 +68,19 @@ int status(Context& c) {
 int lose(Context& c) {
     if (c.text("datacenter").empty())
         return complain(c, "Name the datacenter whose loss you want to simulate.");
-    return post_command(c, "/v1/drill", {"datacenter", "for"}, {"with_hooks"});
+    return post_command(c, "drill", {.handled = {"what"}});
+}
+
+int abort_drill(Context& c) {
+    ignore_arguments(c, {"datacenter", "for", "with-hooks"}, "with drill abort");
+    return post_command(c, "abort-drill", {.handled = {"what"}});
 }
 
 int run_drill(Context& c) {
     const std::string what = c.text("what");
     if (what == "lose") return lose(c);
     if (what == "status") return status(c);
-    if (what == "abort") return post_command(c, "/v1/abort-drill", {});
+    if (what == "abort") return abort_drill(c);
     return complain(c, "There is no drill " + what + ". Use drill lose, drill status or drill abort.");
 }
 

@@ -64,6 +64,8 @@ int complete_offline(Context& c, const Model& model) {
 
 /// Everything in the file works but for what --down says.
 int offline(Context& c) {
+    if (c.text("type") != "A" && c.text("type") != "AAAA")
+        ignore_arguments(c, {"type"}, "with --config, unless it is A or AAAA");
     Diagnostics problems;
     const ModelPtr model = load::load(c.text("config"), problems);
     if (!model || problems.errors() > 0) {

@@ -8,7 +8,7 @@ namespace {
 
 int run_failback(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
-    const int result = post_command(c, "/v1/failback", {"service"}, {"while_frozen"});
+    const int result = post_command(c, "failback", {.handled = {"no-wait"}});
     return result == ok && !c.flag("no-wait") ? follow_switch(c, c.text("service"), "") : result;
 }
 

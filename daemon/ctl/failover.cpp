@@ -7,9 +7,7 @@ namespace {
 
 int run_failover(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
-    const int result = post_command(c, "/v1/failover", {"service", "to"},
-                                    {"accept_claim", "accept_two_primaries", "accept_unknown",
-                                     "accept_unhealthy", "dry_run", "while_frozen"});
+    const int result = post_command(c, "failover", {.handled = {"no-wait"}});
     const bool begun = result == ok && !c.flag("dry-run");
     return begun && !c.flag("no-wait") ? follow_switch(c, c.text("service"), c.text("to")) : result;
 }

@@ -166,6 +166,8 @@ int step(Context& c, const std::string& what, const std::string& path, load::Key
                             " responds. Specify one with --parent ADDRESS",
                         unreachable);
     const Step s = what == "roll" ? roll(file, *around, algorithm) : remove(file, *around);
+    if (algorithm && file.keys.back().algorithm != *algorithm)
+        ignore_arguments(c, {"algorithm"}, "while a rollover or a removal is in progress");
     if (s.write)
         if (const int failed = save(c, path, file, zone)) return failed;
     c.terminal.line(s.next, s.kind == Step::Kind::waits ? Colour::warn : Colour::good);
@@ -182,6 +184,10 @@ int run_key(Context& c) {
         return complain(c, "--algorithm must be p256 or ed25519");
     if (!c.text("from").empty() && (what != "new" || !kind.empty()))
         return complain(c, "--from goes with `key new` only, and without --algorithm");
+    const std::string when = "with key " + what;
+    if (c.json) warn_of_no_effect(c.terminal, "--json", when + ", except on errors");
+    if (what == "status" || what == "remove") ignore_arguments(c, {"algorithm"}, when);
+    if (what == "status" || what == "new") ignore_arguments(c, {"longest-ttl", "parent", "port"}, when);
     std::optional<std::uint8_t> algorithm;
     if (!kind.empty()) algorithm = kind == "ed25519" ? ed25519 : ecdsa_p256;
     const std::string said = c.text("file"),

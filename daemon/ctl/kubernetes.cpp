@@ -6,7 +6,7 @@ namespace fairway::ctl {
 namespace {
 
 int run_kubernetes(Context& c) {
-    if (c.text("what") == "accept") return post_command(c, "/v1/kubernetes-accept", {"datacenter"});
+    if (c.text("what") == "accept") return post_command(c, "kubernetes-accept", {.handled = {"what"}});
     return complain(c, "There is no kubernetes " + c.text("what") + ". Use kubernetes accept.");
 }
 

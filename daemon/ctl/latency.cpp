@@ -76,9 +76,18 @@ void count_all(Answer& answer, std::size_t all, const NetworkUses& uses) {
     answer.body = daemon::JsonValue::parse(result.dump()).value_or(answer.body);
 }
 
+/// Before 0.3.0, the daemon neither recorded nor refused the reason of measurements.
+bool drops_reason(Context& c) {
+    const std::string version = c.client.get("/v1/version").body.text("version");
+    return version.starts_with("0.1.") || version.starts_with("0.2.");
+}
+
 int add(Context& c, const std::string& file) {
     const auto all = read(c, file);
     if (!all) return bad_input;
+    ignore_arguments(c, {"client"}, "with --add");
+    if (!c.text("reason").empty() && drops_reason(c))
+        ignore_arguments(c, {"reason"}, "with the running daemon, which is older");
     NetworkUses uses;
     for (std::size_t i = 0; i < all->size(); i += at_a_time) {
         std::string body;
@@ -116,6 +125,7 @@ void show(Context& c, const std::vector<daemon::JsonValue>& networks) {
 
 int run_latency(Context& c) {
     if (!c.text("add").empty()) return add(c, c.text("add"));
+    ignore_arguments(c, {"reason"}, "without --add");
     const std::string client = c.text("client");
     const Answer answer =
         c.client.get("/v1/latency" + (client.empty() ? "" : "?client=" + percent_encode(client)));

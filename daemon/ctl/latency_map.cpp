@@ -154,6 +154,7 @@ int run_latency_map(Context& c) {
     if (!previous) return complain(c, "Cannot read the previous map " + why);
     if (out.has_previous || (previous_file.empty() && !c.text("max-moved").empty()))
         out.limit_percent = limit;
+    else ignore_arguments(c, {"max-moved"}, "while the file of --previous does not exist");
     build_latency_map(c, *model, *previous, out);
     return show_map_outcome(c, out);
 }

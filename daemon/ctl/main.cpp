@@ -93,10 +93,14 @@ void add_argument(CLI::App& app, const Argument& a, Said& said) {
     }
     auto* added = app.add_option((a.kind == positional ? "" : "--") + a.name, said.texts[a.name], a.help);
     added->required(a.required);
-    // An unset variable in a script must not make check-config approve of the running daemon's file.
-    if (a.kind == positional && a.name == "file")
-        added->check(
-            [](const std::string& name) { return std::string(name.empty() ? "the name is empty" : ""); });
+    added->check([&app, selects = a.selects](const std::string& value) -> std::string {
+        if (selects && value.empty()) return "the value is empty";
+        // In `--reason --dry-run`, CLI11 takes the second option for the value of the first.
+        const std::string word = value.substr(0, value.find('='));
+        const bool is_option = word.starts_with("--") &&
+                               (app.get_option_no_throw(word) || app.get_parent()->get_option_no_throw(word));
+        return is_option ? "the value is missing before " + word : "";
+    });
 }
 
 std::vector<std::string> options_of(const CLI::App& app) {
@@ -128,10 +132,23 @@ std::string complaint(const CLI::App* app, const CLI::Error& e) {
     return "fairwayctl: " + fairway::presentable(problem(*app, e)) + "\nRun with --help for more information.\n";
 }
 
-int run(const Command& command, const Said& said, const Way& way, bool json) {
+/// Warns of the options for the connection that is not used, and of options with an empty value.
+void warn_of_unused(const CLI::App& app, const Context& c) {
+    if (c.client.remote() && app.count("--socket") > 0)
+        warn_of_no_effect(c.terminal, "--socket", "with --url or $FAIRWAY_URL");
+    for (const char* name : {"--token-file", "--ca-file"})
+        if (!c.client.remote() && app.count(name) > 0) warn_of_no_effect(c.terminal, name, "without --url");
+    for (const Argument& a : c.arguments)
+        if (a.kind == Argument::Kind::option && !a.required && c.text(a.name).empty() &&
+            app.get_subcommands().front()->count(a.spelling()) > 0)
+            warn_of_no_effect(c.terminal, a.spelling(), "with an empty value");
+}
+
+int run(const CLI::App& app, const Command& command, const Said& said, const Way& way, bool json) {
     Client client(way);
     Terminal terminal;
-    Context context{said.texts, json, client, terminal};
+    Context context{said.texts, json, client, terminal, command.arguments};
+    warn_of_unused(app, context);
     for (const auto& [name, all] : said.lists)
         for (const auto& one : all) context.said[name] += (context.said[name].empty() ? "" : ",") + one;
     for (const auto& [name, set] : said.flags) context.said[name] = set ? "true" : "";
@@ -203,5 +220,5 @@ int main(int argc, char** argv) {
         return code == 0 ? ok : bad_input;
     }
     const auto& [command, words] = known.at(app.get_subcommands().front());
-    return run(*command, words, way, json);
+    return run(app, *command, words, way, json);
 }

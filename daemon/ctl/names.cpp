@@ -121,6 +121,8 @@ int complete_scope(Context& c) {
             return complain(c, "name the " + std::string(key) + " once: " + what + ", or --" + key);
         c.said[key] = value;
     }
+    c.said.erase("what");
+    c.said.erase("where");
     return ok;
 }
 

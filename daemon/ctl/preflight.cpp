@@ -27,7 +27,7 @@ int show_preflights(Context& c, const daemon::JsonValue& results) {
 int run_preflight(Context& c) {
     using namespace std::chrono_literals;
     if (const int failed = complete_service(c, "service")) return failed;
-    if (const int failed = post_command(c, "/v1/preflight", {"service"})) return failed;
+    if (const int failed = post_command(c, "preflight")) return failed;
     const auto until = std::chrono::steady_clock::now() + 15min;
     for (; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(300ms)) {
         daemon::JsonValue report;

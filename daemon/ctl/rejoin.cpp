@@ -7,7 +7,7 @@ namespace {
 
 int run_rejoin(Context& c) {
     if (const int failed = complete_service(c, "service")) return failed;
-    return post_command(c, "/v1/rejoin", {"service"}, {"while_frozen"});
+    return post_command(c, "rejoin");
 }
 
 } // namespace

@@ -7,8 +7,7 @@ namespace {
 
 int run_reload(Context& c) {
     if (!c.json) c.terminal.progress("Reloading the configuration. A large one can take up to a minute.");
-    const auto body = daemon::json_object({{"force", c.flag("force")}, {"reason", c.text("reason")}});
-    return show_result(c, c.client.post("/v1/reload", body, Client::reload));
+    return post_command(c, "reload", {.patience = Client::reload});
 }
 
 }

@@ -103,6 +103,10 @@ class Watch {
 };
 
 int run_status(Context& c) {
+    // The name is kept, because an unknown one is an error.
+    if (!c.text("name").empty() && c.flag(c.json ? "watch" : "votes"))
+        warn_of_no_effect(c.terminal, "NAME", c.json ? "with --watch and --json" : "with --votes");
+    if (!c.json && c.flag("votes")) ignore_arguments(c, {"members"}, "with --votes");
     if (c.flag("watch")) return Watch(c).run();
     const Answer answer = c.client.status(asks_for_details(c));
     if (!answer.ok()) return complain(c, answer);

@@ -11,7 +11,7 @@ constexpr Client::Patience patience{160};
 int run_upgrade(Context& c) {
     if (!c.json)
         c.terminal.progress("Starting the new process. The old one serves queries until the handover.");
-    return post_with_reason(c, "/v1/upgrade", {}, patience);
+    return post_command(c, "upgrade", {.patience = patience});
 }
 
 }

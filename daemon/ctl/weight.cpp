@@ -26,23 +26,13 @@ std::string read_weight_words(const std::string& words, std::map<std::string, un
 
 int run_weight(Context& c) {
     const bool resets = c.flag("reset");
-    if (resets && !(c.text("weights") + c.text("for") + c.text("over")).empty())
-        return complain(c, "--reset takes no weights, no --for and no --over");
     std::map<std::string, unsigned> weights;
     if (const std::string wrong = resets ? "" : read_weight_words(c.text("weights"), weights); !wrong.empty())
         return complain(c, wrong);
     if (!resets && !c.flag("dry-run") && !complete_reason(c)) return bad_input;
     if (const int failed = complete_service(c, "service")) return failed;
-    if (resets) return post_command(c, "/v1/reset-weight", {"service"}, {"force", "dry_run", "while_frozen"});
-    const std::string body = daemon::json_object({{"service", c.text("service")},
-                                                  {"weights", weights},
-                                                  {"reason", c.text("reason")},
-                                                  {"for", c.text("for")},
-                                                  {"over", c.text("over")},
-                                                  {"force", c.flag("force")},
-                                                  {"dry_run", c.flag("dry-run")},
-                                                  {"while_frozen", c.flag("while-frozen")}});
-    return show_result(c, c.client.post("/v1/weight", body));
+    if (resets) return post_command(c, "reset-weight", {.handled = {"reset"}});
+    return post_command(c, "weight", {.handled = {"weights"}, .converted = {{"weights", weights}}});
 }
 
 } // namespace

@@ -6,6 +6,7 @@ namespace fairway::ctl {
 namespace {
 
 int zones(Context& c) {
+    ignore_arguments(c, {"client"}, "without a name");
     const Answer answer = c.client.get("/v1/zone");
     if (!answer.ok()) return complain(c, answer);
     if (c.json) return c.terminal.document(answer.body.pretty()), ok;

@@ -24,6 +24,11 @@ GUIDES = {
     "kubernetes": "kubernetes",
 }
 
+UNUSED_OPTIONS = """\
+A command refuses an option that it cannot honor, such as `--dry-run` with `switch --abort`, and changes nothing. It also refuses an empty
+value that would widen an override, such as `--service ""`. A harmless option, such as `--for` with `force off`, only prints a warning to
+standard error."""
+
 INTRODUCTION = """\
 # Command reference
 
@@ -63,6 +68,7 @@ def page(build: pathlib.Path) -> str:
              for task, rows in itertools.groupby(top.sections["Subcommands"], lambda row: row.group)]
     parts = [NOTICE, INTRODUCTION, "\n".join(tasks),
              "## Global options", "These options may precede or follow the command.", "\n".join(map(option_item, top.options)),
+             "## Options that do not apply", UNUSED_OPTIONS,
              "## Exit codes", "All commands use the same exit codes.", labeled_items(top.sections["Exit codes"]), "## Commands"]
     for name, command in commands.items():
         parts += command_section(name, command)

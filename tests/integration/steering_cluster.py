@@ -72,4 +72,16 @@ def _(world: World) -> None:
     world.all_have({"east": 50, "west": 50})
 
 
+@story("--this-node ends an override of this node, and never one of the whole cluster")
+def _(world: World) -> None:
+    node = world.nodes["ns2"]
+    for begin, end in (("force up", "force off"), ("maintenance", "maintenance --end")):
+        node.ctl(*begin.split(), "www", "east", "--reason", "test")
+        check("applies to all nodes" in node.ctl(*end.split(), "www", "east", "--this-node", expect=1), "the refusal")
+        node.ctl(*end.split(), "www", "east")
+        node.ctl(*begin.split(), "www", "east", "--reason", "test", "--this-node")
+        node.ctl(*end.split(), "www", "east", "--this-node")
+    equal(node.status()["overrides"], [], "the overrides")
+
+
 tell(World)
