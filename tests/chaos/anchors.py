@@ -11,12 +11,14 @@ IDLE = 12  # an anchor is given up after so many seconds in which nothing has ha
 
 def has_occurred(history: History, anchor: str) -> bool:
     """Besides the start of a hook: the end of the first promote hook (`decided`), the first promotion (`moved`), its `rejoined`, a promotion of
-    the first primary (`back`), and a rollback."""
+    the first primary (`back`), a rollback, and `idle`."""
     succeeded = [h for h in history.hooks if h.status == 0]
     if anchor in HOOK_STEPS:
         return any(h.step in HOOK_STEPS[anchor] for h in history.hooks)
     if anchor == "decided":
         return any(h.step in HOOK_STEPS["promote"] and h.end < math.inf for h in history.hooks)
+    if anchor == "idle":
+        return is_idle(history)
     if anchor == "boot":
         return any(f.kind == "power" and f.end < math.inf for f in history.faults)
     if anchor == "back":

@@ -40,6 +40,11 @@ class Case:
         self.history.commands.append(Command(tuple(line.split()), start, end, status, offered=line.startswith("approve")))
         return self
 
+    def approves(self: Self, at: float, status: str, dry_run: str) -> Self:
+        """The operator has read these two texts."""
+        self.command("approve to-west", at, at + 0.1).history.commands[-1].shown = status, dry_run
+        return self
+
     def takes_over(self: Self, at: float, has_until: float = END, until: float = END, site: str = "west") -> Self:
         """The site begins to accept writes. Of the earlier ones it has those sent before `has_until`."""
         rows = frozenset(w.row for w in self.history.writes if w.sent < min(at, has_until))

@@ -11,7 +11,7 @@ from chaos.case import END, Case  # noqa: E402
 from chaos.cluster_schedule import NODES, ROLLOUTS, draw_cluster  # noqa: E402
 from chaos.history import SERVICES, Fault, Page, Sample  # noqa: E402
 from chaos.page_rules import single_faults_page_once  # noqa: E402
-from chaos.schedule import CLUSTER_FAULTS, FAULTS  # noqa: E402
+from chaos.schedule import CLUSTER_FAULTS, CLUSTER_LINKS, FAULTS  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, check, equal, story, tell  # noqa: E402
 
@@ -236,6 +236,8 @@ def _(lab: Lab) -> None:
     events = [event for schedule in schedules for event in schedule.events]
     wanted = {*CLUSTER_FAULTS, *ROLLOUTS, "site_loss", "site_shutdown", "drain", "freeze", "drain_www", "freeze_mail", "switchover", "upgrade"}
     equal(wanted - {e.kind for e in events}, set(), "kinds that are missing")
+    equal({e.links[0] for e in events if e.links}, set(CLUSTER_LINKS), "the links of an isolated standby site that return first")
+    equal({"probes" in e.links for e in events if e.links}, {True, False}, "whether the third node loses the primary too")
     check(len({e.kind for e in events} & set(FAULTS)) >= 8, "few faults of databases")
     equal({e.anchor for e in events if e.node == "hook" and e.kind in ("node_power", "node_wipe")}, set(HOOK_STEPS), "hooks")
     equal(len({(c.witness, c.etcd_auth, c.etcd_members) for s in schedules if (c := s.setup.cluster)}), 8, "setups")

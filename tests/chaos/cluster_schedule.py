@@ -3,7 +3,7 @@
 import dataclasses
 import random
 
-from .schedule import ClusterSetup, Event, Schedule, Setup, draw, draw_companion, draw_setup, weighted
+from .schedule import CLUSTER_LINKS, ClusterSetup, Event, Schedule, Setup, draw, draw_companion, draw_setup, draw_uplink, weighted
 
 NODES = ("ns1", "ns2", "ns3")
 ROLLOUTS = ("change_check", "add_service", "rename", "add_node", "remove_node")
@@ -31,7 +31,9 @@ def draw_cluster(store: str, seed: int, witness: bool | None = None, etcd_auth: 
     events = [e for n, e in enumerate(events) if e.kind not in ONCE or all(other.kind != e.kind for other in events[:n])]
     first = min(e.at for e in events if not e.anchor)
     events = [dataclasses.replace(e, at=round(e.at - (0 if e.anchor else first), 1), lasts=round(e.lasts, 1)) for e in events]
-    return Schedule(str(seed), dataclasses.replace(setup, cluster=cluster), tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
+    # In a third of the isolations, the third node still reaches the primary.
+    uplink = draw_uplink(store, seed, tuple(link for link in CLUSTER_LINKS if link != "probes" or seed % 3))
+    return Schedule(str(seed), dataclasses.replace(setup, cluster=cluster), (*sorted(events, key=lambda e: (bool(e.anchor), e.at)), *uplink))
 
 
 def _work(rng: random.Random, at: float, anchor: str = "") -> Event:

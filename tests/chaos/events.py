@@ -43,6 +43,8 @@ class Events:
             sleep_until(lambda: self.power.boots, ANCHOR_PATIENCE + 5)
         elif event.anchor == "errant":
             sleep_until(lambda: needs_restore(self.history) or has_occurred(self.history, "rejoined") or is_idle(self.history), 120)
+        elif event.anchor == "idle":
+            sleep_until(lambda: is_idle(self.history), 120)
         elif event.anchor == "before_fence":
             (self.store.logs / GATE).touch()
             sleep_until(lambda: has_occurred(self.history, "fence"), 3 * ANCHOR_PATIENCE)
@@ -68,6 +70,8 @@ class Events:
             self._override(event, *([site] if site else []))
         elif event.kind == "restore":
             self._restore()
+        elif event.kind == "uplink":
+            self._lose_uplink(event, site)
         elif event.kind in DATA_FAULTS:
             self._data_fault(event, site)
         else:
@@ -88,6 +92,26 @@ class Events:
         self.store.restore(site, self.primary())
         self.power.end(fault)
         self.server.command("rejoin", "shop")
+
+    def _lose_uplink(self, event: Event, standby: str) -> None:
+        """Each link is a fault of its own. A lone name server belongs to the standby's datacenter meanwhile, and reaches no other site."""
+        primary, lone = self.primary(), self.server if isinstance(self.server, NameServer) else None
+        unreachable = [primary, *(site for site in self.history.sites if lone and site not in (primary, standby))]
+        parts = {"references": [("no_references", standby)], "probes": [("partition", site) for site in unreachable],
+                 "replication": [("stall", standby)], "peers": [("partition", standby)]}
+        lost = [(link, kind, site) for link in parts if link in event.links for kind, site in parts[link]]
+        if lone:
+            lone.move_to(standby)
+        faults = self.power.begin_together(*((kind, site, "") for _, kind, site in lost))
+        time.sleep(event.lasts)
+        for link in event.links:
+            if link != event.links[0]:
+                sleep_until(lambda: self._replaced(Fault(event.kind, primary, faults[0].start)), event.pause)
+                self._wait_for_page()
+            for fault in (fault for fault, (its_link, _, _) in zip(faults, lost) if its_link == link):
+                self.power.end(fault)
+        if lone:
+            lone.move_to("")
 
     def _data_fault(self, event: Event, site: str) -> None:
         fault = self.power.begin(event.kind, site)

@@ -97,7 +97,7 @@ class HookRun:
 
 @dataclass
 class Fault:
-    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, or `cut_off` while a hook keeps a site powered off."""
+    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, `no_references`, or `cut_off` while a hook keeps a site off."""
 
     kind: str
     site: str
@@ -124,6 +124,7 @@ class Command:
     offered: bool = False
     last_line: str = ""
     node: str = ""
+    shown: tuple[str, ...] = ()  # of an approval: the output of `status` and of `approve --dry-run` just before it
 
 
 @dataclass(frozen=True)

@@ -44,6 +44,7 @@ def judge(history: History) -> Verdict:
     switchovers = switch_rules.healthy_switchovers(history, promotions)
     notes = [*final_rules.find_notes(history, promotions), *loss_rules.isolation_notes(history, promotions)]
     violations = [*_g1(history, promotions), *loss_rules.loss_is_bounded(history, promotions, vanished), *_g3_writes(history, promotions, stray),
+                  *loss_rules.unobserved_loss_is_stated(history, promotions),
                   *_g3_hooks(history), *_g5(history, promotions), *(v for _, v in promises if v), *switch_rules.switchovers_move(history, promotions, switchovers),
                   *final_rules.one_primary_serves(history, stray), *final_rules.tables_are_equal(history, primary), *final_rules.notes_are_expected(history, notes)]
     overrides = answer_rules.find_overrides(history) if history.machines else []

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The judge of the chaos test on hand-made histories: for each guarantee, what violates it and what does not."""
 
+import itertools
 import math
 import pathlib
 import sys
@@ -13,7 +14,7 @@ from chaos.history import Answer, Page, Tables, Write  # noqa: E402
 from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import awaits_page  # noqa: E402
 from chaos.pager import page_of  # noqa: E402
-from chaos.schedule import DATA_FAULTS, FAULTS, ROUTINE, STORES, draw  # noqa: E402
+from chaos.schedule import DATA_FAULTS, FAULTS, LINKS, ROUTINE, STORES, draw  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, equal, story, tell  # noqa: E402
 
@@ -103,6 +104,39 @@ def _(lab: Lab) -> None:
     lost(isolated(fence=30).fault("stall", "west", 20, 45)).is_found("", "11.9 s, of which 7 s are the detection and the fence")
     lost(isolated(fence=32).fault("stall", "west", 20, 45)).is_found("G2", "13.9 s")
     lost(isolated(synchronous=True).fault("stall", "west", 20, 45)).is_found("G2", "synchronous replication prevents the loss")
+
+
+def reconnected(fence: float, lasts: float = 2, writes_until: float = math.inf) -> Case:
+    """West and the name server lose their links at 20 s, and the references return before the fence. East writes until it is fenced."""
+    case = Case().writes("east", 0, min(fence + lasts, writes_until))
+    case.fault("no_references", "west", 20, fence - 4).fault("partition", "east", 20, 50).fault("stall", "west", 20, 50)
+    return case.hook("fence", fence, fence + lasts).hook("promote", fence + lasts, fence + lasts + 1).takes_over(48, has_until=20)
+
+
+@story("G2: an isolated primary loses at most the usual bound, the detection time, and what it accepts while hooks run")
+def _(lab: Lab) -> None:
+    reconnected(30.8).is_found("", "10.8 s before the fence")
+    reconnected(31.5).is_found("G2", "11.5 s before the fence")
+    reconnected(40).is_found("G2", "the name server was isolated for most of the 20 s")
+    reconnected(30, lasts=15).is_found("", "it writes during a slow fence")
+    reconnected(35, lasts=10, writes_until=35.5).is_found("G2", "a slow fence does not excuse earlier writes")
+    reconnected(40).hook("prepare", 28, 40).is_found("", "it writes during prepare")
+    reconnected(44).hook("prepare", 33, 44).is_found("G2", "prepare began too late")
+    reconnected(35).hook("prepare", 10, 20).is_found("G2", "prepare ran before the isolation")
+    reconnected(40, writes_until=25).is_found("", "it had stopped writing")
+
+
+@story("G2: an approval covers the writes of an unreachable primary only if status and approve stated their loss")
+def _(lab: Lab) -> None:
+    stated, denied = "East was unreachable, so any writes\n  since 11:56 UTC would be lost.", "No data loss is expected."
+    reconnected(40).approves(39, stated, stated).is_found("", "both state it")
+    reconnected(40).approves(39, denied, stated).is_found("G2", "status denies it")
+    reconnected(40).approves(39, stated, denied).is_found("G2", "approve denies it")
+    reconnected(40).approves(22, denied, denied).is_found("G2", "an early approval does not cover the time until the fence")
+    reconnected(40).approves(22, denied, denied).approves(39, stated, stated).is_found("", "a second approval does")
+    reconnected(25.5, lasts=15).approves(25, denied, denied).is_found("", "5.5 s before the fence")
+    reconnected(27).approves(26.5, denied, denied).is_found("G2", "7 s before the fence")
+    power_loss().fault("stall", "west", 5, 30).approves(23, denied, denied).takes_over(28, has_until=5).is_found("", "the primary was reachable until it died")
 
 
 @story("G2: it loses nothing that a reachable synchronous standby has")
@@ -404,9 +438,15 @@ def _(lab: Lab) -> None:
 @story("100 seeds draw every state of the databases, and a state changes no other event")
 def _(lab: Lab) -> None:
     schedules = [(draw(store, seed), draw(store, seed, states=False)) for store in STORES for seed in range(1, 101)]
-    equal({e.kind for s, _ in schedules for e in s.events} - {*FAULTS, *ROUTINE}, {*DATA_FAULTS, "restore"}, "kinds")
+    equal({e.kind for s, _ in schedules for e in s.events} - {*FAULTS, *ROUTINE}, {*DATA_FAULTS, "restore", "uplink"}, "kinds")
     equal([name for name in ("reader", "logical_slot", "archive", "small_disk") if not any(getattr(s.setup, name) for s, _ in schedules)], [], "missing setups")
     equal([s.name for s, plain in schedules if {(e.kind, e.role, e.lasts) for e in plain.events} - {(e.kind, e.role, e.lasts) for e in s.events}], [], "changed seeds")
+
+
+@story("100 seeds draw every order in which the links of an isolated standby site return")
+def _(lab: Lab) -> None:
+    orders = {e.links for store in STORES for seed in range(1, 101) for e in draw(store, seed).events if e.kind == "uplink"}
+    equal(orders, set(itertools.permutations(LINKS)), "orders")
 
 
 tell()

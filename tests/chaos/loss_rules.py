@@ -1,4 +1,4 @@
-"""The judge's rule for the data loss of an automatic failover: G2."""
+"""The judge's rules for the data loss of a failover: G2."""
 
 import itertools
 import math
@@ -6,12 +6,13 @@ from collections.abc import Iterator
 
 from .final_rules import Note
 from .history import Fault, History, Write
-from .promotions import OUTAGES, RECOVERY, Promotion, hooks_of_switch, is_rightful, primary_at, rejoined_at
+from .promotions import OUTAGES, RECOVERY, Promotion, approvals_of, hooks_of_switch, is_rightful, primary_at, rejoined_at
 from .violation import Violation
 
 PAUSE = 0.5  # a longer time between two writes is no time "of writes"
 LINK_LOST = ("cut", "stall")
 SERVER_DOWN = ("power", "cut_off", "crash", "hang", "restart")
+STATEMENT = "any writes since"  # how status and approve state the loss of a primary that was unreachable
 
 
 def seconds_of(writes: list[Write]) -> float:
@@ -45,6 +46,21 @@ def loss_is_bounded(history: History, promotions: list[Promotion], vanished: lis
         yield Violation("G2", vanished[0].acknowledged, f"{len(vanished)} acknowledged writes are missing at the end, and no promotion lost them")
 
 
+def unobserved_loss_is_stated(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
+    """An approval covers what the primary accepted behind a network partition only if status and approve had stated that loss."""
+    timing = history.timing
+    for p in promotions:
+        approvals = approvals_of(history, p.run)
+        if not approvals or any(c.shown and all(STATEMENT in " ".join(text.split()) for text in c.shown) for c in approvals):
+            continue
+        decided = max(approvals[-1].start, min(h.start for h in hooks_of_switch(history, p.run)))
+        partitioned = min((f.start for f in history.faults_during(decided, decided, ("partition",), p.old)), default=math.inf)
+        unobserved = seconds_of([w for w in p.lost if w.site == p.old and partitioned < w.sent and w.acknowledged < decided])
+        if unobserved > timing.max_lag + 2 * timing.interval + timing.timeout:
+            yield Violation("G2", p.run.start, f"the approved failover from {p.old} to {p.new} lost {unobserved:.1f} s of writes that no name server had seen, "
+                                               f"and status or approve did not state that \"{STATEMENT}\" then would be lost")
+
+
 def isolation_notes(history: History, promotions: list[Promotion]) -> Iterator[Note]:
     """Only faults of the schedule isolate a primary."""
     for p in promotions:
@@ -53,9 +69,13 @@ def isolation_notes(history: History, promotions: list[Promotion]) -> Iterator[N
 
 
 def _excused_seconds(history: History, promotions: list[Promotion], promotion: Promotion, lost: list[Write]) -> float:
-    """G2's exception: the writes of an isolated primary, but at most those of the detection time and the fence's run time."""
-    fencing = sum(h.end - h.start for h in hooks_of_switch(history, promotion.run) if h.step == "fence")
-    return min(seconds_of([w for w in lost if _was_isolated(history, promotions, promotion, w)]), history.timing.detection + fencing)
+    """G2's exception: the writes of an isolated primary, but only those of the detection time and those made while `prepare` or `fence` ran."""
+    isolated = [w for w in lost if _was_isolated(history, promotions, promotion, w)]
+    if not isolated:
+        return 0
+    first, last = min(w.sent for w in isolated), max(w.acknowledged for w in isolated)
+    hooks = sum(max(0, min(h.end, last) - max(h.start, first)) for h in hooks_of_switch(history, promotion.run) if h.step != "promote")
+    return min(seconds_of(isolated), history.timing.detection + hooks)
 
 
 def _direct_standbys(history: History, promotions: list[Promotion], promotion: Promotion) -> list[str]:

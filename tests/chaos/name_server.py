@@ -13,10 +13,9 @@ from lab.fairwayd import SANITIZERS, ControlSocket
 from . import application, pager, processes
 from .clients import SERVICE, ZONE
 from .history import DEFAULT, Command, site_of
-from .network import NAME_SERVER, READER, READER_SITE, ROUTER, address
-from .store import Store
+from .network import NAME_SERVER, POWER_SWITCH_PORT, READER, READER_SITE, ROUTER, address
+from .store import Store, wait_for
 
-POWER_SWITCH_PORT = 9000
 WRAPPER = pathlib.Path(__file__).with_name("logged-hook")
 HOOK_TIMEOUTS = {"fence": 60, "promote": 120, "unfence": 120, "rejoin": 120, "failback": 180, "preflight": 60}
 CUT_OFF = f"""cut_off() (
@@ -53,6 +52,7 @@ class Fairway(Protocol):
 class NameServer:
     def __init__(self, store: Store, programs: pathlib.Path, hooks: pathlib.Path, commands: list[Command], place: str = NAME_SERVER) -> None:
         self.store, self.programs, self.hooks, self.commands, self.place = store, programs, hooks, commands, place
+        self.datacenter = ""  # node.datacenter of a lone name server
         self.node, self.prefix = ("", "") if place == NAME_SERVER else (place, f"{place}-")
         self.socket, self.state = store.machines / f"{self.prefix}control.sock", store.machines / f"{self.prefix}state"
         self.config, self.sites_conf = store.logs / f"{self.prefix}fairway.yaml", store.logs / "sites.conf"
@@ -83,6 +83,8 @@ class NameServer:
             "datacenters": {site: {"region": site} for site in setup.sites}, "self_doubt": {"references": [f"tcp://{ROUTER}:{POWER_SWITCH_PORT}"]},
             "checks": {"web": {"type": "http", "port": application.PORT}, "db": dict(self.store.check(), max_lag=f"{timing.max_lag:g}s")},
             "alerts": {"alertmanager": [f"http://{ROUTER}:{pager.PORT}"]}, "services": services}
+        if self.datacenter:
+            configuration["node"] = {"datacenter": self.datacenter}
         if timing != DEFAULT:
             service["ttl"], service["no_primary_hold"] = f"{timing.ttl:g}s", f"{timing.no_primary_hold:g}s"
             configuration["defaults"] = {"check": {"interval": f"{timing.interval:g}s", "timeout": f"{timing.timeout:g}s", "rise": 2, "hold_down": "1s"}}
@@ -93,6 +95,12 @@ class NameServer:
             self.configure()
         processes.spawn(self.place, self.store.logs / f"{self.prefix}fairwayd.log", self.programs / "fairwayd", "--config", self.config, user=None,
                         CHAOS_NODE=self.node, **SANITIZERS, **{f"FAIRWAY_{self.store.runbook.upper()}": str(self.sites_conf)})
+
+    def move_to(self, datacenter: str) -> None:
+        """Reloads the configuration with this node.datacenter, or without one."""
+        self.datacenter = datacenter
+        self.configure()
+        wait_for("the name server reloads (see operator.log)", lambda: self.command("reload").status == 0, 30)
 
     def kill(self) -> None:
         """The daemon alone: the process that runs its hooks has to notice."""
@@ -123,9 +131,12 @@ class NameServer:
     def command(self, *words: str, offered: bool = False) -> Command:
         command = Command(tuple(map(site_of, words)), time.time(), offered=offered, node=self.node)
         self.commands.append(command)
+        if words[0] == "approve":
+            command.shown = self.fairwayctl("status", "shop").stdout, self.fairwayctl(*words, "--dry-run").stdout
         result = self.fairwayctl(*words)
         command.last_line, command.status, command.end = "".join(result.stdout.strip().splitlines()[-1:]), result.returncode, time.time()
         with open(self.store.logs / "operator.log", "a") as log:
+            log.writelines(command.shown)
             log.write(f"{time.strftime('%T', time.gmtime(command.start))} {self.node}$ fairwayctl {' '.join(words)}\n{result.stdout}exit status {result.returncode}\n\n")
         return command
 

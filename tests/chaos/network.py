@@ -14,6 +14,7 @@ READER, READER_SITE = "reader", "west"  # the machine of a second standby, and i
 PLACES = ("east", "west", "north", NAME_SERVER, *NODES, *MEMBERS, READER)
 OFF = ("power", "cut_off", "node_power", "node_wipe", "etcd_power", "etcd_restore")  # faults during which a machine has no power
 ROUTER = "10.78.0.1"  # the test itself: the client, the power switch, Patroni's etcd
+POWER_SWITCH_PORT = 9000  # Fairway also probes it as its reference
 
 
 def address(place: str) -> str:
@@ -54,6 +55,9 @@ class Network:
             return partition(self.with_reader(fault.site) + local, elsewhere) + partition(local, other_sites)
         if fault.kind in ("blind", "isolate", "etcd_cut"):
             return partition([fault.machine], {"blind": site, "isolate": list(NODES), "etcd_cut": list(MEMBERS)}[fault.kind])
+        if fault.kind == "no_references":
+            servers = [machine for machine, there in self.machines.items() if machine == NAME_SERVER or there == fault.site]
+            return [("prerouting", f'iifname "{machine}" ip daddr {ROUTER} tcp dport {POWER_SWITCH_PORT} drop') for machine in servers]
         if fault.kind == "firewall":
             return partition(elsewhere, self.with_reader(fault.site), DROP, self.probe_ports)
         if fault.kind in ("cut", "stall", "slow"):

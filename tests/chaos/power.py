@@ -13,8 +13,7 @@ from lab.world import run
 
 from . import processes
 from .history import Fault, History, site_of
-from .name_server import POWER_SWITCH_PORT
-from .network import MEMBERS, OFF, ROUTER, Network
+from .network import MEMBERS, OFF, POWER_SWITCH_PORT, ROUTER, Network
 from .store import Store
 
 

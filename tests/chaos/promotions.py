@@ -51,13 +51,18 @@ def hooks_of_switch(history: History, run: HookRun) -> list[HookRun]:
     return [h for h in history.hooks if h.switch == run.switch and h.step in ("prepare", "fence", "promote") and since <= h.start <= run.start]
 
 
+def approvals_of(history: History, run: HookRun) -> list[Command]:
+    """The approvals of this hook's switch that may have been accepted."""
+    since = last_switch_ended(history, run)
+    return [c for c in history.commands if c.words[0] == "approve" and run.switch in c.words and "--dry-run" not in c.words and since < c.start < run.start
+            and (c.status != 1 or "--wait" in c.words)]
+
+
 def cause_of(history: History, run: HookRun) -> str:
     """Who asked for the switch that this hook belongs to. What Fairway tells the hook can only make the judgement stricter."""
     if run.no_loss or run.step == "failback":
         return "planned"
-    begun, since = min(h.start for h in hooks_of_switch(history, run)), last_switch_ended(history, run)
-    approved = any(c.words[0] == "approve" and run.switch in c.words and "--dry-run" not in c.words and since < c.start < run.start
-                   and (c.status != 1 or "--wait" in c.words) for c in history.commands)
+    begun, approved = min(h.start for h in hooks_of_switch(history, run)), bool(approvals_of(history, run))
     for command in history.commands:
         if not asks_for_switch(command) or target_of(history, command) != run.target or command.start > begun:
             continue

@@ -16,6 +16,10 @@ ROUTINE = ("switchover", "failback", "drain", "freeze", "reload", "upgrade")
 # Of one node. node_wipe: it loses its power and returns with an empty disk. stop: an orderly one. It cannot reach etcd (etcd_cut), the other
 # nodes (isolate), or a site (blind). etcd_restore: all members are restored from a snapshot of the start.
 CLUSTER_FAULTS = ("node_power", "node_wipe", "stop", "kill", "etcd_cut", "isolate", "blind", "etcd_restore")
+# What an isolated standby site loses (the event `uplink`). references: its name servers reach neither them nor the power switch. probes: no name
+# server outside the primary's site reaches that site. replication: a stall. peers: its nodes are cut off from the rest of the cluster.
+LINKS = ("references", "probes", "replication")
+CLUSTER_LINKS = (*LINKS, "peers")
 STATES = {"postgresql": ("reader", "stop_apply", "block_apply", "full_disk", "logical_slot", "archive"),
           "mariadb": ("reader", "stop_apply", "block_apply", "break_apply", "full_disk", "restore", "restore")}
 
@@ -69,7 +73,7 @@ class Event:
     """It begins `at` seconds after the start, or after the next `anchor`: the start of a fence or a promotion, or a boot. A cluster has more: see anchors.py.
 
     With the anchor `before_fence` the fence waits until the fault has begun and the primary has accepted further writes. `restore` has the anchor
-    `errant`: it happens only if a rejoin hook asks for it.
+    `errant`: it happens only if a rejoin hook asks for it. The anchor `idle` waits until the other events and their consequences have ended.
     """
 
     kind: str
@@ -79,11 +83,13 @@ class Event:
     anchor: str = ""
     node: str = ""    # its name, or `hook` for the one that began the latest hook; a rollout begins with it
     until: str = ""   # an anchor that ends the event before `lasts` has passed
+    links: tuple[str, ...] = ()  # of `uplink`, in the order in which they return: the first after `lasts`, and the others `pause` seconds apart
+    pause: float = 0
 
     def __str__(self) -> str:
         when = f"{self.anchor}+" if self.anchor else ""
         where, lasts = ",".join(filter(None, (self.node, self.role))), f"/{self.until or f'{self.lasts:g}'}" if self.lasts else ""
-        return f"{self.kind}{f'({where})' if where else ''}@{when}{self.at:g}{lasts}"
+        return f"{self.kind}{f'({where})' if where else ''}@{when}{self.at:g}{lasts}" + (f":{f'+{self.pause:g}:'.join(self.links)}" if self.links else "")
 
 
 @dataclass(frozen=True)
@@ -96,7 +102,8 @@ class Schedule:
 def draw(store: str, seed: int, states: bool = True) -> Schedule:
     """One event that can move the primary, and one to three that overlap it or its consequences. proof.py names seeds: run it after a change here.
 
-    With `states`, two of four consecutive seeds also get a state of the databases. That changes no other choice.
+    With `states`, two of four consecutive seeds also get a state of the databases, and one of five ends with an isolated standby site.
+    That changes no other choice.
     """
     rng = random.Random(f"{store}/{seed}")
     setup = draw_setup(store, rng)
@@ -111,7 +118,17 @@ def draw(store: str, seed: int, states: bool = True) -> Schedule:
     setup = dataclasses.replace(setup, orderly=states and seed % 3 == 0)
     first = min(e.at for e in events if not e.anchor)
     events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
-    return Schedule(str(seed), setup, tuple(sorted(events, key=lambda e: (bool(e.anchor), e.at))))
+    uplink = draw_uplink(store, seed, LINKS) if states else ()
+    return Schedule(str(seed), setup, (*sorted(events, key=lambda e: (bool(e.anchor), e.at)), *uplink))
+
+
+def draw_uplink(store: str, seed: int, links: tuple[str, ...]) -> tuple[Event, ...]:
+    """For every fifth seed. The isolation outlasts the 11 s after which a failover needs approval, and most pauses leave time for a failover."""
+    if seed % 5:
+        return ()
+    rng = random.Random(f"{store}/uplink/{seed}")
+    order = tuple(rng.sample(links, len(links)))
+    return (Event("uplink", "standby", 0, round(rng.uniform(14, 20), 1), "idle", links=order, pause=round(rng.uniform(4, 16), 1)),)
 
 
 def _draw_state(rng: random.Random, store: str, setup: Setup, main: Event) -> tuple[Setup, list[Event]]:
@@ -205,6 +222,8 @@ FIXED = {schedule.name: schedule for schedule in (
     Schedule("short-firewall", Setup(), (Event("firewall", "primary", 0, 13), Event("upgrade", at=3))),
     Schedule("short-switchover", Setup(), (Event("switchover", "standby"),)),
     Schedule("short-partition", Setup(tls_key=True), (Event("partition", "primary", 0, 60),)),
+    # The references return first, so the primary looks dead and the standby's last known lag is zero.
+    Schedule("short-isolated-standby", Setup(), (Event("uplink", "standby", 0, 15, links=LINKS, pause=30),)),
     # The standby misses the last writes, after Fairway has seen it catch up. Only the proof of `promote` prevents their loss.
     Schedule("short-unproven-switchover", Setup(), (Event("switchover", "standby", 1), Event("cut", "standby", 0, 60, "before_fence", until="decided"))),
 )}
