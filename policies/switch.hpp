@@ -50,6 +50,9 @@ struct HookRun {
     WallTime requested{};
     Result result = Result::none; ///< `none`: it runs, or was interrupted
     bool first_promotion = false; ///< it promotes, and no earlier run may have done so; not stored
+    bool follows_unended = false; ///< it promotes, and an earlier run has no result, so that may still be at work
+
+    bool may_still_run() const { return follows_unended || result == Result::none || result == Result::lost; }
 };
 
 /// Why a switch needs approval. It ends without one if an `old_primary` stops, or the `lock` can be requested.
@@ -134,6 +137,7 @@ struct Switch {
     bool no_loss() const { return proof != Proof::none; }
     bool by_positions() const { return proof == Proof::positions; }
     bool rolled_back() const { return rollback && rollback->done; }
+    bool has_to_move() const { return !rollback && step < SwitchStep::after_failover; }
     bool accepts_two_primaries() const { return waivers.contains({BlockerId::old_primary}); }
     bool accepts_unknown() const { return waivers.contains({BlockerId::unknown_site}); }
     /// An operator has confirmed that no other name server runs its hooks (L28).

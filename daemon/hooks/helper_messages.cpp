@@ -71,7 +71,13 @@ std::optional<HookJob> HookJob::unpack(std::string_view message) {
 }
 
 std::string HookEnd::pack() const {
-    return Packer().add(number).add(std::uint64_t{ok}).add(detail).add(group).add(std::uint64_t{refused}).take();
+    return Packer()
+        .add(number)
+        .add(std::uint64_t{ok})
+        .add(detail)
+        .add(group)
+        .add(std::uint64_t{refused})
+        .take();
 }
 
 std::optional<HookEnd> HookEnd::unpack(std::string_view message) {

@@ -40,9 +40,8 @@ std::string facts(const Facts& f, const ServiceReport& s) {
                     link("datacenter", s.followed->datacenter) +
                         (s.followed->epoch ? ", epoch " + std::to_string(*s.followed->epoch) : ""));
     if (s.running)
-        all +=
-            fact("Switch", link("datacenter", s.running->from) + " → " + link("datacenter", s.running->to) +
-                               ", " + escape(step_text(*s.running)));
+        all += fact("Switch", link("datacenter", s.running->from) + " → " +
+                                  link("datacenter", s.running->to) + ", " + escape(step_text(*s.running)));
     if (s.running && !fence_text(*s.running).empty())
         all += fact("Fence", escape(as_sentence(fence_text(*s.running))));
     if (!s.missed.empty()) all += fact("Objectives not met", escape(s.missed));

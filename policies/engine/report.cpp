@@ -288,9 +288,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
     if (w.rollback) add_sentence(stake.known, "the switch is rolled back: " + w.rollback->why);
-    if (w.rollback)
-        add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
-    if (to && !w.rollback && danger.data().empty() &&
+    if (w.rollback) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
+    if (to && w.has_to_move() && danger.data().empty() &&
         (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data is lost: only the DNS answer changes.";

@@ -382,7 +382,8 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
                            other->is.id + ": approve that one");
         // Without that blocker the lock is requested, whatever the options are.
         s.running->waivers.erase({BlockerId::without_cluster});
-        if (danger.needs(Blocker::Flag::without_cluster)) s.running->waivers.insert({BlockerId::without_cluster});
+        if (danger.needs(Blocker::Flag::without_cluster))
+            s.running->waivers.insert({BlockerId::without_cluster});
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
                                    {a.accept_two_primaries, a.accept_unknown, a.accept_unhealthy});
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
@@ -477,14 +478,12 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
     const bool untouched = !past_return(*s.running, s.hook_running);
     const ServiceContext c = context(*index, now);
     if (!s.running->requested() && !s.frozen && runbook_view(s, c, claims_of(s, c)).cause_holds)
-        return refused(
-            "switch " + id +
-            " would restart at once, because its cause persists: " + as_sentence(s.running->reason) +
-            (s.running->waits() ? " It does nothing without your approval."
-                                                              : "") +
-            " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
-            "--service " +
-            c.service.title());
+        return refused("switch " + id + " would restart at once, because its cause persists: " +
+                       as_sentence(s.running->reason) +
+                       (s.running->waits() ? " It does nothing without your approval." : "") +
+                       " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
+                       "--service " +
+                       c.service.title());
     if (rolls_back) {
         RunbookStep step =
             roll_back(*s.running, who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));

@@ -89,7 +89,8 @@ void RecordSync::take_step(ServiceIndex index, const SharedDocument& document) {
                                    now_.wall - told->started < approval_lasts;
         const auto counts = [](const Switch* w) { return w && (w->requested() || w->fence.begun()); };
         if (!holds_primary || counts(elsewhere) || counts(own)) return;
-        const bool ends_by_itself = told->waits_for(Wait::Cause::old_primary) || told->waits_for(Wait::Cause::lock);
+        const bool ends_by_itself =
+            told->waits_for(Wait::Cause::old_primary) || told->waits_for(Wait::Cause::lock);
         if (!ends_by_itself) told->wait.emplace();
         told->wait->text = "the name server that had the switch is gone";
     }

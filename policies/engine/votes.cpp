@@ -331,7 +331,8 @@ void Engine::State::tell_agreed(const MemberState& m, const Shared& before, cons
     if (next.works == Readiness::undecided) return;
     std::string why;
     if (fit(next)) {
-        why = m.health.standing_error->restored ? std::string(returned_with_error) : "passes for " + votes.names(t.pass);
+        why = m.health.standing_error->restored ? std::string(returned_with_error)
+                                                : "passes for " + votes.names(t.pass);
     } else if (next.works == Readiness::unready) {
         const std::string& own = m.health.recent_failures->back();
         why = "fails for " + votes.names(t.refused | t.silent) + (own.empty() ? "" : ": " + own);

@@ -111,7 +111,7 @@ struct MemberHealth {
     std::optional<Shared> shared;                       ///< unset: this node is alone
     FailureRate failure_rate;                           ///< since `works` came up
     Sparse<StandingError> standing_error;
-    Responses responses;                                ///< to this node or to another one
+    Responses responses; ///< to this node or to another one
 
     // ---- what counts: agreed on, or seen by this node where it is alone
     Readiness verdict() const { return shared ? shared->works : works.verdict; }
@@ -128,7 +128,7 @@ struct MemberHealth {
         bool held = false;   ///< its silence is not believed from now on
         bool named = false; ///< what it says of its role is another, or cannot be read any more, or can again
         bool stored = false; ///< nothing depends on the change now, but a restart has to keep it
-        bool judge = false; ///< silence is about to take it down: self-doubt has to be asked
+        bool judge = false;  ///< silence is about to take it down: self-doubt has to be asked
         /// Any of these but `judge`, or another thing besides freshness: whoever depends on it decides anew.
         bool changed = false;
         bool moved(Moved to) const { return works == to || meets == to || keeps_up == to; }
@@ -152,7 +152,9 @@ struct MemberHealth {
     bool recovers() const;
 
     /// Down by evidence about the target itself, which ends its claim to be the primary (L13).
-    bool proved_down() const { return (verdict() == Readiness::unready || standing_error->restored) && !excused; }
+    bool proved_down() const {
+        return (verdict() == Readiness::unready || standing_error->restored) && !excused;
+    }
 
     /// It is unhealthy only because it was away, and has returned its standing error for long enough since.
     bool has_returned() const {

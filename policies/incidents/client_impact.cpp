@@ -68,8 +68,7 @@ bool is_urgent(const Report& r, const Alarm& a, const ServiceReport& s) {
 bool is_real_in_drill(const Report& r, const Alarm& a, const ServiceReport& s) {
     if (is_one_of(a, of_database)) return a.id != AlarmId::diverging;
     if (!is_urgent(r, a, s)) return false;
-    if (s.running && s.running->waits())
-        return true;
+    if (s.running && s.running->waits()) return true;
     return is_one_of(a, of_outage) && std::ranges::none_of(s.endpoints, &EndpointReport::in_plan);
 }
 

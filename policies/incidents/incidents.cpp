@@ -164,9 +164,7 @@ bool is_down(const ServiceReport& s) {
            s.state == ServiceStatus::partial_failure;
 }
 
-bool waits_for_approval(const ServiceReport& s) {
-    return s.running && s.running->waits();
-}
+bool waits_for_approval(const ServiceReport& s) { return s.running && s.running->waits(); }
 
 void group_incidents(Report& report) { report.incidents = Grouping(report).all(); }
 

@@ -57,7 +57,7 @@ void add_line(std::vector<std::string>& lines, const std::string& clause) {
 
 std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now) const {
     const ServiceState* s = whose(state_->services, switch_id);
-    if (!s || s->running->rollback) return {};
+    if (!s || !s->running->has_to_move()) return {};
     const ServiceContext c = state_->context(s->index, now);
     std::vector<std::string> lines;
     if (const auto to = c.endpoint_in(s->running->to)) {
@@ -81,13 +81,14 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     const Danger danger = danger_of(*s, c, w, claims_of(*s, c));
     std::vector<std::string> lines;
     for (const std::string& line : danger.two_primaries()) add_line(lines, line);
-    const auto to = !s->running->rollback ? c.endpoint_in(s->running->to) : std::nullopt;
+    const auto to = s->running->has_to_move() ? c.endpoint_in(s->running->to) : std::nullopt;
     for (const std::string& line : danger.data()) add_line(lines, line);
     if (to && danger.data().empty()) add_line(lines, data_text(*s, c, *to));
     for (const std::string& line : danger.unknown()) add_line(lines, line);
     add_line(lines, danger.read_only);
     if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));
-    if (w.stepped && std::ranges::count(lines, as_sentence(w.wait_text())) == 0) add_line(lines, w.wait_text());
+    if (w.stepped && std::ranges::count(lines, as_sentence(w.wait_text())) == 0)
+        add_line(lines, w.wait_text());
     std::ranges::move(steps_ahead(w, c.service), std::back_inserter(lines));
     if (!danger.act().empty()) add_line(lines, "first " + danger.act());
     for (const Offer& offer : ways_on(w, danger)) lines.push_back(fairway::to_string(std::vector{offer}));

@@ -21,6 +21,7 @@ template<class A, Is<HookRun> S> void describe(A& a, S& s) {
     a("step", s.step);
     a("requested", s.requested);
     a("result", s.result);
+    a("follows_unended", s.follows_unended);
 }
 
 template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {

@@ -23,9 +23,7 @@ std::string sites_of(std::span<const EndpointIndex> endpoints, const ServiceCont
 
 std::string switch_progress(const Switch& w, const std::string& whose = "") {
     return "a switch to " + w.to + whose +
-           (w.waits()
-                ? " needs approval"
-                : " is under way (" + std::string(to_string(w.step)) + ")");
+           (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step)) + ")");
 }
 
 /// Another service of the same database that has a switch, or null.

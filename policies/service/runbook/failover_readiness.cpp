@@ -35,17 +35,17 @@ static std::string left_behind_by_another(const ServiceState& s, const ServiceCo
 }
 
 NotAutomatic automatic_is_off(const ServiceState& s, const ServiceContext& c,
-                             std::span<const SiteClaim> claims) {
+                              std::span<const SiteClaim> claims) {
     if (!c.service.hooks.contains(Hook::Step::promote)) return {"no promote hook is configured"};
     if (const auto* other = switch_elsewhere(s, c);
-        other && other->is.waits() &&
-        (other->is.service == c.service.title() || is_at_work(other->is)))
+        other && other->is.waits() && (other->is.service == c.service.title() || is_at_work(other->is)))
         return {"switch " + other->is.id + " needs approval", other->is.id};
     const Switch draft = assumed_failover(s, c, best_standby_after_loss(s, c));
     const Evidence e{.s = s, .c = c, .claims = claims, .assumed = true};
     Blockers all = blockers(GateStep::start, draft, e);
     if (all.empty()) all = blockers_after_loss(draft, e);
-    if (!all.empty()) return {all.front().text, all.front().id == BlockerId::switch_open ? all.front().subject : ""};
+    if (!all.empty())
+        return {all.front().text, all.front().id == BlockerId::switch_open ? all.front().subject : ""};
     const std::string lock = held_lock(s, c);
     return {lock.empty() ? left_behind_by_another(s, c) : lock};
 }

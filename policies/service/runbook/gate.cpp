@@ -28,6 +28,7 @@ Blockers Gate::of(GateStep step) && {
 
 Blockers Gate::ahead() && {
     if (w_.rollback) check_rollback();
+    else if (w_.step >= SwitchStep::after_failover) check_hooks(), check_sole_runner();
     else {
         if (!w_.fence.done()) check_never_passed();
         check_forward(GateStep::promote);
@@ -39,8 +40,7 @@ Blockers Gate::ahead() && {
     return std::move(all_);
 }
 
-Blocker& Gate::add(Blocker::Id id, Blocker::Hold hold, std::string text, Flag flag,
-                 std::string subject) {
+Blocker& Gate::add(Blocker::Id id, Blocker::Hold hold, std::string text, Flag flag, std::string subject) {
     Blocker& b = all_.emplace_back(Blocker{id, hold, std::move(text), flag, std::move(subject)});
     b.accepted = hold != waits && w_.waivers.contains(b.waiver());
     return b;
@@ -89,8 +89,7 @@ void Gate::check_reason() {
     // The first try may have stopped the primary, so an operator is asked in the end.
     if (again)
         add(reason_unconfirmed, patient,
-            "the fence of " + w_.from +
-                " was interrupted, and it is not known whether it is still needed")
+            "the fence of " + w_.from + " was interrupted, and it is not known whether it is still needed")
             .accepted = w_.approved;
     else add(reason_unconfirmed, waits, "the failure in " + w_.from + " is probed once more");
     if (c_.votes) all_.back().due = c_.now.mono + 1s; // a vote may be awaited that never comes
@@ -108,7 +107,7 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
                  std::span<const SiteClaim> claims) {
     const Evidence e{s, c, claims};
     Danger danger{Gate(w, e).ahead()};
-    if (w.rollback) return danger;
+    if (!w.has_to_move()) return danger;
     const auto to = c.endpoint_in(w.to);
     if (to && c.service.follows_primary() && !w.by_positions()) danger.loss = loss_of(s, c, *to);
     if (to) danger.read_only = nothing_is_promoted(c, *to);

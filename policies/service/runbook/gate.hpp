@@ -45,6 +45,6 @@ struct NotAutomatic {
 /// Would the failover also complete, if the name servers and etcd members there died too (G6)? No decision
 /// depends on it.
 NotAutomatic automatic_is_off(const ServiceState& s, const ServiceContext& c,
-                             std::span<const SiteClaim> claims);
+                              std::span<const SiteClaim> claims);
 
 } // namespace fairway::policies

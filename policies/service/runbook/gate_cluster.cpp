@@ -11,16 +11,14 @@ namespace fairway::policies {
 void Gate::check_other_runner() {
     if (!c_.service.hooks_run_elsewhere) return;
     add(runs_elsewhere, asks,
-        e_.assumed
-            ? "this name server has `runbook: false`. See the status of the one that runs the hooks"
-            : "another name server runs the hooks. Approve on " + c_.model.node.name +
-                  " only if that one is down");
+        e_.assumed ? "this name server has `runbook: false`. See the status of the one that runs the hooks"
+                   : "another name server runs the hooks. Approve on " + c_.model.node.name +
+                         " only if that one is down");
 }
 
 void Gate::check_records() {
     std::string why = may_run_elsewhere(c_);
-    if (!why.empty())
-        add(without_cluster, asks, std::move(why), Flag::without_cluster);
+    if (!why.empty()) add(without_cluster, asks, std::move(why), Flag::without_cluster);
 }
 
 /// Once the target is the primary, the remaining hooks wait for the lock without an operator.
@@ -61,13 +59,11 @@ void Gate::check_source_probed() {
     c_.each_stateful(*from_, [&](const MemberState& m) {
         const CheckTiming& timing = m.spec.check->timing;
         const Instant begun = m.health.last.begun;
-        const bool old =
-            begun == Instant{} || c_.now.mono - begun > believed_for(timing) + timing.timeout;
+        const bool old = begun == Instant{} || c_.now.mono - begun > believed_for(timing) + timing.timeout;
         if (old && !is_told(*m.spec.check)) outdated.push_back(m.id);
     });
     if (!outdated.empty())
-        add(not_current, waits, "the database in " + w_.from + " is probed first").look =
-            std::move(outdated);
+        add(not_current, waits, "the database in " + w_.from + " is probed first").look = std::move(outdated);
 }
 
 } // namespace fairway::policies

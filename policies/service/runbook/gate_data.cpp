@@ -36,8 +36,7 @@ void Gate::check_target(Blocker::Hold unverified) {
         add(another_claim, waits, "the replaced primary in " + w_.to + " runs. Stop it");
     } else if (copy_verdict(c_, *to_) != Readiness::ready) {
         add(unknown_site, unverified,
-            "Fairway cannot verify the copy of the data in " + w_.to +
-                ". It may not be able to take over",
+            "Fairway cannot verify the copy of the data in " + w_.to + ". It may not be able to take over",
             Flag::accept_unknown, w_.to);
     }
 }
@@ -70,8 +69,7 @@ void Gate::check_data() {
     auto risk = rpo_guard(s_, c_, *to_);
     if (!risk) return;
     const auto lag = lag_of(s_, c_, *to_);
-    add(data_at_risk, asks, std::move(*risk)).accepted &=
-        !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
+    add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;
 }
 
 void Gate::add_unobserved_writes() {
@@ -116,12 +114,11 @@ void Gate::check_catch_up() {
     if (!from_ || !to_) return;
     const Instant begun = c_.now.at(w_.step_since), lately = c_.now.mono - catch_up_probed_every;
     const bool received = has_caught_up(s_, c_, *to_, begun);
-    if (received && (c_.now.mono >= begun + backlog_awaited_for || !has_backlog(s_, c_, *to_, begun)))
-        return;
-    Blocker& b = received ? add(backlog, waits,
-                                "the database in " + w_.to + " is still applying what it has received")
-                          : add(not_caught_up, waits,
-                                "the database in " + w_.to + " has not caught up with " + w_.from);
+    if (received && (c_.now.mono >= begun + backlog_awaited_for || !has_backlog(s_, c_, *to_, begun))) return;
+    Blocker& b =
+        received
+            ? add(backlog, waits, "the database in " + w_.to + " is still applying what it has received")
+            : add(not_caught_up, waits, "the database in " + w_.to + " has not caught up with " + w_.from);
     b.due = c_.now.mono + catch_up_probed_every;
     for (const EndpointIndex e : {*from_, *to_})
         c_.each_stateful(e, [&](const MemberState& m) {

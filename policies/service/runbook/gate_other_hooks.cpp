@@ -18,8 +18,7 @@ void Gate::check_rollback() {
     bool standby = false;
     c_.each_stateful(*to_, [&](const MemberState& m) {
         if (m.health.last.begun < since) unread.push_back(m.id);
-        else
-            standby |= m.health.last.facts->role == Role::standby || !reports_of(m.spec.check->kind).role;
+        else standby |= m.health.last.facts->role == Role::standby || !reports_of(m.spec.check->kind).role;
     });
     if (standby && unread.empty() && !target_down(c_, *to_)) return;
     if (c_.service.has_cold_standbys() && unread.empty() && has_standby(s_, c_, *to_)) return;
@@ -43,8 +42,8 @@ void Gate::check_routine() {
     check_rejoining();
     if (s_.running || switching_database(s_, c_)) add(hook_runs, waits, "a switch is under way");
     const bool runs_none =
-        c_.votes && (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness
-                                            : !c_.model.node.runbook);
+        c_.votes &&
+        (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness : !c_.model.node.runbook);
     if (runs_none) add(no_runner, waits, "this name server runs no hooks");
     const bool well = follows() ? s_.claimed && can_take_over(s_, c_, *to_)
                                 : usable_here(s_.endpoints[*from_]) && usable_here(s_.endpoints[*to_]);

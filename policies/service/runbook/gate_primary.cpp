@@ -15,9 +15,9 @@ void Gate::check_fence() {
     if (w_.fence.done() || w_.from.empty() || !requires_fence(c_.service)) return;
     const bool again = fence_ahead(w_, c_.service);
     if (again && !w_.fence.failed()) return;
-    const char* outcome = w_.fence.skipped()           ? " was skipped"
+    const char* outcome = w_.fence.skipped()   ? " was skipped"
                           : !w_.fence.failed() ? " has not succeeded"
-                                                     : " failed";
+                                               : " failed";
     const std::string targets = from_ ? database_targets(c_, *from_) : "";
     std::string text = "the fence of " + w_.from + outcome + ", so the database " +
                        (targets.empty() ? "there" : targets) + " may still accept writes";
@@ -60,10 +60,9 @@ void Gate::check_old_primary() {
             b->due = witness.lapses;
         }
     } else if (!claims && !fence) {
-        b = site.known
-                ? &add(old_primary_unseen, patient,
-                       "it is not known whether the database in " + w_.from + " still accepts writes")
-                : &add(old_primary_unseen, patient, old_primary_text(site), Flag::accept_unknown);
+        b = site.known ? &add(old_primary_unseen, patient,
+                              "it is not known whether the database in " + w_.from + " still accepts writes")
+                       : &add(old_primary_unseen, patient, old_primary_text(site), Flag::accept_unknown);
     }
     if (b) b->accepted = w_.accepts_two_primaries();
 }
@@ -76,8 +75,7 @@ void Gate::check_witnesses() {
     Contradiction witness = witness_of(c_, *from_);
     if (!witness.text.empty()) add(primary_witnessed, asks, std::move(witness.text)).due = witness.lapses;
     else if (const auto heard = fails ? std::nullopt : witnesses_awaited(c_, *from_))
-        add(reason_unconfirmed, waits, "the standbys may still be replicating from " + w_.from).due =
-            heard;
+        add(reason_unconfirmed, waits, "the standbys may still be replicating from " + w_.from).due = heard;
 }
 
 /// A site that cannot be probed may hold a primary by now.
@@ -106,8 +104,7 @@ void Gate::check_sites() {
 /// A promotion that was interrupted may leave a server without a role, and has to run again.
 void Gate::check_target_without_role() {
     const std::string database = "the database in " + w_.to;
-    if (!responds_without_role(c_, *to_))
-        add(target_unseen, waits, database + " has not responded recently");
+    if (!responds_without_role(c_, *to_)) add(target_unseen, waits, database + " has not responded recently");
     else if (!w_.promotion_begun && !s_.endpoints[*to_].promoted)
         add(target_unseen, patient, database + " responds, but is neither a primary nor a standby");
 }

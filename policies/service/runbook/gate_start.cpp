@@ -64,8 +64,7 @@ void Gate::check_first_answer() {
     const auto fails = [](const MemberState& m) { return m.health.failing(); };
     if (s_.endpoints[*from_].was_fit || c_.any_member(*from_, fails))
         add_if(outage_unproved, asks, mistyped(c_, *from_, SwitchCause::application_down));
-    else
-        add(outage_unproved, asks, "the application beside the primary in " + w_.from + " is recovering");
+    else add(outage_unproved, asks, "the application beside the primary in " + w_.from + " is recovering");
 }
 
 /// A deleted object takes the application away, and leaves the database as it is.
@@ -86,13 +85,13 @@ void Gate::check_standstill() {
 /// What would stop the failover of a site that is only assumed to be lost.
 void Gate::check_readiness() {
     if (!from_) return;
-    if (s_.another_history)
-        add(not_ready, waits, "the database in " + w_.from + " has a different history");
+    if (s_.another_history) add(not_ready, waits, "the database in " + w_.from + " has a different history");
     add_if(never_passed, asks, mistyped(c_, *from_, SwitchCause::site_down));
     if (!s_.primaries.empty()) add(another_claim, waits, "two databases accept writes");
     const bool has_begun = s_.running && is_at_work(*s_.running);
     if (const ServiceState* at_work = has_begun ? &s_ : switching_database(s_, c_))
-        add(switch_open, waits, "switch " + at_work->running->id + " is under way", Flag::none, at_work->running->id);
+        add(switch_open, waits, "switch " + at_work->running->id + " is under way", Flag::none,
+            at_work->running->id);
     check_rejoining();
     check_sites();
     add_if(outage_unproved, asks, cannot_prove_loss(c_, *from_));
@@ -130,7 +129,8 @@ Blockers Gate::after_loss() && {
         add(not_ready, waits,
             preflight.hook + " reports that an unreachable machine in " + w_.from + " cannot be fenced");
     // It comes last, because the loss may make the approval unnecessary, which what-if has to know.
-    if (s_.running) add(switch_open, waits, "switch " + s_.running->id + " needs approval", Flag::none, s_.running->id);
+    if (s_.running)
+        add(switch_open, waits, "switch " + s_.running->id + " needs approval", Flag::none, s_.running->id);
     return std::move(all_);
 }
 

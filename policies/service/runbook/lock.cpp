@@ -54,7 +54,8 @@ bool ended_with_predecessor(const RunbookRecord& record, const LockOwner& self, 
 std::optional<ServiceIndex> service_of(const RunbookRecord& record, const Model& model) {
     // A record of an earlier format names the service only in the id of the switch.
     const bool earlier = record.service.empty();
-    return model.find_titled(earlier ? record.switch_id.substr(0, record.switch_id.find(':')) : record.service);
+    return model.find_titled(earlier ? record.switch_id.substr(0, record.switch_id.find(':'))
+                                     : record.service);
 }
 
 std::string held_lock(const ServiceState& s, const ServiceContext& c) {

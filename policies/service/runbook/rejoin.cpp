@@ -167,7 +167,7 @@ void await_rejoin(Turn& t, const Switch& done) {
     if (!t.c.service.hooks.contains(Hook::Step::rejoin) || done.from.empty()) return;
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
         t.s.endpoints[e].owes_rejoin = t.s.endpoints[e].superseded && t.datacenter(e) != done.from;
-    t.s.rejoin = Rejoin{done.id,       done.from, done.to, t.c.now.wall, "", done.promotion_begun,
+    t.s.rejoin = Rejoin{done.id,       done.from,   done.to, t.c.now.wall, "", done.promotion_begun,
                         done.instance, done.alone()};
     t.s.rejoin_running = false;
     t.noted = true;

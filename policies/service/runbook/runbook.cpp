@@ -258,6 +258,8 @@ class Walk {
         s_.progress_text.clear();
         s_.hook_before = std::exchange(s_.last_hook, HookRun{.step = s_.step, .requested = view_.now.wall});
         s_.last_hook->first_promotion = promotes && !s_.promotion_begun;
+        s_.last_hook->follows_unended =
+            promotes && s_.promotion_begun && (!s_.hook_before || s_.hook_before->may_still_run());
         const bool first_fence = hook == Hook::Step::fence && !s_.fence.begun();
         out_.changed |= first_fence || (promotes && !s_.promotion_begun);
         if (first_fence) s_.fence.state = Fence::State::begun;
@@ -341,7 +343,7 @@ void take_failure(Walk& walk, Switch& s, const HookResult& result, const Runbook
     if (s.no_loss() && !result.lost && can_roll_back(s, service)) {
         walk.give_up(std::move(what));
         // A hook that refuses speaks only for its own run.
-        if (promotes && !s.last_hook->first_promotion)
+        if (s.last_hook->follows_unended)
             walk.wait(SwitchStep::unfence, {.text = "an earlier run of the promote hook may yet complete"});
         return;
     }

@@ -171,8 +171,7 @@ const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const Service
 
 bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const ServiceState& s,
                const ServiceContext& c) {
-    if (!void_reason(other.is, s, c).empty() && other.is.service == c.service.title())
-        return false;
+    if (!void_reason(other.is, s, c).empty() && other.is.service == c.service.title()) return false;
     const bool announces = c.votes->peers[other.node].announced.has_value();
     const auto rank = [&](const Switch& w, NodeIndex node) {
         const Ability ability = announces ? hooks_of(node, s, c).ability : Ability::able;
@@ -245,8 +244,7 @@ const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceConte
     const bool inside = c.votes->cluster.etcd && (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
     // Without an etcd the others may not run it. One of them asks an operator, or hands it back to its node.
     if (!c.votes->cluster.etcd && own_hooks(s, c).ability == Ability::none) {
-        const bool overdue =
-            c.votes->orphaned(held) && !takeover_due(c) && w.step <= SwitchStep::unfence;
+        const bool overdue = c.votes->orphaned(held) && !takeover_due(c) && w.step <= SwitchStep::unfence;
         return (held.forgotten || overdue) && w.has_acted() && c.endpoint_in(w.to) ? &held : nullptr;
     }
     return (approved || !inside) && is_next(held, w.from, s, c) ? &held : nullptr;

@@ -137,9 +137,7 @@ std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext&
     return names;
 }
 
-bool is_at_work(const Switch& s) {
-    return !s.waits() || s.fence.begun() || s.stepped.has_value();
-}
+bool is_at_work(const Switch& s) { return !s.waits() || s.fence.begun() || s.stepped.has_value(); }
 
 /// The first other service of the database that had a switch or a rejoin hook, and of which `is` is true.
 template<class F> static const ServiceState* busy_user(const ServiceState& s, const ServiceContext& c, F is) {

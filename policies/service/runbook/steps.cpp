@@ -76,8 +76,7 @@ bool can_roll_back(const Switch& s, const Service& service) {
 
 std::vector<std::string> steps_ahead(const Switch& s, const Service& service) {
     std::vector<std::string> lines;
-    for (SwitchStep step = s.step; step < SwitchStep::await_role;
-         step = step_after(s, step, service)) {
+    for (SwitchStep step = s.step; step < SwitchStep::await_role; step = step_after(s, step, service)) {
         if (step == SwitchStep::announce && s.announced > Duration{})
             lines.push_back("DNS answers get a TTL of " + brief(service.ttl.min) + ", and for " +
                             brief(s.announced) + " the switch waits for older ones to expire.");

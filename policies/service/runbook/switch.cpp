@@ -159,7 +159,8 @@ class Stage {
         // effect.
         const bool interrupted = w.last_hook && w.last_hook->step == SwitchStep::promote &&
                                  w.last_hook->result == HookRun::Result::none;
-        if (interrupted && w.step == SwitchStep::promote && w.promotion_begun && seat(s_, c_) == c_.endpoint_in(w.to))
+        if (interrupted && w.step == SwitchStep::promote && w.promotion_begun &&
+            seat(s_, c_) == c_.endpoint_in(w.to))
             w.wait.reset();
         d_.hook_running = false;
         d_.durable = true;
@@ -175,7 +176,8 @@ class Stage {
 
     /// A hook did not begin because nobody could say that it was the only one.
     void go_on_with_records() {
-        if (!waits() || !d_.running->waits_for(Wait::Cause::lock) || !c_.votes || !c_.votes->records_answer) return;
+        if (!waits() || !d_.running->waits_for(Wait::Cause::lock) || !c_.votes || !c_.votes->records_answer)
+            return;
         if (!abandoned_lock(s_, c_).empty()) return;
         resume("the lock in etcd can be requested again: the switch continues");
     }
@@ -348,8 +350,7 @@ class Stage {
     /// Before the next step, the site that is left is probed once more.
     void probe_source() {
         const Switch& running = *d_.running;
-        if (const auto from = seat(s_, c_);
-            from && running.rollback && running.stepped && !d_.hook_running)
+        if (const auto from = seat(s_, c_); from && running.rollback && running.stepped && !d_.hook_running)
             return c_.each_member(*from, [&](const MemberState& m) {
                 if (m.health.last.begun < c_.now.at(*running.stepped)) d_.notes.look.push_back(m.id);
             });

@@ -11,7 +11,9 @@ namespace {
 constexpr auto wait_causes =
     std::to_array<std::string_view>({"other", "blocker", "old_primary", "lock", "hook_failed"});
 
-std::string word_for(Wait::Cause cause) { return std::string(wait_causes.at(static_cast<std::size_t>(cause))); }
+std::string word_for(Wait::Cause cause) {
+    return std::string(wait_causes.at(static_cast<std::size_t>(cause)));
+}
 
 std::optional<SwitchStep> step_named(std::string_view word) {
     for (int step = 0; step <= static_cast<int>(SwitchStep::obsolete); ++step)
@@ -178,7 +180,8 @@ std::optional<Switch> switch_of(SwitchRecord record) {
     copy_common(record, s);
     if (waits) s.wait = wait_of(record);
     if (record.no_loss) s.proof = record.by_positions ? Proof::positions : Proof::hooks;
-    if (!record.given_up.empty() || s.step == SwitchStep::unfence) s.rollback = Rollback{record.given_up, record.unfenced};
+    if (!record.given_up.empty() || s.step == SwitchStep::unfence)
+        s.rollback = Rollback{record.given_up, record.unfenced};
     return s;
 }
 

@@ -21,7 +21,8 @@ struct SwitchRecord {
     std::optional<WallTime> stepped, fenced;
     std::optional<Duration> shown_lag;
     Duration announced{};
-    bool approved = false, while_frozen = false, data_judged = false, promotion_begun = false, overtaken = false;
+    bool approved = false, while_frozen = false, data_judged = false, promotion_begun = false,
+         overtaken = false;
     bool fence_begun = false, fence_skipped = false, unfenced = false;
     bool no_loss = false, by_positions = false;
     bool insisted = false, blind = false, alone = false;

@@ -71,8 +71,7 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
 /// An interrupted promote hook may have left a primary that cannot commit, so that its application fails
 /// until the hook has run again.
 bool may_be_half_promoted(const Switch& running, const ServiceContext& c, EndpointIndex to) {
-    if (running.step != SwitchStep::promote || !running.promotion_begun ||
-        !c.service.follows_primary())
+    if (running.step != SwitchStep::promote || !running.promotion_begun || !c.service.follows_primary())
         return false;
     const SiteClaim site = claim_of(to, c.bound[to], c.members, c.now.mono);
     if (responds_without_role(c, to)) return true;
@@ -84,7 +83,8 @@ bool may_be_half_promoted(const Switch& running, const ServiceContext& c, Endpoi
 bool is_tolerated(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!c.service.follows_primary() || s.endpoints[to].excluded) return false;
     const bool offered = w.waits() && w.cause == SwitchCause::primary_gone && !w.stepped && !w.approved;
-    if (c.service.has_cold_standbys()) return w.promotion_begun || w.accepts_unknown() || (offered && !site_gone(c, to));
+    if (c.service.has_cold_standbys())
+        return w.promotion_begun || w.accepts_unknown() || (offered && !site_gone(c, to));
     const bool accepted = w.waivers.contains({BlockerId::target_unhealthy});
     return (offered || accepted) && !target_down(c, to);
 }
@@ -183,7 +183,8 @@ std::optional<bool> source_claims(const Switch& running, const ServiceContext& c
     const Instant since = running.stepped ? c.now.at(*running.stepped) : Instant{};
     // A fence may leave the server running read-only.
     if (site.fresh)
-        return site.latest_begun >= since ? std::optional(!running.fence.done() || !site.read_only) : std::nullopt;
+        return site.latest_begun >= since ? std::optional(!running.fence.done() || !site.read_only)
+                                          : std::nullopt;
     if (site.unconfirmed || site.back_unseen()) return true;
     if (!running.fence.done()) return site.judged || site.known ? std::optional(false) : std::nullopt;
     bool answered = false, probed = true;

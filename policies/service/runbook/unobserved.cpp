@@ -72,7 +72,8 @@ Duration detection_time(const ServiceContext& c, EndpointIndex e) {
 Instant end_of_hooks(const Switch& w, const ServiceContext& c) {
     const bool open = w.last_hook && w.last_hook->result == HookRun::Result::none;
     const auto hook = open ? c.service.hooks.find(*hook_step(w.last_hook->step)) : c.service.hooks.end();
-    if (hook != c.service.hooks.end()) return c.now.at(w.last_hook->requested) + lock_lasts(hook->second.timeout);
+    if (hook != c.service.hooks.end())
+        return c.now.at(w.last_hook->requested) + lock_lasts(hook->second.timeout);
     return w.stepped ? c.now.at(*w.stepped) : Instant::min();
 }
 
@@ -104,16 +105,18 @@ std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, En
            when(c.now.wall_at(*since), c.now.wall) + " would be lost";
 }
 
-bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c,
+                            EndpointIndex to) {
     const auto from = seat(s, c);
     if (!from) return false;
     bool too_long = false;
-    each_exposed(s, c, *from, to, [&](const MemberState& standby, const SiteDatabase& database, Instant observed) {
-        if (!database.max_lag) return;
-        const Duration allowed_loss = *database.max_lag + believed_for(standby.spec.check->timing);
-        const Instant since = std::max(observed, end_of_hooks(w, c));
-        too_long |= silence(c, *from, since) > allowed_loss + detection_time(c, *from);
-    });
+    each_exposed(
+        s, c, *from, to, [&](const MemberState& standby, const SiteDatabase& database, Instant observed) {
+            if (!database.max_lag) return;
+            const Duration allowed_loss = *database.max_lag + believed_for(standby.spec.check->timing);
+            const Instant since = std::max(observed, end_of_hooks(w, c));
+            too_long |= silence(c, *from, since) > allowed_loss + detection_time(c, *from);
+        });
     return too_long;
 }
 

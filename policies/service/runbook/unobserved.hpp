@@ -16,6 +16,7 @@ std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, En
 
 /// Whether the silence has lasted longer than the ordinary loss of a datacenter takes to be noticed, plus the
 /// data loss that G2 allows. The time until the end of the switch's latest hook does not count.
-bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c, EndpointIndex to);
+bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c,
+                            EndpointIndex to);
 
 } // namespace fairway::policies

@@ -24,8 +24,7 @@ void check_one_at_a_time(ClusterStory& s) { CHECK(s.runbook().collisions() == ""
 
 std::string waiting_id(ClusterStory& s, const std::string& node) {
     for (const auto& service : s.report(node).services)
-        if (service.running && service.running->waits())
-            return service.running->id;
+        if (service.running && service.running->waits()) return service.running->id;
     return "";
 }
 

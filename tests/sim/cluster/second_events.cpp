@@ -379,8 +379,8 @@ TEST_CASE("L16a: a node with a new disk joins the others when the promoted appli
 }
 
 TEST_CASE("L27: the end of an override on one node sends no client to a site that has failed meanwhile") {
-    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}}, with_references), outside,
-                   with_etcd};
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}}, with_references),
+                   outside, with_etcd};
     s.runs(1min);
     REQUIRE(s.drain("ns3", "www", "east", true).accepted);
     s.runs(1min);
@@ -414,6 +414,7 @@ TEST_CASE("L5: a site that recovers during a drill has returned on all nodes, or
         s.runs(10s);
         const Moment back = s.target_works(web_west);
         s.runs(1min);
-        for (const std::string& node : s.running()) CHECK(s.count(node, Change::endpoint_suppressed, back) == 0);
+        for (const std::string& node : s.running())
+            CHECK(s.count(node, Change::endpoint_suppressed, back) == 0);
     }
 }

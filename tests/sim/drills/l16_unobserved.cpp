@@ -22,7 +22,8 @@ void isolate_west(Story& s, Duration lasts) {
 
 std::string preview(Story& s) {
     std::string text;
-    for (const std::string& line : s.approve(s.waiting_switch("shop"), false, true).details) text += line + "\n";
+    for (const std::string& line : s.approve(s.waiting_switch("shop"), false, true).details)
+        text += line + "\n";
     return text;
 }
 

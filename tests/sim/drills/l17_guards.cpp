@@ -11,8 +11,9 @@ using Step = Hook::Step;
 namespace {
 
 const std::string with_rollback =
-    follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: "
-             "[/srv/promote], timeout: 10s}, unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}}\n";
+    follow +
+    "failover: automatic\nhooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: "
+    "[/srv/promote], timeout: 10s}, unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}}\n";
 
 ClusterStory cluster_with_etcd() {
     return {sites(2, {{"shop", with_rollback}}, with_references),
@@ -57,7 +58,8 @@ TEST_CASE("L16: a synchronous standby without a position may be the only one wit
     s.kill("east");
     s.runs(20s);
     CHECK(s.runbook().text() == "");
-    CHECK(alarm_text(s, "approval").find("the position of the database in eu is not known") != std::string::npos);
+    CHECK(alarm_text(s, "approval").find("the position of the database in eu is not known") !=
+          std::string::npos);
 }
 
 TEST_CASE("L17: a switchover whose fence hook is lost is not rolled back while the fence may still act") {
@@ -122,10 +124,11 @@ TEST_CASE("L28: --without-cluster holds only on the node that it was given to") 
     REQUIRE(s.approve("ns2", waiting_on(s, "ns2"), true).accepted);
     s.runs(2s);
     REQUIRE(s.runbook().text() == "fence east");
-    s.cut_off("ns2");
+    s.power_off("ns2");
     s.runs(2min);
     INFO(s.journal());
-    CHECK(std::ranges::all_of(s.runbook().runs(), [](const Run& run) { return run.node == "ns2"; }));
+    CHECK(s.runbook().text() == "fence east");
+    CHECK(s.alarm("ns3", "approval").find("--without-cluster") != std::string::npos);
 }
 
 TEST_CASE("L18: an old primary is not rewound while two others accept writes") {
@@ -143,4 +146,53 @@ TEST_CASE("L18: an old primary is not rewound while two others accept writes") {
     s.database("eu").crash();
     s.runs(2min);
     CHECK(s.runbook().text() == "fence east, promote west, rejoin east");
+}
+
+TEST_CASE("L17: a refusal does not undo the fence while an interrupted promotion may still complete") {
+    Drill s{sites(2, {{"shop", with_rollback}}, with_references)};
+    s.program(Step::promote) = {.takes = 5s, .failure = "exit status 113: it lacks the last writes"};
+    s.runs(1min);
+    REQUIRE(s.move("shop", "west").accepted);
+    REQUIRE(s.runs_until([&] { return s.runbook().runs().size() == 2; }, 2min));
+    s.restart();
+    s.runs(1min);
+    CHECK(s.runbook().text() == "fence east, promote west, promote west");
+    REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
+    s.runs(1min);
+    CHECK(s.runbook().text() == "fence east, promote west, promote west, unfence east");
+}
+
+TEST_CASE("L17: a switchover that has fenced the primary waits for approval without a limit") {
+    Drill s{sites(2, {{"shop", automatic}}, with_references)};
+    s.program(Step::promote).failure = "exit status 1: out of memory";
+    s.runs(1min);
+    REQUIRE(s.move("shop", "west").accepted);
+    s.runs(2min);
+    const std::string id = s.waiting_switch("shop");
+    REQUIRE_FALSE(id.empty());
+    s.runs(25h);
+    CHECK(s.waiting_switch("shop") == id);
+    CHECK(s.runbook().text() == "fence east, promote west");
+}
+
+TEST_CASE("L28: a switch that waits for the lock of its last hook has moved the service, and asks once") {
+    const std::string hooks = "failover: automatic\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
+                              "after_failover: {exec: [/srv/after], timeout: 10s}}\n";
+    ClusterStory s{sites(2, {{"shop", follow + hooks}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}},
+                   with_etcd};
+    s.runbook().programs[Step::promote].takes = 5s;
+    s.runs(1min);
+    s.world().database("east").crash();
+    for (int n = 0; n < 120 && s.runbook().runs().empty(); ++n) s.runs(1s);
+    s.etcd().stopped = true;
+    s.runs(3min);
+    INFO(s.journal());
+    CHECK(s.answers("ns2", "shop") == "west");
+    CHECK(s.count("ns2", Change::switch_waiting) == 1);
+    CHECK(s.alarm("ns2", "approval").find("--accept") == std::string::npos);
+    s.etcd().stopped = false;
+    s.runs(1min);
+    CHECK(s.runbook().runs().back().step == Step::after_failover);
+    for (const std::string& node : s.running()) CHECK_FALSE(s.report(node).services[0].running);
 }

@@ -35,7 +35,8 @@ TEST_CASE("L20: the first answer is beside the primary, unless the order asks fo
         first_fails = true;
     }
     Drill s{yaml};
-    if (s.database("west").role() == Role::primary) s.database("west").steps_down(), s.database("east").promote();
+    if (s.database("west").role() == Role::primary)
+        s.database("west").steps_down(), s.database("east").promote();
     if (first_fails) s.application("eu", saying::refused());
     s.runs(1min);
     CHECK(s.answers("shop") == "east");
@@ -52,7 +53,8 @@ TEST_CASE("L20: an order that prefers the standby decides the first answer, and 
     CHECK_FALSE(s.critical("shop"));
 }
 
-TEST_CASE("L14: a served standby stays critical after a restart if it has been the primary, or is not first") {
+TEST_CASE(
+    "L14: a served standby stays critical after a restart if it has been the primary, or is not first") {
     Drill s{by_order("east, west", "failover: automatic\n")};
     s.runs(1min);
     SUBCASE("it has been the primary") { s.database("east").steps_down(), s.database("west").promote(); }

@@ -244,12 +244,14 @@ void HookJudge::ended(const Run& run) {
 }
 
 /// For how long an isolated primary may have written (docs/guarantees.md, "An isolated primary"): `silence`
-/// before each hook up to the fence, and the time of these hooks. An interrupted one lasts as long as its lock.
+/// before each hook up to the fence, and the time of these hooks. An interrupted one lasts as long as its
+/// lock.
 Duration HookJudge::unobserved_at_most(const Promotion& p, Duration silence) {
     constexpr Duration lock_lasts = 16s;
     Duration total{};
     for (const Run& run : stage_.story.runbook().runs())
-        if (run.id == p.run.id && run.ended && (run.step == Hook::Step::prepare || run.step == Hook::Step::fence))
+        if (run.id == p.run.id && run.ended &&
+            (run.step == Hook::Step::prepare || run.step == Hook::Step::fence))
             total += silence + (run.interrupted ? lock_lasts : *run.ended - run.begun);
     // A primary whose application responds is not silent, and is replaced after `no_primary_hold` (L15).
     const DrawnService& s = *stage_.setup.find(p.run.service);
@@ -277,7 +279,8 @@ void HookJudge::promoted(const Promotion& p) {
     const Duration bound = 10s + 2 * t.interval + t.timeout;
     if (stage_.isolations.ever() || stage_.votes_failed) {
         ++stage_.counts["G2: the loss of an isolated primary is bounded"];
-        if (p.lost > bound + unobserved_at_most(p, bound + stage_.setup.detection())) stage_.violated("G2", what);
+        if (p.lost > bound + unobserved_at_most(p, bound + stage_.setup.detection()))
+            stage_.violated("G2", what);
         return;
     }
     ++stage_.counts["G2: a failover loses little"];

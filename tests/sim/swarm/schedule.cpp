@@ -76,11 +76,13 @@ class ScheduleDraw {
     /// For G2: the site that would run the hooks sees nothing of the primary, which goes on writing.
     void standby_site_isolated() {
         Setup& setup = s_.setup;
-        if (!setup.cluster) setup.nodes = {{"ns1", "west", false, false, ", datacenter: west, runbook: true"}};
+        if (!setup.cluster)
+            setup.nodes = {{"ns1", "west", false, false, ", datacenter: west, runbook: true"}};
         if (setup.sections.find("references") == std::string::npos) setup.sections += with_references;
         setup.strict = setup.synchronous && r_.chance(0.5);
         add(standby_isolation, 10s, 10s).lasts = r_.between(5s, 2min);
-        if (r_.chance(0.5)) add(one_of(r_, {database, site_loss, site_isolation, application}), 10s, 2min).at_primary = true;
+        if (r_.chance(0.5))
+            add(one_of(r_, {database, site_loss, site_isolation, application}), 10s, 2min).at_primary = true;
         if (r_.chance(0.3)) add(r_.chance(0.5) ? work() : node_fault(), 10s, 2min);
         if (r_.chance(0.2)) add(standby_isolation, 30s, 3min);
     }
@@ -132,13 +134,20 @@ class ScheduleDraw {
 
 Schedule draw(const Script& script) {
     Random random = Random(2 * script.seed + (script.cluster ? 1 : 0)).fork();
-    enum class Theme { steady, anything, primary_site_dies, fault_during_hook, routine, standby_site_isolated };
+    enum class Theme {
+        steady,
+        anything,
+        primary_site_dies,
+        fault_during_hook,
+        routine,
+        standby_site_isolated
+    };
     using enum Theme;
-    Theme theme =
-        script.cluster ? one_of(random, {steady, steady, anything, anything, primary_site_dies,
-                                         fault_during_hook, routine})
-                       : one_of(random, {steady, steady, steady, steady, anything, anything, anything,
-                                         anything, anything, primary_site_dies, fault_during_hook, routine});
+    Theme theme = script.cluster
+                      ? one_of(random, {steady, steady, anything, anything, primary_site_dies,
+                                        fault_during_hook, routine})
+                      : one_of(random, {steady, steady, steady, steady, anything, anything, anything,
+                                        anything, anything, primary_site_dies, fault_during_hook, routine});
     if (script.seed % 12 == 7) theme = standby_site_isolated;
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
                          theme == standby_site_isolated;

@@ -55,8 +55,8 @@ void isolate_site(Happening& h) {
     });
 }
 
-/// West loses its links to the other sites and to the references. Each returns at a time of its own, and so do
-/// the routes from its name servers to the applications and to the databases in east.
+/// West loses its links to the other sites and to the references. Each returns at a time of its own, and so
+/// do the routes from its name servers to the applications and to the databases in east.
 void isolate_standby_site(Happening& h) {
     Stage& stage = h.stage;
     ClusterStory& story = stage.story;

@@ -18,8 +18,12 @@ constexpr Duration a_while = 2min;
 /// The part of a switch that decides its future. Times and texts do not.
 std::string key_of(const Switch& s) {
     const auto letter = [](auto value) { return static_cast<char>('a' + static_cast<int>(value)); };
-    std::string key{letter(s.step), s.wait ? letter(s.wait->cause) : '-', letter(s.fence.state), letter(s.proof),
-                    letter(s.promotion_begun), s.rollback ? letter(s.rollback->done) : '-'};
+    std::string key{letter(s.step),
+                    s.wait ? letter(s.wait->cause) : '-',
+                    letter(s.fence.state),
+                    letter(s.proof),
+                    letter(s.promotion_begun),
+                    s.rollback ? letter(s.rollback->done) : '-'};
     for (const Waiver& waiver : s.waivers) key += letter(waiver.id);
     return key;
 }
@@ -27,8 +31,8 @@ std::string key_of(const Switch& s) {
 } // namespace
 
 std::string SwitchSetup::name() const {
-    return std::string(to_string(cause)) + (planned ? ", planned" : "") + (positions ? " with positions" : "") +
-           (needs_approval ? ", needs approval" : "") +
+    return std::string(to_string(cause)) + (planned ? ", planned" : "") +
+           (positions ? " with positions" : "") + (needs_approval ? ", needs approval" : "") +
            (fence == Fence::required   ? ", required fence"
             : fence == Fence::optional ? ", optional fence"
                                        : ", no fence") +
@@ -39,10 +43,13 @@ std::string SwitchState::key() const {
     if (!running) return "ended" + violation;
     const SwitchWorld& w = world;
     std::string key = key_of(*running) + violation;
-    for (const bool flag : {w.source_runs, w.source_reachable, w.source_fenced, w.target_runs, w.target_behind,
-                            w.promoted, w.followed, w.may_yet_promote, w.risk_accepted, w.loss_accepted, w.rollback_approved, w.proved,
-                            hook.has_value(), hook && hook->first_fence, hook && hook->no_loss,
- hook && running->last_hook->first_promotion})
+    for (const bool flag :
+         {w.source_runs, w.source_reachable, w.source_fenced, w.target_runs, w.target_behind, w.promoted,
+          w.followed, w.may_yet_promote, w.risk_accepted, w.loss_accepted, w.rollback_approved, w.proved,
+          hook.has_value(), hook && hook->first_fence, hook && hook->no_loss,
+          hook && running->last_hook->first_promotion,
+          running->promotion_begun && running->last_hook->may_still_run(),
+          hook && running->last_hook->follows_unended})
         key += flag ? '1' : '0';
     return key;
 }
@@ -87,9 +94,11 @@ class SwitchModel::Run {
     void approve(bool two_primaries) {
         const Danger danger = view().danger();
         world().risk_accepted |= two_primaries;
-        world().rollback_approved = s().rollback;
+        world().rollback_approved = s().rollback.has_value();
         world().loss_accepted |= two_primaries || !danger.data().empty();
-        call([&] { return policies::approve(s(), hook_running_, "ann", view(), {.two_primaries = two_primaries}); });
+        call([&] {
+            return policies::approve(s(), hook_running_, "ann", view(), {.two_primaries = two_primaries});
+        });
     }
     bool needs_risk() { return view().danger().needs(Blocker::Flag::accept_two_primaries); }
 
@@ -165,8 +174,7 @@ class SwitchModel::Run {
     }
 
     void add(Blockers& all, Blocker blocker) {
-        blocker.accepted |=
-            blocker.hold != Blocker::Hold::waits && s().waivers.contains(blocker.waiver());
+        blocker.accepted |= blocker.hold != Blocker::Hold::waits && s().waivers.contains(blocker.waiver());
         all.push_back(std::move(blocker));
     }
 
@@ -202,8 +210,8 @@ class SwitchModel::Run {
         }
         if (step == GateStep::promote) add_primary_blockers(all);
         const bool by_hand = s().step == SwitchStep::promote && !s().fence.begun();
-        const bool proves =
-            s().by_positions() && !by_hand && (s().cause != SwitchCause::requested_failover || s().fence.begun());
+        const bool proves = s().by_positions() && !by_hand &&
+                            (s().cause != SwitchCause::requested_failover || s().fence.begun());
         if (w.target_behind && !proves) add(all, {data_at_risk, asks, "it is behind"});
         if (!w.target_runs) add(all, {target_unseen, waits, "it does not respond"});
         if (step == GateStep::catch_up && w.target_behind) add(all, {not_caught_up, waits, "it catches up"});
@@ -282,9 +290,11 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
     change("east responds", Kind::repair, true, &SwitchWorld::source_reachable, true);
     change("the target fails", Kind::other, true, &SwitchWorld::target_runs, false);
     change("the target recovers", Kind::repair, true, &SwitchWorld::target_runs, true);
-    change("the target falls behind", Kind::other, w.source_runs && !w.promoted, &SwitchWorld::target_behind, true);
+    change("the target falls behind", Kind::other, w.source_runs && !w.promoted, &SwitchWorld::target_behind,
+           true);
     change("the target catches up", Kind::repair, w.source_runs, &SwitchWorld::target_behind, false);
-    change("the promotion is seen", Kind::progress, w.promoted && w.target_runs, &SwitchWorld::followed, true);
+    change("the promotion is seen", Kind::progress, w.promoted && w.target_runs, &SwitchWorld::followed,
+           true);
     move("the target is promoted late, or by hand", Kind::other, w.target_runs && !w.promoted, [](Run& run) {
         run.world().promoted = true;
         run.world().target_behind = run.world().may_yet_promote = false;
@@ -307,19 +317,22 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
         run.end_hook({.ok = ok, .refused = !ok && promotes});
     });
     for (const bool late : {false, true})
-        move(late ? "the lock comes late" : "etcd does not respond", Kind::other, from.hook->step != Step::preflight,
+        move(late ? "the lock comes late" : "etcd does not respond", Kind::other,
+             from.hook->step != Step::preflight,
              [&](Run& run) { run.end_hook({.barred = true, .late = late}); });
     for (const bool acts : {false, true}) {
         const auto breaks_off = [&](Run& run) {
             if (acts) run.act();
             run.world().may_yet_promote |= promotes && !run.world().promoted;
         };
-        move(acts ? "the hook fails after its effect" : "the hook fails", Kind::other, true,
-             [&](Run& run) { breaks_off(run), run.end_hook({}); });
+        move(acts ? "the hook fails after its effect" : "the hook fails", Kind::other, true, [&](Run& run) {
+            if (acts) run.act();
+            run.end_hook({});
+        });
         move(acts ? "the hook is lost after its effect" : "the hook is lost", Kind::other, true,
              [&](Run& run) { breaks_off(run), run.end_hook({.lost = true}); });
-        move(acts ? "the daemon restarts after the hook's effect" : "the daemon restarts in the hook", Kind::other,
-             true, [&](Run& run) { breaks_off(run), run.restart(); });
+        move(acts ? "the daemon restarts after the hook's effect" : "the daemon restarts in the hook",
+             Kind::other, true, [&](Run& run) { breaks_off(run), run.restart(); });
     }
     return all;
 }

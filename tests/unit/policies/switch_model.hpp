@@ -1,7 +1,8 @@
 // A switch from east to west in an abstract world, for a search of all its states (switch_search_test.cpp).
 //
-// advance(), hook_ended(), approve() and the stored form are the product's. The world is a few facts, of which
-// probes see all but whether an unreachable primary runs. The gate is reduced to the blockers about those facts.
+// advance(), hook_ended(), approve() and the stored form are the product's. The world is a few facts, of
+// which probes see all but whether an unreachable primary runs. The gate is reduced to the blockers about
+// those facts.
 #pragma once
 
 #include "policies/service/runbook/runbook.hpp"
@@ -33,7 +34,7 @@ struct SwitchWorld {
     bool risk_accepted = false;   ///< an operator has accepted two primaries
     bool loss_accepted = false;
     bool rollback_approved = false; ///< by an operator, who vouches that the target is no primary
-    bool proved = false; ///< the standby has been seen to catch up since the switch last waited
+    bool proved = false;            ///< the standby has been seen to catch up since the switch last waited
 };
 
 struct SwitchState {

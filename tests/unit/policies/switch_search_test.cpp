@@ -1,5 +1,5 @@
-// Searches every state that a switch can reach (switch_model.hpp), with a restart in each, for G1, G3, and waits
-// without an exit.
+// Searches every state that a switch can reach (switch_model.hpp), with a restart in each, for G1, G3, and
+// waits without an exit.
 #include "policies/mistake.hpp"
 #include "tests/unit/policies/switch_model.hpp"
 
@@ -96,8 +96,8 @@ class Search {
 
 void search(SwitchSetup setup) {
     using enum SwitchSetup::Fence;
-    for (const auto& [fence, unfence] :
-         {std::pair(required, true), std::pair(required, false), std::pair(optional, true), std::pair(none, false)}) {
+    for (const auto& [fence, unfence] : {std::pair(required, true), std::pair(required, false),
+                                         std::pair(optional, true), std::pair(none, false)}) {
         setup.fence = fence;
         setup.unfence = unfence;
         const Search all(setup);
