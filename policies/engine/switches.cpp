@@ -29,7 +29,7 @@ SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, N
     const EndpointState& state = s.endpoints[e];
     const Instant own = state.calm_since.value_or(now.mono) + calm_after;
     return {service.title(), model.datacenter_of(service, e).name,
-            std::max(own, state.held_until.value_or(own)) - now.mono};
+            std::max<Duration>(std::max(own, state.held_until.value_or(own)) - now.mono, 1ms)};
 }
 
 /// Its node has lost the switch or was lost before it acted, no other one has taken it over, and this one
@@ -111,15 +111,22 @@ void Engine::State::tell_holds(NodeMessage& all, Now now) const {
 }
 
 /// The longest time counts for all: a node that was cut off has not seen the endpoint fail (L23).
+/// No time at all means that the endpoint was a last resort there, which ends its damping (L10).
 void Engine::State::take_hold(const SharedHold& hold, Now now) {
     const auto index = model->find_titled(hold.service);
     const auto e = index ? model->endpoint_in(model->services[*index], name_now(other_names, hold.datacenter))
                          : std::nullopt;
-    if (!e || hold.left <= Duration{}) return;
+    if (!e) return;
     // A simulated failure extends no hold. Each node sends its own again when the drill has ended.
     if (drilling() && drill->report.datacenter == name_now(other_names, hold.datacenter)) return;
-    std::optional<Instant>& until = services[*index].endpoints[*e].held_until;
-    until = std::max(until.value_or(Instant{}), now.mono + std::min(hold.left, calm_after));
+    EndpointState& state = services[*index].endpoints[*e];
+    if (hold.left > Duration{}) {
+        state.held_until =
+            std::max(state.held_until.value_or(Instant{}), now.mono + std::min(hold.left, calm_after));
+    } else {
+        state.held_until.reset();
+        state.damping = {};
+    }
     mark(*index);
 }
 

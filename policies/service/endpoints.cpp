@@ -436,9 +436,11 @@ static bool is_needed_by_branch(const Turn& t, EndpointIndex e) {
     return needed;
 }
 
-/// Damping delays a return, and a last resort has returned (L10). All nodes of a cluster come to the same here.
-static void end_damping(Turn& t, EndpointState& state) {
+/// Damping delays a return, and a last resort has returned (L10). Another node may not need it as one, and is told.
+static void end_damping(Turn& t, EndpointIndex e) {
+    EndpointState& state = t.s.endpoints[e];
     if (state.fit || (!state.damping.returned && !state.damping.suppressed)) return;
+    if (t.c.votes) t.out.message.holds.push_back({t.c.service.title(), t.datacenter(e)});
     state.damping = {};
     state.held_until.reset();
     t.noted = true;
@@ -453,7 +455,7 @@ void use_last_resorts(Turn& t, bool needed) {
         any_usable |= state.fit || state.last_resort;
         if (!state.last_resort) continue;
         state.assessment = risen(t.c, e);
-        end_damping(t, state);
+        end_damping(t, e);
         if (state.fit || std::exchange(state.last_resort_told, true)) continue;
         t.because(e, "no other site is healthy, so " + t.datacenter(e) +
                          " is used at once, without the usual wait after a failure");

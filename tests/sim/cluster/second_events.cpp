@@ -418,3 +418,28 @@ TEST_CASE("L5: a site that recovers during a drill has returned on all nodes, or
             CHECK(s.count(node, Change::endpoint_suppressed, back) == 0);
     }
 }
+
+TEST_CASE("L27: a flapping site that was the last resort of some nodes returns on all of them") {
+    ClusterStory s{sites(2, {{"www", weighted}}, with_references), outside};
+    s.runs(1min);
+    s.target(web_east, saying::refused());
+    s.runs(20s);
+    s.target_works(web_east);
+    s.runs(2min);
+    constexpr auto forced = policies::Override::Kind::force_up;
+    const policies::Scope west{"www.gtm.example.com", "west"};
+    REQUIRE(
+        s.command("ns3",
+                  policies::SetOverride{.kind = forced, .scope = west, .reason = "a test", .this_node = true})
+            .accepted);
+    for (const std::string& target : {web_east, web_west}) s.target(target, saying::refused());
+    s.runs(2min);
+    s.target_works(web_east);
+    s.runs(1min);
+    s.target_works(web_west);
+    s.runs(1min);
+    REQUIRE(s.command("ns3", policies::EndOverride{.kind = forced, .scope = west}).accepted);
+    s.runs(1min);
+    INFO(s.journal());
+    CHECK(s.equal("www"));
+}
