@@ -123,7 +123,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Promote or repair the servers that the alarm names. If the service works beside them, set `role: any` in their check."},
     {A::only_standbys, "only_standbys", warning,
      "A service without `follow` is served beside a read-only standby, or waits for an address beside its primary. Critical if "
-     "it is served while the primary is in another datacenter.",
+     "it is served while the primary is in another datacenter, unless `order` prefers this one and it has never been the primary.",
      "Add `follow: primary`, or promote the standby. If the service works beside a standby, set `role: any` in the check."},
     {A::not_promotable, "not_promotable", warning,
      "A standby could not become the primary: its applier has failed, a setting is lower than on the primary, or"

@@ -430,7 +430,7 @@ TEST_CASE("L27: a flapping site that was the last resort of some nodes returns o
     const policies::Scope west{"www.gtm.example.com", "west"};
     REQUIRE(
         s.command("ns3",
-                  policies::SetOverride{.kind = forced, .scope = west, .reason = "a test", .this_node = true})
+                  policies::SetOverride{.scope = west, .reason = "a test", .kind = forced, .this_node = true})
             .accepted);
     for (const std::string& target : {web_east, web_west}) s.target(target, saying::refused());
     s.runs(2min);
@@ -438,7 +438,7 @@ TEST_CASE("L27: a flapping site that was the last resort of some nodes returns o
     s.runs(1min);
     s.target_works(web_west);
     s.runs(1min);
-    REQUIRE(s.command("ns3", policies::EndOverride{.kind = forced, .scope = west}).accepted);
+    REQUIRE(s.command("ns3", policies::EndOverride{.scope = west, .kind = forced}).accepted);
     s.runs(1min);
     INFO(s.journal());
     CHECK(s.equal("www"));
