@@ -316,7 +316,7 @@ bool Engine::State::let_go_of_deleted(AliasState& a) {
     const ServiceState& s = services[a.service];
     const Service& service = model->services[a.service];
     if (service.outlives_objects()) return false; // until an operator confirms it
-    if (!a.alias.deleted || !model->services[a.service].endpoints[a.endpoint].deleted || !s.served)
+    if (!a.alias.deleted || !model->services[a.service].endpoints[a.endpoint].deleted || !s.start.served())
         return false;
     const bool answered = std::ranges::any_of(s.plan.choices, [&](const Choice& k) {
         return k.endpoint == a.endpoint || k.endpoint == no_endpoint;

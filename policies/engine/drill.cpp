@@ -48,7 +48,7 @@ bool is_no_loss(const Model& model, std::span<const ServiceState> services, cons
 std::string refuses(const ServiceState& s, const ServiceContext& c, const std::string& datacenter,
                     bool with_hooks) {
     const std::string name = c.service.title();
-    if (!answers_in(c.service, c.model, datacenter) || s.frozen || !s.served) return {};
+    if (!answers_in(c.service, c.model, datacenter) || s.frozen || !s.start.served()) return {};
     if (s.running || switch_elsewhere(s, c)) return name + ": a switch is in progress.";
     const auto here = [&](EndpointIndex e) { return c.datacenter(e) == datacenter; };
     if (c.service.follows_primary()) {

@@ -80,7 +80,7 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     if (!told || !is_usable(*told) || std::ranges::any_of(told->choices, is_replaced)) return;
     const bool by_class = !told->by_client.empty() || told->kind == AnswerPlan::Kind::by_client;
     // A command has passed the freeze here as well. The next turn applies its shares to this node's classes.
-    if (by_class && s.thawed && s.served && s.frozen && document.order == s.frozen_order + 1) return;
+    if (by_class && s.thawed && s.start.served() && s.frozen && document.order == s.frozen_order + 1) return;
     // Each node has client classes of its own, so it assigns them to the frozen choices itself.
     const auto before = std::exchange(
         s.frozen,
@@ -95,14 +95,14 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
     if (ordered && !ordered->follow_primary && s.moves == 0 && choices.size() == 1 &&
         choices[0].endpoint != no_endpoint) {
         s.active = choices[0].endpoint; // a place without a move has no record of its own
-        s.opening.unsure = false;
+        s.first_place.unsure = false;
     }
     // A frozen service decides nothing, so the alarm about an outage has to come with its answer.
     const bool fails = s.frozen->kind == AnswerPlan::Kind::servfail ||
                        (has_family(c.service) && std::ranges::all_of(choices, is_fallback));
     if (!std::exchange(s.all_down, fails && !s.all_excluded)) s.all_down_since = now_.mono;
-    s.served = true;
-    s.keeps_plan = s.thawed = false;
+    s.start.decide();
+    s.thawed = false;
     engine_.update(s, out_, now_);
 }
 

@@ -15,7 +15,8 @@ constexpr Duration majority_counts_after = 5s;
 /// The service has never moved, and is not where a node that starts now would put it.
 bool began_elsewhere(const ServiceState& s, const Model& model) {
     const auto* p = std::get_if<ActivePassive>(&model.services[s.index].policy);
-    return p && !p->follow_primary && !s.opening.unsure && !p->order.empty() && s.active != p->order.front();
+    return p && !p->follow_primary && !s.first_place.unsure && !p->order.empty() &&
+           s.active != p->order.front();
 }
 
 /// `a` comes before `b` in the order of the service, or there is no `b`.
@@ -119,7 +120,7 @@ void RecordSync::follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to)
         }
         s.active = to;
         s.active_since = now_.mono;
-        s.awaiting_failback = s.opening.unsure = false;
+        s.awaiting_failback = s.first_place.unsure = false;
         if (s.moves > 0 && !s.provisional) thaw_once(s.index, to);
     }
     engine_.update(s, out_, now_);

@@ -114,7 +114,7 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
         if (!plan) continue;
         s.plan = *plan;
         s.plan.by_client = inherited(plan->by_client, models);
-        s.keeps_plan = true;
+        s.start.keep_plan();
         for (EndpointIndex e = 0; e < service.endpoints.size(); ++e) // who had the address had the traffic
             for (const Choice& k : plan->choices)
                 if (std::ranges::find_first_of(k.addresses, service.endpoints[e].addresses) !=
@@ -255,7 +255,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (!model->find_titled(r.service)) absent.emplace(r.service, Absent{fields});
     }
     for (ServiceState& s : services) {
-        s.warm = warm;
+        s.start = Start(warm);
         const Service& service = model->services[s.index];
         auto r = written.find(service.title());
         if (r == written.end()) r = written.find(service.name.to_string()); // its families were together

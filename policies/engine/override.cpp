@@ -390,7 +390,7 @@ void Engine::State::review_freezes(Effects& out, Now now) {
         const std::string name = service.title();
         const Override* order = freezing(overrides, place_of(*model, service, name), now.wall);
         const bool freeze = order != nullptr;
-        if (freeze == s.frozen.has_value() || !s.served) continue;
+        if (freeze == s.frozen.has_value() || !s.start.served()) continue;
         if (freeze) {
             // The command has ended a drill on its node, and here the answer may still be that of the drill.
             const bool drilled = drilling() || (drill && drill->report.until == now.wall && dirty[s.index]);
@@ -401,10 +401,7 @@ void Engine::State::review_freezes(Effects& out, Now now) {
             s.frozen.reset();
             // Thawed by the start itself, before anything was seen: the plan stays until it is decided anew
             // (L20).
-            if (now.mono - s.born < 10s) {
-                s.served = false;
-                s.keeps_plan = true;
-            }
+            if (now.mono - s.born < 10s) s.start.reopen(true);
         }
         out.services.push_back(stored(s, *model, now));
     }

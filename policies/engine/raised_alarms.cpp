@@ -30,7 +30,7 @@ constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
 
 /// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
 std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
-    if (!s.served || s.plan.undecided || s.all_down || s.all_excluded) return {};
+    if (!s.start.served() || s.plan.undecided || s.all_down || s.all_excluded) return {};
     if (s.plan.kind == AnswerPlan::Kind::servfail) return "The frozen answer is an error (SERVFAIL).";
     if (!s.followed || !s.claimed || c.drill || !claims_of(s, c)[s.followed->endpoint].ended()) return {};
     return "The primary has left " + c.datacenter(s.followed->endpoint) + ", and traffic does not follow it.";
@@ -55,9 +55,9 @@ class Alarms {
         if (s_.all_down) {
             Alarm& a = add(AlarmId::all_down, outage_text(s_, c_), s_.all_down_since);
             if (!a.offers.empty()) a.next = a.offers.front().command;
-        } else if (!s_.all_excluded && s_.served) strict_branches();
-        if (s_.opening.never_passed)
-            add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *s_.opening.never_passed);
+        } else if (!s_.all_excluded && s_.start.served()) strict_branches();
+        if (const Opening* opening = s_.start.opening(); opening && opening->never_passed)
+            add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *opening->never_passed);
         if (s_.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), s_.excluded_since);
         if (s_.no_primary || s_.no_primary_critical) {
             Alarm& a =

@@ -91,12 +91,13 @@ void tell_reloaded(Effects& out, const Model& old_model, const std::vector<Servi
 /// Whether the service has a provisional place, and a cluster that it prefers has now been heard or has
 /// joined it. Then it chooses its first place again.
 bool is_overtaken(const ServiceState& from, ServiceIndex s, const Handover& models, Now now) {
-    if (!from.active || !from.opening.unsure || from.moves > 0 || from.running || from.frozen) return false;
+    if (!from.active || !from.first_place.unsure || from.moves > 0 || from.running || from.frozen)
+        return false;
     const Service &before = models.before.services[from.index], &after = models.after.services[s];
     const auto seat = same_site(models, before, *from.active, s);
     if (!seat) return false;
     return unheard_above(models.after, after, *seat) < unheard_above(models.before, before, *from.active) ||
-           (now.mono < from.opening.expects_until &&
+           (now.mono < from.first_place.expects_until &&
             endpoints_above(after, *seat) > endpoints_above(before, *from.active));
 }
 
@@ -175,17 +176,11 @@ void carry_over(ServiceState& to, const ServiceState& from, const Handover& mode
     if (std::ranges::count(next.shedding.limits, 1.0) == std::ssize(next.shedding.limits))
         next.shedding = {.lag = from.shedding.lag};
 
-    // It is decided again, by the checks that there are now; until then the old plan stays.
-    next.keeps_plan = from.served || from.keeps_plan;
-    next.warm = next.keeps_plan || from.warm;
-    next.was_served = from.served || from.was_served;
-    next.served = next.frozen.has_value();
-    if (next.keeps_plan) next.born = to.born;
-    if (from.served) next.opening = {};
-    if (next.keeps_plan) next.opening.passed = next.opening.provisional = std::nullopt;
+    if (from.start.has_answer()) next.born = to.born;
+    next.start.reload(next.frozen.has_value());
     if (overtaken) next.active.reset();
-    next.opening.expects_until = overtaken ? now.mono + objects_arrive_within : from.opening.expects_until;
-    next.opening.unsure = from.opening.unsure && next.active;
+    if (overtaken) next.first_place.expects_until = now.mono + objects_arrive_within;
+    if (!next.active) next.first_place.unsure = false;
 
     // These begin anew.
     next.claimed = next.thawed = next.unquiet = false;

@@ -33,10 +33,11 @@ void Engine::State::note_absent(const Model& old_model, const std::vector<Servic
 void Engine::State::recall(ServiceState& s, Now now) {
     const auto kept = absent.find(model->services[s.index].title());
     if (kept == absent.end()) return;
+    const bool keeps_plan = s.start.keeps_plan();
     policies::restore(s, kept->second.record, *model, now, other_names, &plans);
     absent.erase(kept);
-    s.was_served = false;
-    s.served = false; // a freeze may have ended since
+    s.start.recall_served(false);
+    s.start.reopen(keeps_plan || s.kept); // a freeze may have ended since
 }
 
 void Engine::State::forget_removed(Effects& out, Now now) {

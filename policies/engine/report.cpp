@@ -29,7 +29,7 @@ std::string policy_name(const Service& s) {
 ServiceStatus status_of(const ServiceState& s, const ServiceContext& c) {
     using enum ServiceStatus;
     const bool late = c.now.mono - s.born >= 10s;
-    if (!s.served) return s.keeps_plan || late ? not_judged : undecided;
+    if (!s.start.served()) return s.start.keeps_plan() || late ? not_judged : undecided;
     if (s.frozen) return frozen;
     if (!has_family(c.service)) return no_address;
     if (s.all_excluded) return excluded;

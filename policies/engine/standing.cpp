@@ -99,7 +99,7 @@ bool was_transferred(const IpAddress& address, const StandingDecision* before,
 /// Whether the service is served from other endpoints, and not from this one.
 bool is_served_without(const ServiceState& s, const Service& service, EndpointIndex e) {
     const auto serves = [&](EndpointIndex i) {
-        const bool remembered = !s.served && std::ranges::count(s.last_good, i) > 0;
+        const bool remembered = !s.start.served() && std::ranges::count(s.last_good, i) > 0;
         return !s.endpoints[i].excluded && (usable_here(s.endpoints[i]) || remembered);
     };
     for (EndpointIndex other = 0; other < s.endpoints.size(); ++other) {

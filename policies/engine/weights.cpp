@@ -183,7 +183,7 @@ bool drain_moves_traffic(const ServiceState& s, const ServiceContext& c, Endpoin
         return divides_otherwise(c, whole, drained);
     };
     const auto weights = weights_of(c.model, c.service, c.overrides, c.now.wall);
-    return moves(all_healthy(c, weights)) || (s.served && !none_fit(s) && moves(candidates(s, c)));
+    return moves(all_healthy(c, weights)) || (s.start.served() && !none_fit(s) && moves(candidates(s, c)));
 }
 
 /// Why the traffic cannot move in steps between these weights. A shift to the present weights is valid, so
@@ -225,7 +225,7 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
                            " would have no healthy site");
         result.message = division_text(c, weights);
         for (EndpointIndex e = 0; e < weights.size(); ++e)
-            if (weights[e] > 0 && services[s].served && named(c.service, e, 1) &&
+            if (weights[e] > 0 && services[s].start.served() && named(c.service, e, 1) &&
                 (!could_serve(services[s], c, e) || services[s].endpoints[e].damping.suppressed))
                 result.details.push_back(
                     c.datacenter(e) + " is unhealthy or drained, and gets its share when it returns" +
@@ -324,7 +324,7 @@ CommandResult Engine::State::plan_partial_drain(const SetOverride& set, Override
 bool Engine::State::must_stay(const Override& o, Now now) const {
     const auto undecided = [&](ServiceIndex s) {
         return weighing(*model, model->services[s], overrides, now.wall) == &o &&
-               (!services[s].served || awaits_configured_site(services[s], context(s, now), o));
+               (!services[s].start.served() || awaits_configured_site(services[s], context(s, now), o));
     };
     return std::ranges::any_of(in_scope(o.scope), undecided) ||
            !judge_weights(o.scope, {}, false, now).accepted;
@@ -421,7 +421,8 @@ bool Engine::State::advance_shifts(Effects& out, Now now) {
                          out, now, severity);
         };
         const auto concerned = in_scope(o.scope);
-        if (std::ranges::any_of(concerned, [&](ServiceIndex s) { return !services[s].served; })) continue;
+        if (std::ranges::any_of(concerned, [&](ServiceIndex s) { return !services[s].start.served(); }))
+            continue;
         const std::string obstacle = shift_obstacle(o, now);
         const bool changed = std::exchange(o.paused, obstacle) != obstacle;
         if (changed && obstacle.empty()) log("continues", Severity::info);

@@ -57,14 +57,15 @@ class Explainer {
     }
 
     void policy() {
-        if (!s_.served)
-            return line("policy", "", "undecided",
-                        s_.plan.undecided ? "nothing is decided yet. A client waits for 2 seconds at most"
-                        : s_.keeps_plan ? "the answer from before the reload stays until the new checks pass"
-                        : s_.opening.provisional ? "DNS answers with the sites whose checks pass. A "
-                                                   "preferred one takes over when its checks pass"
-                                                 : "nothing is decided yet. DNS repeats its last answer, or "
-                                                   "answers with the sites that may be healthy");
+        if (!s_.start.served())
+            return line(
+                "policy", "", "undecided",
+                s_.plan.undecided       ? "nothing is decided yet. A client waits for 2 seconds at most"
+                : s_.start.keeps_plan() ? "the answer from before the reload stays until the new checks pass"
+                : s_.start.opening()->provisional ? "DNS answers with the sites whose checks pass. A "
+                                                    "preferred one takes over when its checks pass"
+                                                  : "nothing is decided yet. DNS repeats its last answer, or "
+                                                    "answers with the sites that may be healthy");
         if (s_.frozen) {
             const Override* f = freezing_override(c_);
             line("policy", "", "kept",
@@ -164,7 +165,7 @@ class Explainer {
         if (k != 0 && !clients.has_place() && round_trips_of(c_.service) != RoundTrips::decide)
             line("client", "", "kept",
                  "only its round trips are known. As the subnet of a query it has the place of its resolver");
-        if (s_.all_down || s_.all_excluded || s_.frozen || !s_.served) return;
+        if (s_.all_down || s_.all_excluded || s_.frozen || !s_.start.served()) return;
         auto* geo = std::get_if<Geo>(&c_.service.policy);
         if (geo && !geo->branches.empty()) return branches(*geo, "", k);
         const auto list = candidates(s_, c_);

@@ -16,14 +16,14 @@ std::uint64_t agreed_moves(const ServiceState& s) { return s.provisional ? s.pro
 std::string own_active_site(const ServiceState& s, const ServiceContext& c) {
     if (!std::holds_alternative<ActivePassive>(c.service.policy)) return {};
     const auto e = s.provisional ? std::optional(s.provisional->agreed) : seat(s, c);
-    if (!e || (s.opening.unsure && s.moves == 0)) return {};
+    if (!e || (s.first_place.unsure && s.moves == 0)) return {};
     const Endpoint& endpoint = c.service.endpoints[*e];
     return endpoint.object && !endpoint.addresses.empty() ? c.datacenter(*e) : "";
 }
 
 /// The latest report of a reachable node. Null: there is none, or this node does not need one.
 const ActiveSite* reported_active_site(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || (c.model.unheard.empty() && c.now.mono >= s.opening.expects_until)) return nullptr;
+    if (!c.votes || (c.model.unheard.empty() && c.now.mono >= s.first_place.expects_until)) return nullptr;
     if (s.frozen || s.running || s.followed || !std::holds_alternative<ActivePassive>(c.service.policy))
         return nullptr;
     const ActiveSite* latest = nullptr;
@@ -58,7 +58,7 @@ void share_active_site(Turn& t) {
 
 bool awaits_active_site(const ServiceState& s, const ServiceContext& c) {
     const ActiveSite* site = reported_active_site(s, c);
-    if (!site || (!is_unlisted(*site, c.model) && c.now.mono >= s.opening.expects_until)) return false;
+    if (!site || (!is_unlisted(*site, c.model) && c.now.mono >= s.first_place.expects_until)) return false;
     const auto e = c.endpoint_in(site->datacenter);
     if (!e) return true;
     // A primary that can be probed is followed without its object.
@@ -74,11 +74,12 @@ void follow_active_site(Turn& t) {
     if (!site) return;
     if (awaits_active_site(s, t.c)) {
         const bool unlisted = is_unlisted(*site, t.c.model);
-        s.opening = {.expects_until =
-                         unlisted ? t.c.now.mono + objects_arrive_within : s.opening.expects_until};
-        t.due(unlisted ? t.c.now.mono + objects_arrive_within / 3 : s.opening.expects_until);
-        t.noted |= std::exchange(s.served, false);
-        s.keeps_plan = s.awaiting_failback = s.all_down = false;
+        s.first_place.unsure = false;
+        if (unlisted) s.first_place.expects_until = t.c.now.mono + objects_arrive_within;
+        t.due(unlisted ? t.c.now.mono + objects_arrive_within / 3 : s.first_place.expects_until);
+        t.noted |= s.start.served();
+        s.start.reopen(false);
+        s.awaiting_failback = s.all_down = false;
         s.active.reset();
         s.moves = 0; // A site that it chooses alone must not compete with that of the others.
         s.provisional.reset();
@@ -88,7 +89,7 @@ void follow_active_site(Turn& t) {
         return;
     }
     const auto e = t.c.endpoint_in(site->datacenter);
-    if (!e || s.served || t.c.service.follows_primary() || s.active.value_or(*e) != *e) return;
+    if (!e || s.start.served() || t.c.service.follows_primary() || s.active.value_or(*e) != *e) return;
     s.last_good = {*e};
     if (std::exchange(s.active, e)) return;
     s.active_since = t.c.now.mono;

@@ -107,7 +107,7 @@ void apply(Turn& t, FollowedSiteHealth&& d) {
 void apply(Turn& t, SwitchDecision&& d) {
     expect(d.hooks.size() <= 1, "a switch begins one hook at a time");
     expect(d.hooks.empty() || (d.running && d.hook_running), "a hook that begins is noted in its switch");
-    expect(d.hooks.empty() || t.s.served, "no hook begins before the service is decided");
+    expect(d.hooks.empty() || t.s.start.served(), "no hook begins before the service is decided");
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
     if (d.ended) note_end(t.s, std::move(*d.ended));
@@ -135,7 +135,7 @@ void apply(Turn& t, const LatchDecision::Move& move) {
     said.fault = t.fault;
     t.why = move.reason;
     move_place(t, move.to, move.binds);
-    t.s.opening.unsure = false;
+    t.s.first_place.unsure = false;
     t.s.awaiting_failback = false;
     t.latched = true;
 }
@@ -150,15 +150,15 @@ void apply(Turn& t, LatchDecision&& d) {
         if (t.c.votes && t.s.active) t.out.message.records.latches.push_back(shared_latch_of(t.s, t.c.model));
     }
     if (d.settled) {
-        t.s.opening.unsure = false;
+        t.s.first_place.unsure = false;
         t.latched = true;
     }
     if (d.first) {
         take_place(t, *d.first);
         if (!movable_here(t.s.endpoints[*d.first]))
             t.due(t.c.now.mono + 1ms); // it may need a failover at once
-        t.s.opening.unsure |= d.overtakable;
-        t.latched |= !t.s.opening.unsure;
+        t.s.first_place.unsure |= d.overtakable;
+        t.latched |= !t.s.first_place.unsure;
     }
     if (d.move) apply(t, *d.move);
 }

@@ -34,7 +34,7 @@ std::string commits_fail(const ServiceContext& c, EndpointIndex e) {
 }
 
 void watch_commits(Turn& t) {
-    if (!t.s.served) return;
+    if (!t.s.start.served()) return;
     const auto place = seat(t.s, t.c);
     const bool moves = t.s.running && (t.s.running->fence.begun() || t.s.running->promotion_begun);
     const MemberState* m = place && !moves ? stuck_primary(t.c, *place) : nullptr;

@@ -226,7 +226,7 @@ Instant calm_begin(const ServiceContext& c, EndpointIndex e) {
 /// It serves, or did until a restart that nothing was decided after yet (L20).
 bool serves(const Turn& t, EndpointIndex e) {
     const EndpointState& state = t.s.endpoints[e];
-    return state.fit || (t.s.warm && t.s.was_served && state.since == Instant{} &&
+    return state.fit || (t.s.start.was_served() && state.since == Instant{} &&
                          std::ranges::find(t.s.last_good, e) != t.s.last_good.end());
 }
 
@@ -343,7 +343,7 @@ unsigned review_object_drain(Turn& t, EndpointIndex e, unsigned weight) {
     const Endpoint& endpoint = t.c.service.endpoints[e];
     EndpointState& state = t.s.endpoints[e];
     const std::string why = why_drain_waits(t.s, t.c, e);
-    const std::string told = t.s.served || why.empty() || !state.drain_waits.empty() ? why : "";
+    const std::string told = t.s.start.served() || why.empty() || !state.drain_waits.empty() ? why : "";
     if (std::exchange(state.drain_waits, told).empty() != told.empty()) {
         state.drain_waits_since = t.c.now.mono;
         auto& said = told.empty() ? t.say(Change::alias_resolves, Severity::info,

@@ -21,7 +21,7 @@ Readiness verdict(const Turn& t, EndpointIndex e) {
     // An endpoint without an address never gets a verdict, so the group does not wait for one.
     const Endpoint& endpoint = t.c.service.endpoints[e];
     if (endpoint.object && state.before && !state.before->fit) return Readiness::unready; // before a restart
-    if (lacks_address(t.c, e) && t.s.served && t.s.active && t.s.active != e)
+    if (lacks_address(t.c, e) && t.s.start.served() && t.s.active && t.s.active != e)
         return Readiness::unready;
     return state.readiness == Readiness::undecided ? Readiness::undecided : Readiness::unready;
 }
@@ -29,7 +29,7 @@ Readiness verdict(const Turn& t, EndpointIndex e) {
 /// Of those not fit nowhere: these have a say in where the group is.
 bool binds_without(const Turn& t, std::optional<EndpointIndex> lost) {
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
-        if (e == lost || t.s.endpoints[e].excluded || (t.s.served && lacks_address(t.c, e))) continue;
+        if (e == lost || t.s.endpoints[e].excluded || (t.s.start.served() && lacks_address(t.c, e))) continue;
         if (verdict(t, e) != Readiness::unready) return true;
     }
     return false;
@@ -219,7 +219,7 @@ void join(const Group& group, std::span<Turn> turns) {
     // A service is opened before the group is heard, so it needs another turn if that changes what is usable.
     std::vector<std::pair<Turn*, std::vector<bool>>> unopened;
     for (Turn& t : turns)
-        if (!t.s.served) unopened.emplace_back(&t, usable_endpoints(t.s));
+        if (!t.s.start.served()) unopened.emplace_back(&t, usable_endpoints(t.s));
     hear_all(turns);
     press(turns);
     for (const auto& [t, before] : unopened)
@@ -251,7 +251,7 @@ void go_along(Turn& t, const Turn& leader) {
     const bool worse = !usable_here(t.s.endpoints[*to]) && usable_here(t.s.endpoints[*t.s.active]);
     const bool leader_moves = leader.s.moves > 0 && leader.s.active_since == t.c.now.mono;
     if (worse && !t.led_by_role && !leader_moves) return;
-    t.s.keeps_plan = false; // an answer from before a start or a reload does not outlast a move of the group
+    t.s.start.drop_plan(); // an answer from before a start or a reload does not outlast a move of the group
     apply(t, LatchDecision::Move{*to, Change::failover,
                                  "it moves together with " + leader.c.service.title() +
                                      (leader.why.empty() ? "" : ". " + as_sentence(leader.why))});

@@ -246,7 +246,7 @@ template<class A, Is<ServiceState> S> void describe_told(A& a, S& s) {
           s.reason = told->reason;
           s.fingerprint = told->fingerprint;
           s.plan_since = told->since;
-          if constexpr (A::reads) s.resumes = s.was_served;
+          if constexpr (A::reads) s.start.recall_answer();
       });
     a("redundancy", s.redundancy ? std::optional(Left{*s.redundancy, s.redundancy_since}) : std::nullopt,
       [&](auto left) {
@@ -271,8 +271,8 @@ template<class A, Is<ServiceState> S> void describe_told(A& a, S& s) {
 /// Everything that lasts of a service. What f21e6b5 wrote has the same names: they stay, and new ones are
 /// added.
 template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
-    const bool placed = s.active && (!s.opening.unsure || A::renumbers); // else it is only a guess so far
-    a("served", s.served || s.was_served, [&](auto served) { s.was_served = served; });
+    const bool placed = s.active && (!s.first_place.unsure || A::renumbers); // else it is only a guess so far
+    a("served", s.start.ever_served(), [&](auto served) { s.start.recall_served(served); });
     a("active", placed ? std::optional(Site{*s.active}) : std::nullopt,
       [&](auto at) { s.active = at ? std::optional(at->endpoint) : std::nullopt; });
     a("active_since", since_if(placed && s.active_since != Instant{}, s.active_since),
@@ -305,7 +305,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a.each("outs", s.endpoints, taken_out(s.endpoints), [&](auto& one, auto& e) {
         one("since", e.out_since);
         if constexpr (A::reads) {
-            e.was_fit |= s.warm;
+            e.was_fit |= s.start.warm();
             if (e.out_since) e.out_since = one_before = std::max(*e.out_since, one_before + 1ns);
         }
     });
@@ -353,20 +353,20 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("relaxed_since", since_if(!s.relaxed.empty(), s.relaxed_since),
       [&](auto t) { s.relaxed_since = t.value_or(Instant{}); });
     a("fault", s.fault);
-    if (!A::reads || s.warm) describe_told(a, s);
+    if (!A::reads || s.start.warm()) describe_told(a, s);
 }
 
 /// What follows from it for a process that has just started.
 void resume(ServiceState& s, const Model& model, Now now, PlanCache* cache) {
     for (const EndpointIndex e : s.last_good) s.endpoints[e].was_fit = true;
-    if (!s.warm)
+    if (!s.start.warm())
         for (EndpointState& e : s.endpoints) e.out_since.reset();
     const bool limited = std::ranges::any_of(s.shedding.limits, [](double limit) { return limit < 1; });
     if (!limited) s.shedding.limits.clear();
     else s.shedding.acted = now.mono; // what it has come to is seen one lag from now at the earliest
     s.no_primary_critical &= s.no_primary;
     if (s.running && !ArchiveContext{&model, s.index}.site_in(s.running->to)) s.running.reset();
-    if (!s.warm) s.kept.reset();
+    if (!s.start.warm()) s.kept.reset();
     const std::size_t classes = model.clients->classes.size();
     for (auto* plan : {&s.frozen, &s.kept}) {
         if (!*plan || (*plan)->by_client.empty()) continue;
@@ -380,11 +380,11 @@ void resume(ServiceState& s, const Model& model, Now now, PlanCache* cache) {
     }
     if (s.kept) {
         s.plan = *s.kept;
-        s.keeps_plan = true;
+        s.start.keep_plan();
     }
     if (!s.frozen) return;
     s.plan = *s.frozen;
-    s.served = !model.cluster; // the other name servers may know that the freeze has ended
+    if (!model.cluster) s.start.decide(); // the other name servers may know that the freeze has ended
     if (s.reason.empty()) s.reason = "as before the restart";
 }
 
@@ -467,7 +467,7 @@ void restore(ServiceState& s, const Stored& from, const Model& model, Now now, c
 
 bool knows(const Stored& service) {
     ServiceState scratch;
-    scratch.warm = true;
+    scratch.start = Start(true);
     scratch.endpoints.resize(1);
     const ArchiveContext nowhere;
     bool whole = true;

@@ -65,8 +65,6 @@ struct ProvisionalMove {
 };
 
 struct Lasting {
-    bool was_served = false; ///< by the process before, less than 60 s ago
-
     std::optional<EndpointIndex> active; ///< the latch (L10, L12)
     Instant active_since{};
     std::uint64_t moves = 0; ///< of the latch, ever: tells one switch from a later one to the same site

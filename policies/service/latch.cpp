@@ -78,7 +78,7 @@ void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceCon
 
 /// By the process before, less than 60 s ago; this one has answered nothing yet.
 bool answered_before(const ServiceState& s) {
-    return s.warm && s.was_served && s.plan.kind == AnswerPlan::Kind::servfail &&
+    return s.start.was_served() && s.plan.kind == AnswerPlan::Kind::servfail &&
            std::ranges::find(s.last_good, *s.active) != s.last_good.end();
 }
 
@@ -134,7 +134,7 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
 bool may_be_overtaken(const ServiceState& s, const ServiceContext& c, EndpointIndex seat) {
     const std::vector<std::string>& order = c.service.join_order;
     if (!order.empty() && order.front() == c.datacenter(seat)) return false;
-    return c.now.mono < s.opening.expects_until || unheard_above(c.model, c.service, seat) > 0;
+    return c.now.mono < s.first_place.expects_until || unheard_above(c.model, c.service, seat) > 0;
 }
 
 } // namespace
@@ -195,7 +195,7 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     LatchDecision d{.awaiting_failback = s.awaiting_failback};
     const auto* p = std::get_if<ActivePassive>(&c.service.policy);
     if (!p || p->follow_primary) return {}; // it may have been otherwise before a reload
-    if (!s.served) return d;
+    if (!s.start.served()) return d;
     if (!s.drill_held.empty()) return d; // what would have to run first is not run
     if (s.running && s.running->step < SwitchStep::after_failover) return d; // the switch decides
     if (review_provisional(d, s, c)) return d;
@@ -204,11 +204,11 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     if (!s.active) {
         d.first = first_place(s, c, *best);
         d.overtakable = may_be_overtaken(s, c, *d.first);
-        if (c.now.mono < s.opening.expects_until) d.notes.due.push_back(s.opening.expects_until);
+        if (c.now.mono < s.first_place.expects_until) d.notes.due.push_back(s.first_place.expects_until);
         return d;
     }
-    d.settled = s.opening.unsure && judged_above(s, c, *s.active) && !may_be_overtaken(s, c, *s.active);
-    if (c.now.mono < s.opening.expects_until) d.notes.due.push_back(s.opening.expects_until);
+    d.settled = s.first_place.unsure && judged_above(s, c, *s.active) && !may_be_overtaken(s, c, *s.active);
+    if (c.now.mono < s.first_place.expects_until) d.notes.due.push_back(s.first_place.expects_until);
     if (is_open(s) || awaits_first_address(s, c)) return d;
     if (!movable_here(s.endpoints[*s.active])) consider_failover(d, s, c, *best);
     else if (auto better = better_than_active(s, *p)) {

@@ -101,7 +101,7 @@ std::vector<LoadedSite> loaded_sites(const ServiceState& s, const ServiceContext
         if (auto known = load_of(c, e)) sites[e].use = known->use();
     }
     const auto mark = c.service.load->shed_above;
-    for (EndpointIndex e = 0; mark && s.served && e < sites.size(); ++e) {
+    for (EndpointIndex e = 0; mark && s.start.served() && e < sites.size(); ++e) {
         const bool limited = e < s.shedding.limits.size() && s.shedding.limits[e] < 1;
         // A site with hardly any answers has nothing to shed.
         if (sites[e].share > 0.01 && (limited || sites[e].use > mark))
@@ -194,7 +194,7 @@ std::vector<LoadReport> load_reports(const Model& model, std::span<const Service
 // Delays and brakes are not waited for, and nobody is left without an answer: limits are shares of what there
 // is.
 void shed_load(Turn& t) {
-    if (!t.c.service.load || !t.s.served || t.s.all_down || t.s.running || t.c.doubt) return;
+    if (!t.c.service.load || !t.s.start.served() || t.s.all_down || t.s.running || t.c.doubt) return;
     const auto sites = loaded_sites(t.s, t.c);
     const auto before = t.s.shedding.limits;
     const ShedStep step = shed(t.s.shedding, sites, *t.c.service.load, t.c.now.mono);

@@ -73,7 +73,7 @@ bool is_judged(const ServiceState& s, const ServiceContext& c, EndpointIndex e) 
     if (state.excluded || (state.readiness != Readiness::undecided && !state.presumed)) return true;
     const bool late = c.now.mono - s.born >= long_opening;
     if (has_answer(c.service.endpoints[e])) return late && is_outranked(s, c, e);
-    return late || (s.resumes && std::ranges::count(s.last_good, e) == 0);
+    return late || (s.start.resumes() && std::ranges::count(s.last_good, e) == 0);
 }
 bool is_judged(const Turn& t, EndpointIndex e) { return is_judged(t.s, t.c, e); }
 
@@ -88,7 +88,7 @@ bool was_answered(const Turn& t, EndpointIndex e) {
 }
 
 /// Whether it goes on from something that was answered a moment ago.
-bool goes_on(const ServiceState& s) { return s.keeps_plan || (s.warm && s.was_served); }
+bool goes_on(const ServiceState& s) { return s.start.keeps_plan() || s.start.was_served(); }
 
 /// The other name servers may know of a move or a drain (L27). An upgrade misses nothing.
 bool awaits_others(const Turn& t) {
@@ -162,15 +162,15 @@ bool may_choose_for_a_while(const Turn& t) {
     const Service& s = t.c.service;
     const bool guarded = t.s.active && (s.failover == Service::Failover::approval || !s.hooks.empty());
     // The object of the cluster's active site has just arrived, and is yet to be probed.
-    const bool arrives = t.c.votes && t.s.active && t.c.now.mono < t.s.opening.expects_until;
+    const bool arrives = t.c.votes && t.s.active && t.c.now.mono < t.s.first_place.expects_until;
     return !s.stateful && !s.group && !s.follows_primary() && !guarded && !arrives;
 }
 
 /// From when on what has passed is answered although something better may still come.
 std::optional<Instant> chooses_from(const Turn& t) {
-    if (!may_choose_for_a_while(t) || !t.s.opening.passed) return std::nullopt;
-    return goes_on(t.s) ? *t.s.opening.passed + waits_for
-                        : std::max(*t.s.opening.passed, t.s.born + waits_for);
+    if (!may_choose_for_a_while(t) || !t.s.start.opening()->passed) return std::nullopt;
+    return goes_on(t.s) ? *t.s.start.opening()->passed + waits_for
+                        : std::max(*t.s.start.opening()->passed, t.s.born + waits_for);
 }
 
 /// The plan names what an operator has taken out by now.
@@ -307,7 +307,7 @@ AnswerPlan followers_plan(const Turn& t) {
 std::optional<Candidate> seat_in_group(const Turn& t) {
     if (!t.led || !t.s.active || t.s.endpoints[*t.s.active].excluded) return std::nullopt;
     Candidate seat = candidates(t.s, t.c)[*t.s.active];
-    return seat.answers() || t.s.keeps_plan ? std::optional(std::move(seat)) : std::nullopt;
+    return seat.answers() || t.s.start.keeps_plan() ? std::optional(std::move(seat)) : std::nullopt;
 }
 
 // ---- what people are told
@@ -315,9 +315,10 @@ std::optional<Candidate> seat_in_group(const Turn& t) {
 /// Reloaded, and none of its endpoints has passed since: the checks may be wrong, and what was answered
 /// stays.
 void tell_never_passed(Turn& t) {
-    Opening& o = t.s.opening;
+    Opening& o = *t.s.start.opening();
     const bool late = t.c.now.mono - t.s.born >= provisional_for;
-    if (!t.s.keeps_plan || o.passed || o.never_passed || t.c.doubt || !(late || all_judged(t))) return;
+    if (!t.s.start.keeps_plan() || o.passed || o.never_passed || t.c.doubt || !(late || all_judged(t)))
+        return;
     // An object may get its address at any time, and its checks say nothing until they have probed it.
     const auto& endpoints = t.c.service.endpoints;
     if (std::ranges::all_of(endpoints, [](const Endpoint& e) { return e.object || e.vacant; }) &&
@@ -328,7 +329,9 @@ void tell_never_passed(Turn& t) {
 }
 
 void tell_long_opening(Turn& t) {
-    if (t.s.keeps_plan || t.s.opening.passed || std::exchange(t.s.opening.told, true)) return;
+    if (t.s.start.keeps_plan() || t.s.start.opening()->passed ||
+        std::exchange(t.s.start.opening()->told, true))
+        return;
     t.say(Change::undecided_over, Severity::warning,
           t.s.last_good.empty()
               ? "the checks gave no verdict within 10 seconds. DNS answers with all sites that are not known "
@@ -339,16 +342,12 @@ void tell_long_opening(Turn& t) {
 // ---- opening
 
 void open(Turn& t, bool decided) {
-    Opening& o = t.s.opening;
-    expect(!t.s.served, "a service is opened once");
-    t.s.served = true;
-    o.unsure |= !decided && !t.s.active && !t.c.service.follows_primary();
+    expect(!t.s.start.served(), "a service is opened once");
+    t.s.start.decide();
+    t.s.first_place.unsure |= !decided && !t.s.active && !t.c.service.follows_primary();
     if (!decided)
         for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e)
             t.s.endpoints[e].fit |= t.s.endpoints[e].presumed = keeps_its_place(t, e);
-    o.passed.reset();
-    o.provisional.reset();
-    o.never_passed.reset();
 }
 
 /// The endpoint that an active/passive service has been served from for 10 s, although its stateful check
@@ -356,7 +355,8 @@ void open(Turn& t, bool decided) {
 std::optional<EndpointIndex> served_without_verdict(const Turn& t) {
     const bool ordered = std::holds_alternative<ActivePassive>(t.c.service.policy) && !t.c.service.group;
     const bool late = t.c.now.mono - t.s.born >= long_opening;
-    if (!ordered || !late || t.c.doubt || t.s.active || t.s.keeps_plan || t.s.plan.choices.size() != 1)
+    if (!ordered || !late || t.c.doubt || t.s.active || t.s.start.keeps_plan() ||
+        t.s.plan.choices.size() != 1)
         return std::nullopt;
     const EndpointIndex e = t.s.plan.choices.front().endpoint;
     if (e == no_endpoint || is_judged(t, e) || !is_unseen(t, e)) return std::nullopt;
@@ -367,16 +367,16 @@ std::optional<EndpointIndex> served_without_verdict(const Turn& t) {
 
 void open_follower(Turn& t, bool claim_confirmed) {
     const bool late = t.c.now.mono - t.s.born >= long_opening;
-    const bool ready = claim_confirmed || (t.s.warm && t.s.followed);
+    const bool ready = claim_confirmed || (t.s.start.warm() && t.s.followed);
     const bool about_to_follow =
         t.c.votes && (told_primary(t) || std::ranges::any_of(t.claims, &SiteClaim::fresh));
     if (!ready && !(late && (t.s.followed || (all_judged(t) && !about_to_follow)))) {
         if (late) tell_long_opening(t);
         return t.due(t.s.born + long_opening);
     }
-    const bool kept = std::exchange(t.s.keeps_plan, false);
+    const bool kept = t.s.start.keeps_plan();
     open(t, ready);
-    if (ready && (kept || t.s.resumes)) return;
+    if (ready && (kept || t.s.start.resumes())) return;
     if (ready) t.say(Change::served, Severity::info, t.why.empty() ? "the first answer is decided" : t.why);
     else
         t.say(Change::undecided_over, Severity::warning,
@@ -397,7 +397,7 @@ std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
 
 void open_service(Turn& t, bool claim_confirmed) {
     follow_active_site(t);
-    if (t.s.served || awaits_active_site(t.s, t.c)) return;
+    if (t.s.start.served() || awaits_active_site(t.s, t.c)) return;
     if (t.s.frozen && !freezing_override(t.c)) { // it was restored, and has ended since
         t.s.frozen.reset();
         t.frozen = t.s.thawed = false;
@@ -408,22 +408,24 @@ void open_service(Turn& t, bool claim_confirmed) {
     }
     if (awaits_others(t)) return t.due(t.c.votes->asks_until);
     if (t.s.frozen) { // it was restored, and still holds
-        t.s.served = t.was_served = true;
+        t.s.start.decide();
+        t.was_served = true;
         if (t.s.thawed) t.due(t.c.now.mono + 1ms);
         return;
     }
     // What is judged at the first moment was by checks that have not changed, unless these had not decided it
     // either.
     const bool known_before = t.c.now.mono == t.s.born && !t.s.kept;
-    if (t.s.keeps_plan && t.c.doubt) t.s.born = t.c.now.mono; // what doubts itself decides nothing anew
+    if (t.s.start.keeps_plan() && t.c.doubt)
+        t.s.born = t.c.now.mono; // what doubts itself decides nothing anew
     if (t.c.service.follows_primary()) return open_follower(t, claim_confirmed);
-    Opening& o = t.s.opening;
+    Opening& o = *t.s.start.opening();
     const bool any = std::ranges::any_of(t.s.endpoints, usable_here);
     const bool nobody = std::ranges::all_of(t.s.endpoints, &EndpointState::excluded);
     if (any && !o.passed) o.passed = t.c.now.mono;
     const auto chooses = chooses_from(t);
     if (chooses && t.c.now.mono >= *chooses && !o.provisional) o.provisional = t.c.now.mono;
-    const bool decided = is_decided(t) && (o.passed || nobody || known_before || !t.s.keeps_plan);
+    const bool decided = is_decided(t) && (o.passed || nobody || known_before || !t.s.start.keeps_plan());
     const bool over = o.provisional && !t.c.doubt && t.c.now.mono - *o.provisional >= provisional_for;
     const auto unjudged = decided ? std::nullopt : served_without_verdict(t);
     if (unjudged) t.s.last_good = {*unjudged};
@@ -436,9 +438,9 @@ void open_service(Turn& t, bool claim_confirmed) {
             t.due(when);
         return;
     }
-    const bool kept = std::exchange(t.s.keeps_plan, false);
+    const bool kept = t.s.start.keeps_plan();
     open(t, decided);
-    if (kept || t.s.resumes) return; // nothing new: it was answered all the time
+    if (kept || t.s.start.resumes()) return; // nothing new: it was answered all the time
     t.say(Change::served, Severity::info,
           unjudged ? "the stateful check in " + t.datacenter(*unjudged) +
                          " has given no result. The service stays there"
@@ -449,13 +451,13 @@ void open_service(Turn& t, bool claim_confirmed) {
 }
 
 AnswerPlan opening_plan(Turn& t) {
-    const Opening& o = t.s.opening;
+    const Opening& o = *t.s.start.opening();
     const bool follows = t.c.service.follows_primary();
     AnswerPlan plan;
     const bool empty = t.s.plan.kind == AnswerPlan::Kind::servfail &&
                        t.c.service.on_all_down.mode != OnAllDown::Mode::servfail;
     if (awaits_active_site(t.s, t.c)) plan = {};
-    else if (t.s.keeps_plan && !o.provisional && !empty && !answers_excluded(t)) plan = t.s.plan;
+    else if (t.s.start.keeps_plan() && !o.provisional && !empty && !answers_excluded(t)) plan = t.s.plan;
     else if (follows) plan = followers_plan(t);
     else if (const auto seat = seat_in_group(t)) plan = only(*seat);
     else { // what was chosen for a while may have failed since, and nothing else be judged

@@ -240,12 +240,12 @@ AnswerPlan plan_on(Footing g, Turn& t, std::vector<Candidate> list) {
 } // namespace
 
 AnswerPlan make_plan(Turn& t) {
-    if (!t.s.served) return with_an_address(without_released(opening_plan(t), t.s, t.c), t);
+    if (!t.s.start.served()) return with_an_address(without_released(opening_plan(t), t.s, t.c), t);
     if (awaits_new_primary(t)) return t.s.plan;
     auto list = candidates(t.s, t.c);
     if (awaits_alias(t, list)) return only(list[t.s.plan.choices.front().endpoint]);
     const Footing g = footing(t, list);
-    t.s.opening.guesses = g == Footing::unjudged;
+    t.s.start.note_guess(g == Footing::unjudged);
     AnswerPlan plan = with_an_address(without_released(plan_on(g, t, std::move(list)), t.s, t.c), t);
     tell_footing(t, g, plan);
     return plan;

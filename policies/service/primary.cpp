@@ -224,7 +224,7 @@ PrimaryPresence judge_presence(const ServiceState& s, const ServiceContext& c,
     const SiteClaim* site = s.followed ? &claims[s.followed->endpoint] : nullptr;
     // Silence, an answer about us, or no answer yet says nothing about the primary.
     const bool blind = c.doubt || (site && (site->unconfirmed || !site->known || site->mute));
-    if (s.claimed || blind || !s.served) {
+    if (s.claimed || blind || !s.start.served()) {
         end_absence(d, s, c, blind, site);
         return d;
     }

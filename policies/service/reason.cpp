@@ -53,7 +53,7 @@ std::string standing_reason(const Turn& t, const AnswerPlan& plan) {
                                     unfit_reason(t.s, t.c, e));
         undecided |= state.readiness == Readiness::undecided;
     }
-    if (undecided && t.s.warm) return "the answer is the same as before the restart";
+    if (undecided && t.s.start.warm()) return "the answer is the same as before the restart";
     if (fit.empty()) return other.empty() ? "no site is in rotation" : other;
     std::string text;
     if (const Override* o = weighing(t.c.model, t.c.service, t.c.overrides, t.c.now.wall))

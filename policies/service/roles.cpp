@@ -112,7 +112,7 @@ std::string nothing_is_promoted(const ServiceContext& c, EndpointIndex to) {
 }
 
 std::optional<RoleFault> serves_standby(const ServiceState& s, const ServiceContext& c) {
-    if (!s.served || !s.active || c.service.follows_primary() || (s.running && !s.running->waits()))
+    if (!s.start.served() || !s.active || c.service.follows_primary() || (s.running && !s.running->waits()))
         return std::nullopt;
     const std::string& here = c.datacenter(*s.active);
     RoleFault fault{.endpoint = *s.active, .since = s.active_since, .severity = Severity::warning};

@@ -52,7 +52,7 @@ std::uint32_t settle_ttl(Turn& t) {
     };
     const Ttl& ttl = t.c.service.ttl;
     if (ttl.min == ttl.max) return seconds(ttl.max);
-    if (!t.s.served || t.s.opening.guesses) return seconds(ttl.min); // better is to come (L20)
+    if (!t.s.start.is_certain()) return seconds(ttl.min); // better is to come (L20)
     bool unquiet = pending(t);
     if (unquiet || std::exchange(t.s.unquiet, unquiet)) t.s.noise = t.c.now.mono; // the end of it counts too
     t.s.unquiet = unquiet;

@@ -14,6 +14,7 @@
 #include "policies/service/lasting.hpp"
 #include "policies/service/runbook/failover_outlook.hpp"
 #include "policies/service/runbook/runbook.hpp"
+#include "policies/service/start.hpp"
 
 #include <map>
 #include <optional>
@@ -74,31 +75,15 @@ struct SiteWatch {
     std::vector<Instant> losses{};             ///< of its primary, the last three, newest last
 };
 
-/// A service that is not decided yet, after a start or a reload (L20).
-struct Opening {
-    std::optional<Instant> passed;      ///< when one of its endpoints was first seen to pass
-    std::optional<Instant> provisional; ///< since when what has passed is answered, though better may come
-    std::optional<Instant>
-        never_passed;  ///< since when it is told that no endpoint passes under the new checks
-    bool told = false; ///< that it takes long
-    bool unsure =
-        false; ///< opened before all that rank above its place were judged: the place is not durable
-    Instant expects_until{}; ///< a preferred cluster has just been heard, and its objects may still arrive
-    bool guesses = false; ///< nothing is fit, and not everything is judged: `on_all_down` is not asked yet
-};
-
 /// What is derived of a service, or belongs to this process, beside what lasts of it. A reload carries all of it over but
 /// for what policies/engine/reload.cpp lets begin anew.
 struct ServiceState : Lasting {
     ServiceIndex index = 0;
     Instant born{};    ///< start, or the reload that brought it
-    bool warm = false; ///< restarted within 60 s: goes on as it was (L20)
-    bool served = false;
-    bool keeps_plan = false; ///< reloaded while it was served: until it is decided again, the old plan stays
+    Start start;
+    FirstPlace first_place;
     std::vector<EndpointState> endpoints;
     AnswerPlan plan;
-    bool resumes = false; ///< restarted within 60 s, and not decided since
-    Opening opening;
 
     Instant followed_since{}; ///< lag that was reported before is behind another primary (L16)
     SiteWatch site;

@@ -231,7 +231,7 @@ std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s,
             const EndpointState& state = s.endpoints[e];
             if (!named(c.service, e, 1)) continue; // it has no address of this family
             const Endpoint& endpoint = c.service.endpoints[e];
-            const bool vacant = s.served && endpoint.borrows() && endpoint.addresses.empty();
+            const bool vacant = s.start.served() && endpoint.borrows() && endpoint.addresses.empty();
             const bool may_pass = state.readiness == Readiness::undecided && !vacant;
             if (!state.excluded && (usable_here(state) || may_pass)) return;
             own.push_back(e);

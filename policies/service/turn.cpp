@@ -81,7 +81,7 @@ std::uint64_t fingerprint(const AnswerPlan& plan, const ServiceContext& c) {
 }
 
 void remember_good(Turn& t) {
-    if (!t.s.served || t.s.opening.guesses) return; // that rests on what was good before
+    if (!t.s.start.is_certain()) return; // that rests on what was good before
     if (t.s.all_down || t.s.all_excluded || t.s.plan.kind == AnswerPlan::Kind::servfail) return;
     std::vector<EndpointIndex> good;
     for (const Choice& k : t.s.plan.choices)
@@ -109,7 +109,7 @@ void tell_plan(Turn& t, const AnswerPlan& before, const Cause& cause) {
         if (was.endpoint < t.s.endpoints.size() &&
             std::ranges::count(t.s.plan.choices, was.endpoint, &Choice::endpoint) == 0)
             t.s.endpoints[was.endpoint].left_answer = t.c.now.mono;
-    const bool resumes = t.s.served && std::exchange(t.s.resumes, false);
+    const bool resumes = t.s.start.end_resumption();
     if (resumes || !same_but_ttl(before, t.s.plan)) {
         const std::string was = std::exchange(t.s.answered, answer_text(t.s.plan, t.c));
         const auto fingerprint_was = std::exchange(t.s.fingerprint, fingerprint(t.s.plan, t.c));
@@ -185,11 +185,11 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     Turn t{.s = s, .c = c};
     bool switching = s.running && s.running->while_frozen && !s.running->waits();
     s.thawed |= s.frozen && s.frozen->undecided; // A freeze holds the first answer, and not the wait for it.
-    t.frozen = s.frozen && (!s.served || (!std::exchange(s.thawed, false) && !switching));
+    t.frozen = s.frozen && (!s.start.served() || (!std::exchange(s.thawed, false) && !switching));
     s.due.reset();
     if (!c.drill) s.drill_held.clear();
     if (const Override* f = freezing_override(c)) t.due(c.now.at(f->expires));
-    t.was_served = s.served;
+    t.was_served = s.start.served();
     assess_endpoints(t);
     note_primaries(t);
     if (!c.service.group) use_last_resorts(t, !c.service.follows_primary() && none_fit(s));
@@ -206,7 +206,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
 
 /// Another name server has told what the freeze holds (L27).
 static void answer_frozen(Turn& t) {
-    if (!t.s.served || t.s.plan == *t.s.frozen) return;
+    if (!t.s.start.served() || t.s.plan == *t.s.frozen) return;
     const AnswerPlan before = std::exchange(t.s.plan, *t.s.frozen);
     t.s.reason = "a freeze holds this answer on the other name servers";
     t.noted = true;
@@ -225,8 +225,8 @@ void decide(Turn& t) {
     plan.ttl = settle_ttl(t);
     expect_sound(plan, t);
     AnswerPlan before = std::exchange(t.s.plan, std::move(plan));
-    t.news &= t.s.served;
-    const bool resumes = t.s.resumes && t.s.served;
+    t.news &= t.s.start.served();
+    const bool resumes = t.s.start.resumes() && t.s.start.served();
     if (t.news || resumes || before != t.s.plan) {
         const Cause cause = reason_of(t, before, t.s.plan);
         const bool confirms = resumes && !t.news && !t.s.reason.empty() && // what was answered before
@@ -237,7 +237,7 @@ void decide(Turn& t) {
     remember_good(t);
     if (t.s.frozen && t.s.frozen_order > 0 && !same_but_ttl(*t.s.frozen, t.s.plan)) ++t.s.frozen_order;
     if (t.s.frozen && std::exchange(t.s.frozen, t.s.plan) != t.s.plan) t.noted = true;
-    const auto kept = t.s.served || t.s.plan.undecided ? std::nullopt : std::optional(t.s.plan);
+    const auto kept = t.s.start.served() || t.s.plan.undecided ? std::nullopt : std::optional(t.s.plan);
     t.noted |= std::exchange(t.s.kept, kept) != kept;
 }
 
@@ -261,7 +261,7 @@ Effects end_turn(Turn& t) {
     watch_redundancy(t);
     watch_divergence(t);
     share_active_site(t);
-    bool opened = !t.was_served && t.s.served;
+    bool opened = !t.was_served && t.s.start.served();
     // The absence of a primary is judged only once the service is served, and no probe may bring a turn.
     if (opened && t.c.service.follows_primary() && !t.s.claimed) t.due(t.c.now.mono + 1ms);
     if (opened && freezing_override(t.c)) t.s.frozen = t.s.plan, t.s.frozen_order = 0;

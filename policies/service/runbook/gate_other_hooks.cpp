@@ -47,7 +47,7 @@ void Gate::check_routine() {
     if (runs_none) add(no_runner, waits, "this name server runs no hooks");
     const bool well = follows() ? s_.claimed && can_take_over(s_, c_, *to_)
                                 : usable_here(s_.endpoints[*from_]) && usable_here(s_.endpoints[*to_]);
-    if (!s_.served || !well) add(not_ready, waits, "no switch to " + w_.to + " is possible now");
+    if (!s_.start.served() || !well) add(not_ready, waits, "no switch to " + w_.to + " is possible now");
 }
 
 } // namespace fairway::policies

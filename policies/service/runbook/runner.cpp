@@ -136,7 +136,7 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
     if (!c.model.node.runbook) return {};
     const bool automatic = c.service.failover != Service::Failover::approval && !lacks_majority(s, c);
     const Override* freeze = s.frozen ? freezing_override(c) : nullptr;
-    if ((freeze && freeze->this_node) || c.doubt || (!s.served && !s.keeps_plan))
+    if ((freeze && freeze->this_node) || c.doubt || !s.start.has_answer())
         return {Ability::paused, automatic};
     const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
     Announcement::Hooks own{Ability::asks, automatic, own_preflights(s, c)};

@@ -13,7 +13,8 @@ const Now now = at(2h);
 /// Every field that lasts has a value that no fresh state has.
 ServiceState eventful(const Model& m) {
     ServiceState s = fresh_state(0, m, dawn);
-    s.warm = s.served = true;
+    s.start = Start(true);
+    s.start.decide();
     s.active = 1;
     s.active_since = now.mono - 7min;
     s.moves = 3;
@@ -105,7 +106,7 @@ ServiceState eventful(const Model& m) {
 
 ServiceState restarted(const ServiceState& s, const Model& m, bool warm = true) {
     ServiceState next = fresh_state(0, m, now.mono);
-    next.warm = warm;
+    next.start = Start(warm);
     restore(next, stored(s, m, now).fields(), m, now);
     return next;
 }
@@ -170,7 +171,7 @@ TEST_CASE("sites are stored by name: one that is gone takes with it what was abo
     next.datacenters[1].name = "north"; // west is gone
     serve(next, "www", in_order(3));
     ServiceState s = fresh_state(0, next, now.mono);
-    s.warm = true;
+    s.start = Start(true);
     restore(s, written, next, now);
     CHECK_FALSE(s.active);
     CHECK_FALSE(s.followed);
@@ -190,7 +191,7 @@ TEST_CASE("a word of a newer version costs its field alone, and it is known that
         if (f.name == "running") std::get<Stored::Fields>(f.value.value)[2].value.value = std::string("melt");
     CHECK_FALSE(knows(written));
     ServiceState s = fresh_state(0, m, now.mono);
-    s.warm = true;
+    s.start = Start(true);
     restore(s, written, m, now);
     CHECK_FALSE(s.running);
     CHECK(s.active == 1);
@@ -201,7 +202,7 @@ TEST_CASE("a reload gives sites other numbers, and everything else stays") {
     Model m = world(3);
     serve(m, "www", in_order(3));
     ServiceState s = eventful(m);
-    s.opening.unsure = true; // the place is not stored, but a reload keeps it
+    s.first_place.unsure = true; // the place is not stored, but a reload keeps it
     renumber(s, {std::nullopt, 0, 1});
     CHECK(s.active == 0);
     CHECK(s.followed->endpoint == 0);
