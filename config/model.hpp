@@ -315,6 +315,8 @@ struct Service {
     std::map<Hook::Step, Hook> hooks;
     /// Another name server of the zone runs the hooks (`runbook: false` without a cluster). Here they need approval.
     bool hooks_run_elsewhere = false;
+    /// Its zone lists other name servers that decide on their own: there is neither a cluster nor a zone transfer.
+    bool has_unlinked_servers = false;
     /// If objects may join it: the datacenters in order of preference, with those that have not joined.
     std::vector<std::string> join_order;
     unsigned revision = 0; ///< within one configuration, it changes when objects join or leave the service

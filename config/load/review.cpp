@@ -252,6 +252,12 @@ std::optional<DatacenterIndex> located(const IpAddress& a, const Model& m) {
     return found.size() == 1 ? std::optional(*found.begin()) : std::nullopt;
 }
 
+void note_unlinked_servers(Service& s, const Binding& b) {
+    const auto zone = b.zone_of(s.name);
+    s.has_unlinked_servers =
+        zone && b.zones[*zone].name_servers >= 2 && !b.model.cluster && !b.model.zones[*zone].transfer.on();
+}
+
 void spread_of_name_servers(std::size_t z, Binding& b) {
     const auto& addresses = b.zones[z].name_server_addresses;
     if (addresses.empty() || b.model.datacenters.size() < 2 ||
@@ -405,6 +411,7 @@ void review_services(Binding& b) {
         servfail_is_cached(s, b.services[i], b);
         families_are_everywhere(s, b.services[i], b);
         sites_are_apart(s, b.services[i], b);
+        note_unlinked_servers(b.model.services[i], b);
         review_hooks(b.model.services[i], b.services[i].name, b);
         silence_needs_a_witness(s, b.services[i], b);
         order_ignores_role(s, b.services[i], b);

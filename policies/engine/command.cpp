@@ -183,6 +183,9 @@ CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
     }
     result.message = as_sentence(result.message);
     if (result.accepted) std::ranges::copy(stake, std::back_inserter(result.details));
+    const auto is_unlinked = [&](ServiceIndex s) { return st.model->services[s].has_unlinked_servers; };
+    if (result.accepted && (set || end) && !of_drills && std::ranges::any_of(about, is_unlinked))
+        result.details.emplace_back("This applies to this name server only. Give the command on the others, too.");
     for (ServiceIndex i : about)
         if (ServiceState& s = st.services[i]; s.frozen && result.accepted && command.while_frozen && !asks) {
             s.thawed = true;

@@ -79,6 +79,8 @@ class Alarms {
         if (s_.unreadable)
             add(AlarmId::database_unreadable, unreadable_text(s_, c_, s_.followed->endpoint),
                 unreadable_since(c_, s_.followed->endpoint).value_or(c_.now.mono), dc(s_.followed->endpoint));
+        if (const auto rival = rival_of_unprobed(s_, c_))
+            add(AlarmId::database_unreadable, rival->message, rival->since, dc(s_.followed->endpoint));
         if (s_.partial_failure)
             add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
                 s_.partial_since, dc(s_.followed->endpoint));

@@ -190,6 +190,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
+    r.has_unlinked_servers = c.service.has_unlinked_servers;
     r.has_database = c.service.stateful.has_value();
     r.approval_required = c.service.failover == Service::Failover::approval;
     if (r.runs_runbook) {

@@ -104,7 +104,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "If its data is correct, run `fairwayctl failover` with `--accept-claim`.",
      {{C::another_history}}, {{C::another_history_over}}},
     {A::database_unreadable, "database_unreadable", critical,
-     "The primary responds, but Fairway cannot read its role. Automatic failover is off.",
+     "The primary responds, but Fairway cannot read its role, or it cannot be probed while another database claims the role. Automatic failover is off.",
      "Fix the cause that the alarm names, such as the login.",
      {{C::database_unreadable}}, {{C::database_readable}}},
     {A::unreadable, "unreadable", warning,

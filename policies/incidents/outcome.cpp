@@ -23,13 +23,14 @@ std::string failback_outcome(const Incident& i) {
 }
 
 std::string fate_of_services(const Incident& i, AffectedServices affected) {
-    std::size_t moved = 0, elsewhere = 0, waiting = 0, down = 0, kept = 0;
+    std::size_t moved = 0, elsewhere = 0, only_here = 0, waiting = 0, down = 0, kept = 0;
     for (const ServiceReport* s : affected) {
         const auto e = std::ranges::find(s->endpoints, i.datacenter, &EndpointReport::datacenter);
         if (waits_for_approval(*s)) ++waiting;
         else if (is_down(*s) || s->failing) ++down;
         else if (e == s->endpoints.end() || e->fit) continue;
         else if (e->in_plan) ++kept;
+        else if (e->excluded && s->has_unlinked_servers) ++only_here;
         else ++(!i.planned && e->left_answer >= i.since - probe_round ? moved : elsewhere);
     }
     std::string text;
@@ -43,6 +44,8 @@ std::string fate_of_services(const Incident& i, AffectedServices affected) {
     add(kept, " is still served from there", " are still served from there");
     add(moved, " failed over", " failed over");
     add(elsewhere, " is served elsewhere", " are served elsewhere");
+    add(only_here, " has left it on this name server. The others may still answer with it",
+        " have left it on this name server. The others may still answer with it");
     return text.empty() ? text : text + ".";
 }
 

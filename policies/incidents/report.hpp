@@ -142,6 +142,7 @@ struct ServiceReport {
     std::optional<FaultRecord> fault;        ///< the last one of a datacenter with a stateful tier
     std::string group;                       ///< that it moves with; empty: none
     std::string missed;                      ///< objectives that could not be met now; empty: all could
+    bool has_unlinked_servers = false; ///< as the service has: they do not know the overrides of this one
     bool runs_runbook = false; ///< it follows a primary, and has a promote hook
     std::string automatic_off; ///< why the failover would not complete if the followed site were lost now; empty: it would
     bool off_for_switch = false; ///< `running` is that reason

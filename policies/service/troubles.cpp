@@ -105,17 +105,15 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
     }
     std::string text = "Split brain: the databases " + listed(addresses) + " accept writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
-    add_sentence(text, unused.size() == 1 ? "stop the one in " + c.datacenter(unused.front()) +
-                                                ", unless it is the intended primary"
-                                          : "stop all but the intended primary");
-    // Without a cluster, a failover by another name server looks the same as a promotion by mistake.
-    const bool promoted_elsewhere =
-        !c.votes && !c.model.node.runbook && c.service.hooks.contains(Hook::Step::promote);
-    if (promoted_elsewhere && s.followed && unused.size() == 1 &&
-        claim_of(unused.front(), c.bound[unused.front()], c.members, c.now.mono).epoch > s.followed->epoch)
-        add_sentence(text,
-                     "it has the higher epoch: if another name server has promoted it, stop the one in " +
-                         c.datacenter(s.followed->endpoint) + " instead");
+    if (unused.size() != 1) return text + " Stop all but the intended primary.";
+    const std::string& second = c.datacenter(unused.front());
+    const auto epoch = claim_of(unused.front(), c.bound[unused.front()], c.members, c.now.mono).epoch;
+    // It may have the only copy of all writes since a failover that this name server has missed.
+    const bool promoted_later = s.followed && s.followed->epoch && epoch > s.followed->epoch;
+    if (!promoted_later) return text + " Stop the one in " + second + ", unless it is the intended primary.";
+    add_sentence(text, "the one in " + second + " has the higher epoch, so it was promoted later");
+    add_sentence(text, "if that was intended, stop the one in " + c.datacenter(s.followed->endpoint));
+    add_sentence(text, "if it was a mistake, stop the promoted one");
     return text;
 }
 

@@ -103,6 +103,21 @@ OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, 
             {accept_claim_offer("If " + there + " is right", c, other->endpoint)}};
 }
 
+std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed || s.claimed || s.unreadable || !s.primaries.empty() || c.doubt) return std::nullopt;
+    if (s.running && !s.running->waits()) return std::nullopt;
+    const auto claims = claims_of(s, c);
+    const SiteClaim& own = claims[s.followed->endpoint];
+    const SiteClaim* other = own.unconfirmed && own.dark ? claims_elsewhere(s, claims) : nullptr;
+    if (!other || !other->serves || c.now.mono - other->since < unreadable_patience) return std::nullopt;
+    const std::string &here = c.datacenter(own.endpoint), &there = c.datacenter(other->endpoint);
+    return RivalClaim{{"The database in " + there + " reports that it is primary. The one in " + here +
+                           " was primary until " + when(c.now.wall_at(own.claimed), c.now.wall) +
+                           ", and Fairway cannot probe it any more. Traffic stays on " + here + ".",
+                       {accept_claim_offer("If " + there + " is right", c, other->endpoint)}},
+                      other->since};
+}
+
 OperatorMessage another_history_text(const ServiceState& s, const ServiceContext& c, const SiteClaim& site) {
     const std::string& dc = c.datacenter(site.endpoint);
     return {

@@ -31,6 +31,14 @@ std::string refusal_text(const MemberState& m);
 /// The cause, what is not known, what does not work meanwhile, and the cure.
 OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
+struct RivalClaim {
+    OperatorMessage message;
+    Instant since{};
+};
+/// The followed database cannot be probed at all, and another one claims to be the primary (L13.4). Unset: no
+/// operator has to decide that.
+std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const ServiceContext& c);
+
 /// The followed site's claim tells another history: what it may be, and what to do (L13).
 OperatorMessage another_history_text(const ServiceState& s, const ServiceContext& c, const SiteClaim& site);
 

@@ -40,7 +40,7 @@ scenarios = files(
   'drills/several_troubles.cpp', 'drills/site_data.cpp', 'drills/read_only_copy.cpp', 'drills/three_sites_one_dies.cpp', 'drills/ttl.cpp', 'drills/web_up_database_standby.cpp',
   'drills/features_together.cpp', 'drills/l06_no_address.cpp', 'drills/second_events.cpp',
   'drills/l10_recovery_together.cpp', 'drills/l19_weights_and_moves.cpp', 'drills/l20_removed.cpp',
-  'drills/l01a_standing_error.cpp', 'drills/l16_unobserved.cpp', 'drills/l17_guards.cpp', 'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
+  'drills/l01a_standing_error.cpp', 'drills/l16_unobserved.cpp', 'drills/l17_guards.cpp', 'drills/unlinked.cpp', 'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
   'drills/recovery_pages.cpp', 'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',

@@ -113,7 +113,8 @@ TEST_CASE(
         if (a.id == "two_primaries")
             CHECK(a.text ==
                   "Split brain: the databases 10.1.0.1:5432 (east) and 10.2.0.1:5432 (west) accept writes. "
-                  "Traffic stays on east. Stop the one in west, unless it is the intended primary.");
+                  "Traffic stays on east. "
+          "The one in west has the higher epoch, so it was promoted later. If that was intended, stop the one in east. If it was a mistake, stop the promoted one.");
 
     SUBCASE("once the followed one is gone, the other is followed") {
         auto gone = s.now();

@@ -34,7 +34,9 @@ TEST_CASE("messages: two primaries are named by their addresses, with the one to
     s.runs(30s);
     CHECK(alarm_text(s, "two_primaries") ==
           "Split brain: the databases 10.1.0.1:5432 (east) and 10.2.0.1:5432 (west) accept writes. Traffic "
-          "stays on east. Stop the one in west, unless it is the intended primary.");
+          "stays on east. "
+          "The one in west has the higher epoch, so it was promoted later. If that was intended, stop the "
+          "one in east. If it was a mistake, stop the promoted one.");
 }
 
 TEST_CASE("messages: a failed fence names the database, and other services of it promise no takeover") {
