@@ -108,8 +108,8 @@ int post_command(Context& c, const std::string& route, const PostOptions& option
         std::string& key = keys.emplace_back(a.name);
         std::ranges::replace(key, '-', '_');
         if (kind != kinds.end() && std::ranges::count(policies::options_of(kind->blank), key) == 0)
-            return complain(c, "The command `" + std::string(kind->recorded) + "` takes no " + a.spelling() +
-                                   ". Nothing was changed.");
+            return complain(c, "The operation `" + std::string(kind->recorded) + "` takes no " +
+                                   a.spelling() + ". Nothing was changed.");
         if (a.kind == Argument::Kind::flag) fields.emplace_back(key.c_str(), true);
         else fields.emplace_back(key.c_str(), c.text(a.name));
     }

@@ -237,7 +237,7 @@ void faults(Context& c, const JsonValue& report) {
         c.terminal.line(s.text("name") + ": The last failure began in " + f.text("datacenter") + " " +
                         between(f.text("at"), report.text("at")) + " ago. " +
                         (f.text("lag_ms").empty() ? "The replication lag at that time is unknown."
-                                                  : "The replication lag was " + lag(f) + "."));
+                                                  : "The replication lag at that time was " + lag(f) + "."));
     }
     note_omitted(c, omitted, "failure");
 }

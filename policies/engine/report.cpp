@@ -295,6 +295,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
         add_sentence(stake.loss, data_text(s, c, *to));
     if (stake.loss.empty()) stake.loss = "No data is lost: only the DNS answer changes.";
     if (auto ways = ways_on(w, danger); ways.size() > 1) stake.choices = std::move(ways);
+    const auto silence = std::ranges::find(danger.blockers, BlockerId::unobserved_writes, &Blocker::id);
+    if (silence != danger.blockers.end()) stake.unobserved = silence->text;
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
     stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : "");

@@ -49,6 +49,14 @@ std::string fate_of_services(const Incident& i, AffectedServices affected) {
     return text.empty() ? text : text + ".";
 }
 
+/// The incident begins when the failure was noticed, and the loss may begin much earlier (L16).
+std::string unobserved_loss(const Incident& i, AffectedServices affected) {
+    for (const ServiceReport* s : affected)
+        if (s->stake && !s->stake->unobserved.empty() && std::ranges::binary_search(i.waiting, s->name))
+            return s->stake->unobserved;
+    return {};
+}
+
 /// What has to be done before an approval is safe (policies/service/runbook/danger.cpp).
 void add_first_acts(std::string& text, const Incident& i, AffectedServices affected) {
     std::set<std::string> acts;
@@ -86,6 +94,7 @@ std::string outcome_of(const Incident& i, std::span<const ServiceReport* const> 
     for (const ServiceReport* s : affected)
         if (s->running) fences.insert(fence_text(*s->running));
     for (const std::string& fence : fences) add_sentence(text, fence);
+    add_sentence(text, unobserved_loss(i, affected));
     add_first_acts(text, i, affected);
     if (i.node_lost) add_sentence(text, automatic_failover_outcome(report));
     return text;

@@ -34,6 +34,9 @@ void check_states_loss(Story& s) {
         CHECK(text.find("any writes since 07:0") != text.npos);
         CHECK(text.find("data loss is expected") == text.npos);
     }
+    std::string outcomes; // as the brief `status` and the pager show them
+    for (const auto& incident : s.report().incidents) outcomes += incident.outcome;
+    CHECK(outcomes.find("any writes since 07:0") != outcomes.npos);
 }
 
 } // namespace

@@ -102,9 +102,10 @@ TEST_CASE("postgres: a healthy standby passes; its role is a fact (L1)") {
 TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
     const auto standby = [](const char* streaming, const char* host, const char* port) {
         std::string goodbye;
-        return *against(plain(), session({"t", "on", "7301", "null", "3", "9", "null", "null", streaming,
-                                          host, port, "*", "on", "0", "null", "7", "100 8 10 0 64"},
-                                         goodbye))
+        return *against(plain(),
+                        session({"t", "on", "7301", "null", "3", "9", "null", "null", streaming, host, port,
+                                 "*", "on", "0", "null", "7", "100 8 10 0 64", "0", "null"},
+                                goodbye))
                     .facts;
     };
     const Facts connected = standby("t", "db.east", "5432");
@@ -122,10 +123,11 @@ TEST_CASE("postgres: a standby tells whether it receives, and from whom") {
 TEST_CASE("postgres: a primary with too few synchronous standbys cannot commit") {
     const auto primary = [](const char* names, const char* level, const char* connected) {
         std::string goodbye;
-        const Observation o = against(
-            plain(), session({"f", "off", "7301", "00000001", "null", "9", "null", "null", "null", "null",
-                              "null", names, level, connected, "77@1.5", "null", "100 8 10 0 64"},
-                             goodbye));
+        const Observation o =
+            against(plain(), session({"f", "off", "7301", "00000001", "null", "9", "null", "null", "null",
+                                      "null", "null", names, level, connected, "77@1.5", "null",
+                                      "100 8 10 0 64", connected, "f"},
+                                     goodbye));
         CHECK_SEEN(o, pass, ok);
         CHECK(o.facts->awaits_standby == (*names != 0));
         return o.facts->cannot_commit;
