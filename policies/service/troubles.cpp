@@ -112,7 +112,8 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
     const bool promoted_later = s.followed && s.followed->epoch && epoch > s.followed->epoch;
     if (!promoted_later) return text + " Stop the one in " + second + ", unless it is the intended primary.";
     add_sentence(text, "the one in " + second + " has the higher epoch, so it was promoted later");
-    add_sentence(text, "if that was intended, stop the one in " + c.datacenter(s.followed->endpoint));
+    add_sentence(text, "if that was a failover or otherwise intended, stop the one in " +
+                           c.datacenter(s.followed->endpoint));
     add_sentence(text, "if it was a mistake, stop the promoted one");
     return text;
 }

@@ -104,7 +104,7 @@ OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, 
 }
 
 std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const ServiceContext& c) {
-    if (!s.followed || s.claimed || s.unreadable || !s.primaries.empty() || c.doubt) return std::nullopt;
+    if (!s.followed || s.unreadable || !s.primaries.empty() || c.doubt) return std::nullopt;
     if (s.running && !s.running->waits()) return std::nullopt;
     const auto claims = claims_of(s, c);
     const SiteClaim& own = claims[s.followed->endpoint];

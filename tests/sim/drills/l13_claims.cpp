@@ -74,7 +74,7 @@ TEST_CASE("L13: the advice for a split brain allows for a failover by another na
     s.database("west").promote();
     s.runs(10s);
     CHECK(s.report("shop").reason.ends_with(
-        "if another name server has promoted it, stop the one in east instead."));
+        "If that was a failover or otherwise intended, stop the one in east. If it was a mistake, stop the promoted one."));
 }
 
 TEST_CASE("L13: the advice for a replaced primary allows for a failover back by another name server") {
@@ -114,7 +114,7 @@ TEST_CASE(
             CHECK(a.text ==
                   "Split brain: the databases 10.1.0.1:5432 (east) and 10.2.0.1:5432 (west) accept writes. "
                   "Traffic stays on east. "
-          "The one in west has the higher epoch, so it was promoted later. If that was intended, stop the one in east. If it was a mistake, stop the promoted one.");
+          "The one in west has the higher epoch, so it was promoted later. If that was a failover or otherwise intended, stop the one in east. If it was a mistake, stop the promoted one.");
 
     SUBCASE("once the followed one is gone, the other is followed") {
         auto gone = s.now();

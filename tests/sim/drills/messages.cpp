@@ -35,7 +35,8 @@ TEST_CASE("messages: two primaries are named by their addresses, with the one to
     CHECK(alarm_text(s, "two_primaries") ==
           "Split brain: the databases 10.1.0.1:5432 (east) and 10.2.0.1:5432 (west) accept writes. Traffic "
           "stays on east. "
-          "The one in west has the higher epoch, so it was promoted later. If that was intended, stop the "
+          "The one in west has the higher epoch, so it was promoted later. If that was a failover or "
+          "otherwise intended, stop the "
           "one in east. If it was a mistake, stop the promoted one.");
 }
 
