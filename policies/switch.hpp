@@ -130,6 +130,7 @@ struct Switch {
     std::string progress_text{};         ///< as the running hook has reported it last
     std::optional<HookRun> last_hook{};
     std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
+    SwitchStep resumed_at = SwitchStep::prepare; ///< the step after its latest wait; only stored and shown
 
     bool waits() const { return wait.has_value(); }
     bool waits_for(Wait::Cause what) const { return wait && wait->cause == what; }
@@ -149,6 +150,8 @@ struct Switch {
 inline constexpr std::string_view awaiting_approval = "awaiting approval";
 /// The step as messages, JSON, metrics and records name it: `awaiting_approval` while the switch waits.
 std::string_view step_text(const Switch& s);
+/// The field `resume` of JSON and records.
+std::string_view resume_text(const Switch& s);
 
 /// That its fence has failed or was skipped, or keeps a healthy primary down, in a sentence; empty: none of these.
 std::string fence_text(const Switch& s);

@@ -47,6 +47,8 @@ std::string_view to_string(SwitchStep s) {
 
 std::string_view step_text(const Switch& s) { return s.waits() ? awaiting_approval : to_string(s.step); }
 
+std::string_view resume_text(const Switch& s) { return to_string(s.waits() ? s.step : s.resumed_at); }
+
 std::string fence_text(const Switch& s) {
     if (s.fence.done() && s.no_loss() && s.waits() && !s.waits_for(Wait::Cause::old_primary))
         return "Fairway has fenced the primary in " + s.from + " for a switchover, which has stopped";

@@ -105,7 +105,7 @@ Json shown(const std::optional<Switch>& running) {
             {"operator", s.operator_name},
             {"started", to_string(s.started)},
             {"step_since", to_string(s.step_since)},
-            {"resume", to_string(s.step)},
+            {"resume", resume_text(s)},
             {"fence_begun", s.fence.begun()},
             {"approved", s.approved},
             {"while_frozen", s.while_frozen},

@@ -432,6 +432,7 @@ void end_wait(Switch& s, const Service& service) {
                        s.step < SwitchStep::await_role;
     if (uncut && (s.by_positions() ? s.step != SwitchStep::promote : s.step == SwitchStep::catch_up))
         s.step = step_after(s, SwitchStep::prepare, service);
+    s.resumed_at = s.step;
     s.wait.reset();
 }
 

@@ -7,6 +7,7 @@ Switch new_switch(const Service& service, SwitchCause cause, std::string epoch, 
     Switch s{.cause = cause, .from = std::move(from), .to = std::move(to), .reason = std::move(reason)};
     s.id = service.title() + ":" + epoch + ":" + s.to;
     s.service = service.title();
+    s.resumed_at = step_after(s, SwitchStep::announce, service);
     s.step = step_after(s, SwitchStep::preflight, service);
     if (!wait.empty()) s.wait = Wait{.text = std::move(wait)};
     s.started = s.step_since = now.wall;
@@ -15,6 +16,7 @@ Switch new_switch(const Service& service, SwitchCause cause, std::string epoch, 
 
 void plan_switch(Switch& s, const Service& service, bool by_positions) {
     s.proof = by_positions ? Proof::positions : Proof::hooks;
+    s.resumed_at = step_after(s, SwitchStep::announce, service);
     const bool checks =
         s.cause != SwitchCause::requested_failover && service.hooks.contains(Hook::Step::preflight);
     s.step = checks ? SwitchStep::preflight : step_after(s, SwitchStep::preflight, service);

@@ -143,7 +143,7 @@ SwitchRecord record_of(const Switch& s) {
     SwitchRecord r;
     copy_common(s, r);
     r.step = step_text(s);
-    r.resume = to_string(s.step);
+    r.resume = resume_text(s);
     if (s.wait) {
         r.failure = s.wait->text;
         r.wait_cause = word_for(s.wait->cause);
@@ -178,6 +178,7 @@ std::optional<Switch> switch_of(SwitchRecord record) {
     if (record.service.empty()) upgrade(record);
     Switch s{.step = *step, .fence = fence_of(record), .waivers = waivers_of(record)};
     copy_common(record, s);
+    s.resumed_at = step_named(record.resume).value_or(SwitchStep::prepare);
     if (waits) s.wait = wait_of(record);
     if (record.no_loss) s.proof = record.by_positions ? Proof::positions : Proof::hooks;
     if (!record.given_up.empty() || s.step == SwitchStep::unfence)

@@ -103,3 +103,10 @@ TEST_CASE("format 0 names the accepted datacenters in one text") {
     CHECK(read(r).waivers.contains({BlockerId::unknown_site, "west"}));
     CHECK(record_of(read(r)).unseen == "eu and west");
 }
+
+TEST_CASE("a switch that does not wait keeps its `resume`") {
+    SwitchRecord r = released();
+    r.step = "await role";
+    CHECK(read(r).step == SwitchStep::await_role);
+    CHECK(record_of(read(r)).resume == "promote");
+}
