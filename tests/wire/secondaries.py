@@ -193,7 +193,10 @@ class Secondary:
         self.process = Process(lab, program, command(home))
 
     def ask(self, name: str, kind: str = "A") -> Answer:
-        return ask(self.server, name, kind, tcp=True)
+        try:
+            return ask(self.server, name, kind, tcp=True)
+        except Silence:  # A server may reset its connections while it loads a zone.
+            return ask(self.server, name, kind, tcp=True)
 
     def serial(self, zone: str) -> int | None:
         check(self.process.alive(), f"{self.program} ended:\n{self.process.tail()}")
