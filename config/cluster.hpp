@@ -42,8 +42,10 @@ struct Cluster {
     std::vector<SocketAddress> listen; ///< where the others come to; empty: the port of this node's url
     std::string cert_file, key_file, ca_file; ///< PEM
     NoQuorum no_quorum = NoQuorum::unsaid;
-    EtcdAccess etcd; ///< without endpoints: there is none, and one node runs the hooks
+    EtcdAccess etcd;   ///< without endpoints: there is none, and one node runs the hooks
+    bool pair = false; ///< two nodes in two datacenters, each of which promotes the database beside it (L30)
 
+    NodeIndex peer() const { return self == 0 ? 1 : 0; } ///< the other node of a pair
     explicit operator bool() const { return !nodes.empty(); }
     std::optional<NodeIndex> find(std::string_view node) const {
         for (std::size_t i = 0; i < nodes.size(); ++i)

@@ -328,6 +328,11 @@ struct Service {
         auto* p = std::get_if<ActivePassive>(&policy);
         return p && p->follow_primary;
     }
+    /// It has a hook that stops or promotes a database.
+    bool has_data_hooks() const {
+        return hooks.contains(Hook::Step::fence) || hooks.contains(Hook::Step::promote) ||
+               hooks.contains(Hook::Step::failback);
+    }
     bool has_cold_standbys() const { return standby != Standby::warm; }
     /// The deletion of an object does not take its endpoint out of rotation.
     bool keeps_deleted() const {

@@ -32,7 +32,7 @@ policies_lib = static_library('policies',
   'incidents/moments.cpp', 'incidents/outages.cpp', 'incidents/page_holders.cpp', 'incidents/page_text.cpp', 'incidents/timeline.cpp',
   'incidents/dead_sites.cpp', 'incidents/incident.cpp', 'incidents/incident_sharing.cpp', 'incidents/outcome.cpp',
   'incidents/causes.cpp', 'incidents/client_impact.cpp', 'incidents/node_causes.cpp',
-  'incidents/service_status.cpp', 'health/failure_rate.cpp', 'service/weak_targets.cpp',
+  'incidents/service_status.cpp', 'health/failure_rate.cpp', 'service/weak_targets.cpp', 'service/pair.cpp',
   cpp_pch: '../config/pch/model.hpp',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

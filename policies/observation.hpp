@@ -93,6 +93,7 @@ struct Facts {
     std::optional<bool> receives; ///< a standby is connected to its upstream
     bool awaits_standby = false;  ///< a primary acknowledges a commit only when a standby has it
     bool awaits_all = false;      ///< it needs each of its standbys for that, and never falls back by itself
+    unsigned standbys = 0;        ///< connected to a primary, if it reports them
     std::string cannot_commit;    ///< why a primary that is not read-only completes no write; empty: it does
     bool paused = false;          ///< its manager (Patroni) is in maintenance mode
     bool stopping = false;        ///< it admits no new session, and open ones may still write

@@ -70,11 +70,13 @@ struct Announcement {
         /// The targets whose preflight has found something. True: it has failed. False: it only cannot fence
         /// an unreachable machine.
         std::map<std::string, bool> preflights{};
+        bool alone = false; ///< in a pair: it would fail over automatically without its peer (L30)
         bool operator==(const Hooks&) const = default;
     };
     std::map<std::string, Hooks> hooks;            ///< by service
     std::optional<bool> etcd;                      ///< it can write there; unset: it has none
     std::map<std::string, std::uint64_t> sections; ///< as in Model
+    bool pair = false;                             ///< it has `cluster.pair`
 };
 
 /// What one node reports about the targets that it probes.

@@ -33,6 +33,7 @@ enum class BlockerId : std::uint8_t {
     without_cluster,
     runs_elsewhere,
     not_current,
+    without_peer,
     // No switch begins by itself.
     needs_approval,
     no_runner,

@@ -56,14 +56,18 @@ void read_nodes(const Mapping& m, Cluster& c, Binding& b) {
 /// Which of the nodes this one is. Its datacenter is said once, in the list that all nodes have alike.
 void find_self(const Mapping& m, Cluster& c, Binding& b) {
     fairway::Node& node = b.model.node;
+    if (const std::string host = node.name.substr(0, node.name.find('.'));
+        !b.node_name.line && !c.find(node.name) && c.find(host))
+        node.name = host;
     const auto self = c.find(node.name);
     const Place place = b.node_name.line ? b.node_name : m.place();
     if (!self) {
         std::vector<std::string_view> names;
         for (const ClusterNode& n : c.nodes) names.push_back(n.name);
-        b.problems.error(place, "`node.name` is " + with_nearest(node.name, names) +
-                                    ", which is not among `cluster.nodes` (" +
-                                    m.get("nodes")->place().to_string() + ")");
+        b.problems.error(place,
+                         (b.node_name.line ? "`node.name` is " : "`node.name` defaults to the host name ") +
+                             with_nearest(node.name, names) + ", which is not among `cluster.nodes` (" +
+                             m.get("nodes")->place().to_string() + ")");
         c.nodes.clear();
         return;
     }
@@ -88,6 +92,29 @@ std::size_t places_of(const Cluster& c) {
     std::set<std::string> places;
     for (const ClusterNode& n : c.nodes) places.insert(n.datacenter);
     return places.size();
+}
+
+/// Whether the nodes are those of a pair.
+bool has_two_full_nodes_apart(const Cluster& c) {
+    return c.nodes.size() == 2 && places_of(c) == 2 && std::ranges::none_of(c.nodes, &ClusterNode::witness);
+}
+
+void review_pair(const Mapping& m, const Cluster& c, Binding& b) {
+    const Place place = m.get("pair")->place();
+    if (!has_two_full_nodes_apart(c))
+        b.problems.error(place,
+                         "a pair needs exactly two nodes in two different datacenters, and no witness");
+    if (b.model.self_doubt.references.empty())
+        b.problems.error(place,
+                         "a pair needs `self_doubt.references` outside both datacenters. Without them a "
+                         "node cannot distinguish the loss of the other datacenter from its own isolation");
+    for (const char* key : {"etcd", "no_quorum"})
+        if (m.has(key))
+            b.problems.error(m.get(key)->place(),
+                             "a pair excludes `cluster." + std::string(key) + "`. Remove it, or `pair`");
+    if (b.runbook_said)
+        b.problems.error(place, "a pair excludes `node.runbook`, because the hooks run on the node in the "
+                                "datacenter that takes over. Remove `node.runbook`");
 }
 
 /// With two places a cut link looks like a dead site: somebody has to say what is to be done then.
@@ -177,10 +204,14 @@ void read_cluster(const Mapping& m, Binding& b) {
     read_etcd(m, b);
     read_nodes(m, c, b);
     if (c.nodes.empty()) return;
-    choose_for_two(m, c, b);
+    bool pair = false;
+    m.read("pair", pair);
+    if (pair) review_pair(m, c, b);
+    else choose_for_two(m, c, b);
     review_places_of_etcd(m, c, b);
     find_self(m, c, b);
-    if (c && c.etcd && !b.runbook_said && !c.nodes[c.self].witness) b.model.node.runbook = true;
+    c.pair = pair && has_two_full_nodes_apart(c);
+    if (c && (c.etcd || c.pair) && !b.runbook_said && !c.nodes[c.self].witness) b.model.node.runbook = true;
 }
 
 void review_probes_of_cluster(const Binding& b, const std::map<std::string, double>& by_target) {
@@ -194,14 +225,30 @@ void review_probes_of_cluster(const Binding& b, const std::map<std::string, doub
                                      " times a second. Choose a longer interval if that is too much for it");
 }
 
+/// No rule keeps the two nodes from promoting different standbys if there is a third datacenter.
+static void review_service_of_pair(const Binding& b, const Service& s, const Place& place) {
+    if (s.failover != Service::Failover::automatic || !s.has_data_hooks()) return;
+    for (const Endpoint& e : s.endpoints) {
+        const std::string& datacenter = b.model.datacenters[e.datacenter].name;
+        if (std::ranges::count(b.model.cluster.nodes, datacenter, &ClusterNode::datacenter) > 0) continue;
+        return b.problems.warning(
+            place,
+            "the pair has no node in " + datacenter +
+                ". While one node is lost, a failover therefore needs approval, although `failover` is "
+                "automatic. Use a cluster with three locations and etcd");
+    }
+}
+
 void review_cluster(const Binding& b, const Service& s, const Place& place) {
     const Cluster& c = b.model.cluster;
+    if (c.pair) return review_service_of_pair(b, s, place);
     const bool asks = s.follows_primary() && s.failover == Service::Failover::automatic && !s.hooks.empty();
     if (!c || !asks || places_of(c) != 2 || c.no_quorum == Cluster::NoQuorum::act) return;
     b.problems.warning(
-        place,
-        "with name servers in two datacenters, a network partition looks like the loss of a site. The "
-        "failover then needs approval, although `failover` is automatic. Add a witness in a third location");
+        place, "with name servers in two datacenters, a network partition looks like the loss of a site. The "
+               "failover then needs approval, although `failover` is automatic. " +
+                   std::string(has_two_full_nodes_apart(c) ? "Set `cluster.pair: true`, or add" : "Add") +
+                   " a witness in a third location");
 }
 
 } // namespace fairway::load

@@ -151,10 +151,11 @@ void review_hooks(Service& s, const Place& place, Binding& b) {
     if (zone && b.zones[*zone].name_servers >= 2 && !b.model.cluster && !b.model.node.runbook) {
         s.hooks_run_elsewhere = b.runbook_said;
         if (automatic && !b.runbook_said)
-            b.problems.error(place,
-                             "failover is automatic, and there are several name servers without a `cluster`. "
-                             "Each of them would run the hooks. Set `node: {runbook: true}` on exactly one "
-                             "and `node: {runbook: false}` on the others, or `failover: approval`");
+            b.problems.error(
+                place, "failover is automatic, and there are several name servers without a `cluster`. "
+                       "Each of them would run the hooks. Link two name servers with `cluster.pair`, set "
+                       "`node: {runbook: true}` on exactly one and `node: {runbook: false}` on the others, "
+                       "or set `failover: approval`");
     }
     const auto fence = s.hooks.find(Hook::Step::fence);
     const bool fenced = fence != s.hooks.end() && fence->second.required;

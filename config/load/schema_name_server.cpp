@@ -25,7 +25,8 @@ constexpr Key name_server_keys[] = {
     {"node.runbook", boolean, "false",
      "Designates the name server that runs the hooks if there are several. Set it to true on exactly one, "
      "and to false on the others, which then start no failover automatically. With "
-     "`cluster.etcd` it is not needed: it defaults to true on every node except witnesses."},
+     "`cluster.etcd` it is not needed: it defaults to true on every node except witnesses. A pair "
+     "(`cluster.pair`) excludes it."},
 
     {"cluster", mapping, "",
      "Joins several name servers into a cluster that votes on health. This section must be identical on all "
@@ -57,6 +58,9 @@ constexpr Key name_server_keys[] = {
     {"cluster.listen", list, "all addresses, on the port of this node's `url`",
      "The addresses on which this node accepts connections from the other nodes."},
     {"cluster.listen.[]", socket, "", "An address to listen on."},
+    {"cluster.pair", boolean, "false",
+     "Makes two nodes in two datacenters a pair, which fails over in both directions without etcd. It needs "
+     "`self_doubt.references`, and excludes `cluster.etcd`, `cluster.no_quorum` and `node.runbook`."},
     Key{"cluster.no_quorum", word, "hold",
         "What this node does while most other locations and all `self_doubt.references` are unreachable. "
         "`hold` keeps the DNS answers unchanged. `act` decides from this node's own probes, so in a network "

@@ -164,7 +164,9 @@ template<class A> void transfer(A& a, Is<Votes> auto& message) {
     for (const Override& o : m.records.overrides) (o.steers() ? steering : overrides).push_back(o);
     transfer_votes(a, m, overrides);
     const auto has_findings = [](const auto& of_service) { return !of_service.second.preflights.empty(); };
-    const bool preflights = m.announcement && std::ranges::any_of(m.announcement->hooks, has_findings);
+    const bool pair = m.announcement && m.announcement->pair;
+    const bool preflights =
+        pair || (m.announcement && std::ranges::any_of(m.announcement->hooks, has_findings));
     if (A::reads ? !a.at_end() : !steering.empty() || preflights)
         a.list(steering, 10, [&](auto& o) {
             for (const unsigned format : {1U, 2U, 3U}) transfer_record(a, o, format);
@@ -173,6 +175,11 @@ template<class A> void transfer(A& a, Is<Votes> auto& message) {
     if (A::reads ? m.announcement && !a.at_end() : preflights)
         for (auto& [service, hooks] : m.announcement->hooks)
             a.list(hooks.preflights, 2, [&](auto& fails) { a(fails); });
+    // Format 6 ends here.
+    if (A::reads ? m.announcement && !a.at_end() : pair) {
+        a(m.announcement->pair);
+        for (auto& [service, hooks] : m.announcement->hooks) a(hooks.alone);
+    }
     if constexpr (A::reads) {
         m.records.overrides = std::move(overrides);
         std::ranges::move(steering, std::back_inserter(m.records.overrides));

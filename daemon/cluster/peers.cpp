@@ -113,10 +113,10 @@ void Peers::understand(Peer& peer) {
 
 // ---- connections
 
-/// An older node knows only this, and would wait for a node that cannot reach etcd.
+/// An older node knows only this, and would wait for a node that cannot reach etcd, or for one of a pair.
 bool Peers::runs_hooks() const {
     const Engine& engine = callbacks_.controller.engine();
-    return engine.model().node.runbook && (!cluster_.etcd || engine.records_answer());
+    return engine.model().node.runbook && !cluster_.pair && (!cluster_.etcd || engine.records_answer());
 }
 
 void Peers::greet(NodeIndex n) {

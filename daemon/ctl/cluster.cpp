@@ -70,6 +70,16 @@ void show_runners(Context& c, const JsonValue& cluster) {
     c.terminal.further_table(rows);
 }
 
+void show_abstentions(Context& c, const JsonValue& report) {
+    auto alarms = report.at("alarms").items();
+    std::erase_if(alarms, [](const JsonValue& alarm) { return alarm.text("id") != "abstains"; });
+    if (alarms.empty()) return;
+    c.terminal.line("");
+    if (alarms.size() > 1)
+        c.terminal.line("This node abstains for " + counted(alarms.size(), "service") + ".");
+    c.terminal.message(alarms.front().text("text"));
+}
+
 int run_cluster(Context& c) {
     JsonValue report;
     if (const int failed = read_report(c, report)) return failed;
@@ -83,6 +93,7 @@ int run_cluster(Context& c) {
     } else {
         show_members(c, cluster);
         show_runners(c, cluster);
+        show_abstentions(c, report);
     }
     return ok;
 }

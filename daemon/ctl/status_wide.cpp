@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <strings.h>
 #include <tuple>
 
@@ -312,13 +313,14 @@ static void show_preflight_warnings(Context& c, const std::vector<JsonValue>& se
 
 void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen) {
     const auto requested = requested_services(c, report);
-    std::vector<std::string> ready, others;
+    std::map<std::string, std::vector<std::string>> ready; // by the node of a pair that would fail over
+    std::vector<std::string> others;
     for (const JsonValue& s : requested) {
         const JsonValue automatic = s.at("automatic_failover");
         const std::string why = automatic.text("why_not");
         const bool configured =
             automatic.flag("approval_required") || why.ends_with("as configured"); // older daemons
-        if (automatic.flag("ready")) ready.push_back(s.text("name"));
+        if (automatic.flag("ready")) ready[automatic.text("node")].push_back(s.text("name"));
         else if (!why.empty() && (!configured || chosen))
             others.push_back("Automatic failover of " + s.text("name") +
                              (configured ? " is off: " : " is not ready: ") + why + ".");
@@ -326,10 +328,10 @@ void show_automatic_failovers(Context& c, const JsonValue& report, bool chosen) 
     const std::size_t omitted = shorten(c, others, most_notes);
     for (const std::string& line : others) c.terminal.paragraph(line);
     note_omitted(c, omitted, "such service");
-    if (!ready.empty())
+    for (const auto& [node, names] : ready)
         c.terminal.paragraph("Automatic failover of " +
-                             (ready.size() > most_notes ? counted(ready.size(), "service") : listed(ready)) +
-                             " is ready.");
+                             (names.size() > most_notes ? counted(names.size(), "service") : listed(names)) +
+                             " is ready." + (node.empty() ? "" : " " + node + " would run it."));
     show_preflight_warnings(c, requested);
 }
 

@@ -163,9 +163,11 @@ Json fault(const std::optional<FaultRecord>& f) {
 /// Would the failover complete without an operator if the followed site were lost now?
 Json automatic(const ServiceReport& s) {
     if (!s.runs_runbook) return nullptr;
-    return {{"ready", s.automatic_off.empty()},
-            {"why_not", s.automatic_off},
-            {"approval_required", s.approval_required}};
+    Json fields{{"ready", s.automatic_off.empty()},
+                {"why_not", s.automatic_off},
+                {"approval_required", s.approval_required}};
+    if (!s.fails_over_on.empty()) fields["node"] = s.fails_over_on;
+    return fields;
 }
 
 Json last_switch(const std::optional<SwitchEnd>& s) {
@@ -316,6 +318,7 @@ Json json(const std::optional<ClusterReport>& c, Now now) {
                          {"example", r.example}});
     return {{"name", c->name},
             {"node", c->self},
+            {"pair", c->pair},
             {"cut_off_since", c->cut_off ? Json(to_string(now.wall_at(*c->cut_off))) : Json(nullptr)},
             {"nodes", std::move(nodes)},
             {"hooks", std::move(hooks)}};

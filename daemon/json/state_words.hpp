@@ -21,6 +21,7 @@ inline std::string service_state(policies::ServiceStatus state, bool critical) {
     switch (state) {
     case undecided: return "starting";
     case not_judged: return "no verdict yet";
+    case abstains: return "abstains (SERVFAIL)";
     case two_primaries: return "split brain";
     case no_primary: return "no primary";
     case partial_failure: return "app unhealthy";

@@ -513,6 +513,7 @@ components:
       properties:
         name: {type: string}
         node: {type: string, description: the name of this node}
+        pair: {type: boolean, description: "both nodes have `cluster.pair`, as far as this one knows"}
         cut_off_since: {type: string, nullable: true, description: this node reaches too few of the others}
         nodes:
           type: array
@@ -679,6 +680,7 @@ components:
           properties:
             ready: {type: boolean}
             why_not: {type: string, description: empty if ready}
+            node: {type: string, description: "only in a pair that is ready: the node that would run the failover"}
             approval_required: {type: boolean, description: "the service is configured with `failover: approval`"}
     Endpoint:
       type: object

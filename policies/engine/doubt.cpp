@@ -102,6 +102,7 @@ void Engine::State::judge_references(Effects& out, Now now) {
     if (silent == doubt.references_silent) return;
     doubt.references_silent = silent;
     doubt.references_since = now.mono;
+    if (votes.cluster.pair) mark_all(); // The peer's readiness depends on this node's references.
     out.transitions.push_back({.change = silent ? Change::references_silent : Change::references_answer,
                                .severity = silent ? Severity::warning : Severity::info,
                                .reason = silent ? "none of the references in self_doubt responds, although "

@@ -4,6 +4,7 @@
 #include "policies/health/probe_identities.hpp"
 #include "policies/service/answered_before.hpp"
 #include "policies/service/frozen_addresses.hpp"
+#include "policies/service/pair.hpp"
 
 #include <algorithm>
 #include <unordered_set>
@@ -260,6 +261,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         auto r = written.find(service.title());
         if (r == written.end()) r = written.find(service.name.to_string()); // its families were together
         if (r != written.end()) policies::restore(s, r->second->fields(), *model, now, other_names, &plans);
+        s.pair = after_start(s.pair, age, now.mono);
     }
 
     std::unordered_map<std::string, const MemberRecord*> known;

@@ -7,6 +7,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/frozen_addresses.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
@@ -27,6 +28,8 @@ namespace {
 constexpr Duration rejoin_stops_old_primary = std::chrono::seconds(20);
 /// A check without a result pages this long after its next probe. One refused login needs no operator.
 constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
+/// The nodes of a pair that start together are connected within this time.
+constexpr Duration abstention_may_pass = std::chrono::seconds(5);
 
 /// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
 std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
@@ -64,6 +67,8 @@ class Alarms {
                 add(AlarmId::no_primary, reason_text(s_, c_), s_.unclaimed_since.value_or(s_.plan_since));
             if (s_.no_primary_critical) a.severity = Severity::critical;
         }
+        if (const auto since = s_.pair.abstains_since; since && c_.now.mono - *since >= abstention_may_pass)
+            add(AlarmId::abstains, abstention_text(s_, c_), *since);
         if (!s_.primaries.empty())
             add(AlarmId::two_primaries, two_primaries_text(s_, c_, s_.primaries), s_.primaries_since);
         if (!s_.refused_claims.empty())

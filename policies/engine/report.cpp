@@ -5,6 +5,7 @@
 #include "policies/engine/state.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
@@ -29,9 +30,11 @@ std::string policy_name(const Service& s) {
 ServiceStatus status_of(const ServiceState& s, const ServiceContext& c) {
     using enum ServiceStatus;
     const bool late = c.now.mono - s.born >= 10s;
-    if (!s.start.served()) return s.start.keeps_plan() || late ? not_judged : undecided;
+    if (!s.start.served() && (!s.pair.abstains_since || s.plan.undecided))
+        return s.start.keeps_plan() || late ? not_judged : undecided;
     if (s.frozen) return frozen;
     if (!has_family(c.service)) return no_address;
+    if (s.pair.abstains_since) return abstains;
     if (s.all_excluded) return excluded;
     if (s.all_down) return all_down;
     if (!s.primaries.empty()) return two_primaries;
@@ -196,6 +199,9 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (r.runs_runbook) {
         NotAutomatic off = automatic_is_off(s, c, claims_of(s, c));
         r.automatic_off = std::move(off.text);
+        if (r.automatic_off.empty() && c.votes && c.votes->is_pair() && has_pair_database(c))
+            r.fails_over_on =
+                c.model.cluster.nodes[s.pair.follows_peer ? c.votes->self() : c.model.cluster.peer()].name;
         r.off_for_switch = s.running && off.switch_id == s.running->id;
     }
     if (s.plan.choices.size() == 1 && s.plan.choices[0].endpoint != no_endpoint)
@@ -268,6 +274,7 @@ std::string return_text(const ServiceState& s, const ServiceContext& c) {
 }
 
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
+    if (s.pair.abstains_since) return abstention_text(s, c).text();
     std::string held = !s.primaries.empty() ? two_primaries_text(s, c, s.primaries)
                        : s.no_primary       ? no_primary_text(s, c)
                        : has_not_started(s) ? start_text(s, c)

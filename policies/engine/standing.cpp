@@ -185,17 +185,31 @@ StandingDecisions Engine::standing_decisions(const StandingDecisions& earlier, N
     return all;
 }
 
-std::set<Name> Engine::zones_frozen_here() const {
-    const Model& in_force = *state_->model;
+template<class F>
+static std::set<Name> transferred_zones_of(const Model& model, std::span<const ServiceState> services,
+                                           F is_meant) {
     std::set<Name> zones;
-    for (const ServiceState& s : state_->services) {
-        const Service& service = in_force.services[s.index];
-        if (!s.frozen || !is_overridden_here(in_force, service, state_->overrides)) continue;
-        if (const Zone* zone = closest_zone(service.name, in_force.zones, &Zone::name);
+    for (const ServiceState& s : services) {
+        const Service& service = model.services[s.index];
+        if (!is_meant(s, service)) continue;
+        if (const Zone* zone = closest_zone(service.name, model.zones, &Zone::name);
             zone && zone->transfer.on())
             zones.insert(zone->name);
     }
     return zones;
+}
+
+std::set<Name> Engine::zones_frozen_here() const {
+    return transferred_zones_of(
+        model(), state_->services, [&](const ServiceState& s, const Service& service) {
+            return s.frozen && is_overridden_here(model(), service, state_->overrides);
+        });
+}
+
+std::set<Name> Engine::zones_in_abstention() const {
+    return transferred_zones_of(model(), state_->services, [](const ServiceState& s, const Service&) {
+        return s.pair.abstains_since.has_value();
+    });
 }
 
 bool Engine::is_cut_off() const { return state_->votes.cut_off.has_value(); }

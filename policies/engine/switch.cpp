@@ -2,6 +2,7 @@
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -245,6 +246,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.hook_running = false;
+    s.pair.cleared_switch = draft.no_loss() ? "" : draft.id; // An operator's failover needs no peer.
     s.running = std::move(draft);
     update(s, out, now);
     Transition& t =
@@ -308,6 +310,7 @@ void Engine::State::accept_claim(ServiceIndex index, EndpointIndex to, const std
     // Each other database that claims to be the primary is replaced by this one, too.
     for (const SiteClaim& k : claims_of(s, context(index, now))) s.endpoints[k.endpoint].promoted |= k.fresh;
     follow_accepted(s, {to, claim.epoch, claim.system, claim.counted_by}, now);
+    s.pair = after_accepted_claim(s, context(index, now), to);
     RecordSync(*this, out, now).share_claim(s);
     update(s, out, now);
     Transition& t =
@@ -384,6 +387,7 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
         s.running->waivers.erase({BlockerId::without_cluster});
         if (danger.needs(Blocker::Flag::without_cluster))
             s.running->waivers.insert({BlockerId::without_cluster});
+        s.pair.cleared_switch = s.running->id;
         RunbookStep step = approve(*s.running, s.hook_running, who, runbook_view(s, c, claims_of(s, c)),
                                    {a.accept_two_primaries, a.accept_unknown, a.accept_unhealthy});
         out.transitions.insert(out.transitions.end(), step.transitions.begin(), step.transitions.end());
@@ -455,6 +459,11 @@ CommandResult Engine::State::run(const RetryRejoin& r, const std::string&, Effec
         return refused(s.rejoin ? "the rejoin of " + s.rejoin->datacenter +
                                       " has not failed. It runs when that datacenter responds"
                                 : "no rejoin of " + r.service + " has failed");
+    // Without its peer, the node of a pair takes the command for an approval.
+    if (c.votes && c.votes->is_pair() && c.votes->decides_alone()) {
+        rejoin->alone |= !may_run_elsewhere(c, rejoin->to).empty();
+        s.pair.cleared_rejoin = rejoin->switch_id;
+    }
     const Switch left = switch_before(*rejoin);
     const Blockers all = blockers(GateStep::rejoin, left, {s, c, claims_of(s, c)});
     if (const Blocker* b = foremost(all)) return refused("the rejoin hook cannot run now: " + b->text);

@@ -38,7 +38,7 @@ bool is_abandoned(const ServiceState& s, const ServiceContext& c) {
     const auto copy = c.votes->switches.find(c.service.title());
     if (copy == c.votes->switches.end() || !c.votes->orphaned(copy->second) || takeover_due(c)) return false;
     if (!copy->second.forgotten && copy->second.is.has_acted()) return false;
-    const Ability ability = own_hooks(s, c).ability;
+    const Ability ability = ability_for(c.votes->self(), copy->second.is.to, s, c);
     return (ability == Ability::none || ability == Ability::witness) &&
            (s.claimed || !c.service.follows_primary());
 }
@@ -82,7 +82,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
 }
 
 Announcement Engine::State::announcement(Now now) const {
-    Announcement own{.sections = model->sections};
+    Announcement own{.sections = model->sections, .pair = votes.cluster.pair};
     if (votes.cluster.etcd) own.etcd = votes.records_answer;
     for (const ServiceState& s : services)
         if (const Service& service = model->services[s.index]; !service.hooks.empty())
@@ -95,6 +95,7 @@ void Engine::State::take_announcement(NodeIndex from, const NodeMessage& message
     const auto before = std::exchange(votes.peers[from].announced, message.announcement);
     if (before.has_value() != message.announcement.has_value()) return mark_all();
     if (!before) return;
+    if (before->pair != message.announcement->pair) return mark_all();
     for (const auto& [a, b] : {std::pair(&before->hooks, &message.announcement->hooks),
                                std::pair(&message.announcement->hooks, &before->hooks)})
         for (const auto& [service, hooks] : *a) {

@@ -2,6 +2,7 @@
 // and when it is the one that is cut off.
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/active_site.hpp"
+#include "policies/service/pair.hpp"
 
 #include <algorithm>
 
@@ -108,6 +109,8 @@ void Engine::State::convene(Now now) {
         contact_due = Instant::max();
         return;
     }
+    if (votes && votes.cluster != cluster) // The connections are replaced, after a goodbye.
+        for (ServiceState& s : services) s.pair = after_interruption(s.pair, now.mono);
     if (votes.cluster.nodes != cluster.nodes || votes.cluster.self != cluster.self) {
         for (auto& [member, poll] : known) { // Only this node's own vote lasts. The others send theirs again.
             const Cast own = poll.casts[votes.self()];
@@ -127,6 +130,7 @@ void Engine::State::convene(Now now) {
         votes.asks_until = started + asks_at_start;
         contact_due = now.mono + 1s;
     }
+    votes.owes_announcement |= votes.cluster.pair != cluster.pair;
     votes.cluster = cluster;
     votes.answered.assign(model->datacenters.size(), Instant{});
     votes.place_of.clear();
@@ -270,14 +274,18 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     MemberState& m = members[slot];
     Poll& poll = votes.polls[slot];
     const auto home = m.datacenter ? votes.place_of[*m.datacenter] : std::nullopt;
-    const NodeSet heard =
-        of_same_target(poll.casts, votes.self(), votes.heard & ~outdated_voters(votes, poll.casts));
-    Tally t = count(poll.casts, heard, votes.places, home, true);
+    const NodeSet voters =
+        votes.cluster.pair ? votes.present() : votes.heard & ~outdated_voters(votes, poll.casts);
+    const NodeSet heard = of_same_target(poll.casts, votes.self(), voters);
+    const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
+    const auto tally = [&](std::span<const Cast> casts, bool silence) {
+        return with_home_pass(count(casts, heard, votes.places, home, silence), casts, beside & heard);
+    };
+    Tally t = tally(poll.casts, true);
     if (t.rests_on_silence && !votes.acts()) {
         const Instant since = m.health.silent_since ? std::max(m.health.last.begun, now.mono - vote_lasts(m))
                                                     : now.mono - fresh_answer;
-        if (!votes.reaches_most(since, votes.place_of))
-            t = count(poll.casts, heard, votes.places, home, false);
+        if (!votes.reaches_most(since, votes.place_of)) t = tally(poll.casts, false);
     }
     Shared next = m.health.shared.value_or(Shared{});
     const Shared before = next;
@@ -296,9 +304,8 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
         out.members.push_back(record_of(m, now));
     }
     if (t.pass != 0 && m.health.standing_error->restored) m.health.standing_error.edit().restored = false;
-    next.recovers =
-        next.works == Readiness::unready && !m.health.last.about_us() &&
-        count(after_hold_down(poll.casts), heard, votes.places, home, true).verdict == Readiness::ready;
+    next.recovers = next.works == Readiness::unready && !m.health.last.about_us() &&
+                    tally(after_hold_down(poll.casts), true).verdict == Readiness::ready;
     if (t.pass != 0) {
         next.meets = agreed(poll.casts, t.pass, &Cast::unmet);
         next.keeps_up = agreed(poll.casts, t.pass, &Cast::behind);

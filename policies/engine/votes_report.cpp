@@ -81,6 +81,9 @@ Successor successor_of(const ServiceState& s, const ServiceContext& c, EndpointI
     Successor next = runs_hooks_after_loss(s, c, c.datacenter(lost), to ? c.datacenter(*to) : "");
     if (std::string why = next.node ? etcd_after_loss(*c.votes, c.datacenter(lost)) : ""; !why.empty())
         return {.why = std::move(why)};
+    if (std::string why = next.node && place == lost ? pair_after_loss(s, c, c.datacenter(lost)) : "";
+        !why.empty())
+        return {.why = std::move(why)};
     const bool fences =
         c.service.hooks.contains(Hook::Step::fence) || c.service.hooks.contains(Hook::Step::promote);
     std::string unproved = next.node && fences && c.service.stateful ? cannot_prove_loss(c, lost) : "";
@@ -96,6 +99,7 @@ void Engine::State::report_votes(Report& r, Now now) const {
     c.self = votes.cluster.nodes[votes.self()].name;
     c.cut_off = votes.cut_off;
     c.has_etcd = static_cast<bool>(votes.cluster.etcd);
+    c.pair = votes.is_pair();
     for (NodeIndex n = 0; n < votes.cluster.nodes.size(); ++n) {
         const ClusterNode& node = votes.cluster.nodes[n];
         const bool heard = (votes.heard & only(n)) != 0;
@@ -179,7 +183,7 @@ void Engine::State::report_runners(Report& r, Now now) const {
 
 /// Without an etcd one name server alone may run the hooks.
 void Engine::State::report_runbook(Report& r) const {
-    NodeSet runbook = model->node.runbook ? only(votes.self()) : 0;
+    NodeSet runbook = model->node.runbook && !votes.cluster.pair ? only(votes.self()) : 0;
     for (NodeIndex n = 0; n < votes.peers.size(); ++n)
         if (votes.peers[n].runbook && (votes.heard & only(n))) runbook |= only(n);
     if (std::popcount(runbook) <= 1 || votes.cluster.etcd) return;

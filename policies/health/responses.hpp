@@ -29,6 +29,8 @@ class Responses {
   public:
     void note(Instant at, const Check& check);
 
+    Instant last() const { return last_; } ///< zero: there has been none
+
     /// The gaps between the two times. The time before the first response is one.
     Gaps gaps(Instant since, Instant now, const Check& check) const;
 

@@ -160,6 +160,16 @@ Tally count(std::span<const Cast> casts, NodeSet heard, const Places& places, st
     return inside.empty() ? Tally{} : inside.result();
 }
 
+Tally with_home_pass(Tally t, std::span<const Cast> casts, NodeSet home) {
+    each_node(home, [&](NodeIndex n) {
+        if (casts[n].vote != Vote::pass) return;
+        t.pass |= only(n);
+        t.verdict = Readiness::ready;
+        t.rests_on_silence = false;
+    });
+    return t;
+}
+
 NodeSet of_same_target(std::span<const Cast> casts, NodeIndex self, NodeSet heard) {
     const std::uint32_t own = casts[self].addresses;
     NodeSet same = heard;
@@ -199,6 +209,12 @@ bool Assembly::reaches_most(Instant since,
 bool Assembly::asks(Instant now) const {
     const bool hears_all = std::popcount(heard) == static_cast<int>(cluster.nodes.size());
     return now < asks_until && (!hears_all || (cluster.etcd && !records_answer));
+}
+
+bool Assembly::is_pair() const {
+    if (!cluster.pair) return false;
+    const Peer& other = peers[cluster.peer()];
+    return !other.runbook && (!other.announced || other.announced->pair);
 }
 
 bool Assembly::hears_most_places() const { return are_majority(heard); }

@@ -76,6 +76,9 @@ struct Tally {
 Tally count(std::span<const Cast> casts, NodeSet heard, const Places& places, std::optional<std::size_t> home,
             bool silence);
 
+/// In a pair, a database is healthy while the node beside it passes it (L30). `home`: that node, if it votes.
+Tally with_home_pass(Tally t, std::span<const Cast> casts, NodeSet home);
+
 /// Those of `heard` that looked at one of the addresses that `self` looked at: a name may stand for another
 /// machine elsewhere (L22).
 NodeSet of_same_target(std::span<const Cast> casts, NodeIndex self, NodeSet heard);
@@ -152,6 +155,10 @@ struct Assembly {
     explicit operator bool() const { return !places.names.empty(); }
     NodeIndex self() const { return cluster.self; }
     bool acts() const { return cluster.no_quorum == Cluster::NoQuorum::act; }
+    /// This node has `cluster.pair`, and the other one is not known to lack it.
+    bool is_pair() const;
+    /// It needs no other node to confirm a failure.
+    bool decides_alone() const { return acts() || (is_pair() && !is_present(cluster.peer())); }
     /// More than half of the places answer: a node there is heard, or a target there has answered a look that
     /// began at `since` or later. One reference speaks for all (L25).
     bool reaches_most(Instant since, std::span<const std::optional<std::size_t>> place_of_datacenter) const;

@@ -154,6 +154,11 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::lag_exceeded, "lag_exceeded", warning,
      "A check with `required: false` reports a replication lag or a backup's age above its `max_lag`.",
      "Repair the replication, or the job that takes the backups."},
+    {A::abstains, "abstains", critical,
+     "A node of a [pair](pair.md#when-a-node-abstains) cannot know whether its datacenter still has the primary, and returns"
+     " SERVFAIL.",
+     "Restore the other node or the link to it. If the other database has not been promoted, run `fairwayctl failover` with"
+     " `--accept-claim`."},
     {A::frozen, "frozen", warning,
      "A freeze holds the answers of the service, even if a datacenter fails.",
      "Run `fairwayctl unfreeze` when the work is done.",

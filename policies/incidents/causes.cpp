@@ -237,6 +237,7 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
         s.database = &open(IncidentKind::database, (known.empty() ? r.name : known) + "-" + a.id, text,
                            a.since, a.datacenter);
         if (a.id == AlarmId::database_unreadable) unreadable_.try_emplace(a.datacenter, s.database);
+        if (a.id == AlarmId::abstains && s.database->offers.empty()) s.database->offers = a.offers;
         // The page for the loss of its site is still open.
         if (a.id == AlarmId::stale_claim) s.database->quiet = dead_.contains(a.datacenter);
         return of_kind(*s.database, a);

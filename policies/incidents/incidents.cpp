@@ -19,6 +19,7 @@ bool is_of_state(const Alarm& a, ServiceStatus state) {
     switch (state) {
     case ServiceStatus::all_down: return a.id == AlarmId::all_down;
     case ServiceStatus::frozen: return a.id == AlarmId::frozen;
+    case ServiceStatus::abstains: return a.id == AlarmId::abstains;
     case ServiceStatus::excluded: return a.id == AlarmId::all_excluded;
     case ServiceStatus::two_primaries: return a.id == AlarmId::two_primaries;
     case ServiceStatus::no_primary: return a.id == AlarmId::no_primary;
@@ -161,7 +162,7 @@ Grouping::Standing* Grouping::standing(std::string_view service) {
 
 bool is_down(const ServiceReport& s) {
     return s.state == ServiceStatus::all_down || s.state == ServiceStatus::no_primary ||
-           s.state == ServiceStatus::partial_failure;
+           s.state == ServiceStatus::partial_failure || s.state == ServiceStatus::abstains;
 }
 
 bool waits_for_approval(const ServiceReport& s) { return s.running && s.running->waits(); }

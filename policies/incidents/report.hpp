@@ -62,6 +62,7 @@ struct ClusterReport {
     std::optional<Instant> cut_off{}; ///< this node reaches too few of the others
     bool has_etcd = false;
     std::vector<Runner> runners{};
+    bool pair = false; ///< both nodes have `cluster.pair`, as far as this one knows
 };
 
 /// What a person has to know before a switch that waits goes on (policies/service/runbook/danger.hpp).
@@ -146,6 +147,7 @@ struct ServiceReport {
     bool has_unlinked_servers = false; ///< as the service has: they do not know the overrides of this one
     bool runs_runbook = false; ///< it follows a primary, and has a promote hook
     std::string automatic_off; ///< why the failover would not complete if the followed site were lost now; empty: it would
+    std::string fails_over_on{}; ///< in a pair: the node that would run that failover
     bool off_for_switch = false; ///< `running` is that reason
     bool delays_readiness = true; ///< while it is undecided or awaited
     bool awaited = false; ///< decided for the first time, and the answer is not out yet: its write is awaited

@@ -7,10 +7,10 @@ namespace fairway::policies {
 
 namespace {
 
-constexpr auto service_status_words =
-    std::to_array<std::string_view>({"undecided", "held: not judged yet", "frozen", "no address", "excluded",
-                                     "all down", "held: two primaries", "held: no primary", "switching",
-                                     "partial failure", "diverging", "awaiting failback", "serving"});
+constexpr auto service_status_words = std::to_array<std::string_view>(
+    {"undecided", "held: not judged yet", "frozen", "no address", "held: abstains", "excluded", "all down",
+     "held: two primaries", "held: no primary", "switching", "partial failure", "diverging",
+     "awaiting failback", "serving"});
 static_assert(service_status_words.size() == static_cast<std::size_t>(ServiceStatus::serving) + 1);
 
 } // namespace

@@ -6,6 +6,7 @@
 #include "policies/choose/by_network.hpp"
 #include "policies/choose/served.hpp"
 #include "policies/engine/state.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/steering.hpp"
 #include "policies/service/troubles.hpp"
 
@@ -57,6 +58,7 @@ class Explainer {
     }
 
     void policy() {
+        if (s_.pair.abstains_since) return line("policy", "", "dropped", abstention_text(s_, c_).prose);
         if (!s_.start.served())
             return line(
                 "policy", "", "undecided",

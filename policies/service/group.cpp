@@ -237,6 +237,7 @@ void join(const Group& group, std::span<Turn> turns) {
 }
 
 void go_along(Turn& t, const Turn& leader) {
+    t.abstains |= leader.abstains;
     const auto site = datacenter_led_to(leader);
     if (t.c.service.follows_primary() || t.frozen || !site) return;
     const auto to = t.c.service.endpoint_in(*site);

@@ -353,6 +353,11 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("relaxed_since", since_if(!s.relaxed.empty(), s.relaxed_since),
       [&](auto t) { s.relaxed_since = t.value_or(Instant{}); });
     a("fault", s.fault);
+    using Basis = PairStanding::Basis;
+    a("pair_unbroken", s.pair.basis == Basis::unbroken,
+      [&](auto unbroken) { s.pair.basis = unbroken ? Basis::unbroken : s.pair.basis; });
+    a("pair_sole", s.pair.basis == Basis::sole,
+      [&](auto sole) { s.pair.basis = sole ? Basis::sole : s.pair.basis; });
     if (!A::reads || s.start.warm()) describe_told(a, s);
 }
 

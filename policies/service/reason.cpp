@@ -1,6 +1,7 @@
 // Why a service answers what it answers, in one sentence.
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/steering.hpp"
 #include "policies/service/troubles.hpp"
 
@@ -93,6 +94,7 @@ Cause reason_of(const Turn& t, const AnswerPlan& before, const AnswerPlan& after
     const Cause* found = decisive(t, before, after);
     Cause cause = found ? *found : Cause{.why = {}, .evidence = t.evidence, .fault = t.fault};
     if (!has_family(t.c.service)) cause.why = "no site has an address of this family (IPv4 or IPv6)";
+    else if (t.abstains) cause.why = abstention_text(t.s, t.c).prose;
     else if (t.s.all_excluded) cause.why = all_excluded_text();
     else if (t.s.all_down) {
         const std::string came_of = found ? found->why : t.why;

@@ -12,6 +12,7 @@
 #include "policies/mistake.hpp"
 #include "policies/incidents/report.hpp"
 #include "policies/service/lasting.hpp"
+#include "policies/service/pair_standing.hpp"
 #include "policies/service/runbook/failover_outlook.hpp"
 #include "policies/service/runbook/runbook.hpp"
 #include "policies/service/start.hpp"
@@ -87,6 +88,7 @@ struct ServiceState : Lasting {
 
     Instant followed_since{}; ///< lag that was reported before is behind another primary (L16)
     SiteWatch site;
+    PairStanding pair;
     bool claimed = false;         ///< a followable claim is fresh
     bool another_history = false; ///< the followed site's claim does not continue what was followed (L13)
     Instant history_since{};
@@ -221,6 +223,7 @@ struct Turn {
     bool group_split = false;       ///< fit somewhere, but nowhere where all of its group are
     bool was_served = false;  ///< before the turn
     std::vector<SiteClaim> claims{};
+    bool abstains = false; ///< this node of a pair cannot know whether its site has the primary (L30)
 
     const std::string& datacenter(EndpointIndex e) const { return c.datacenter(e); }
     Transition& say(Change change, Severity severity, std::string reason);

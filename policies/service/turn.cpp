@@ -4,6 +4,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
@@ -200,6 +201,7 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     if (c.service.has_cold_standbys() && seat(s, c) != primary) assess_endpoints(t); // another site is cold
     watch_start(t);
     drop_void_switch(t);
+    review_pair(t);
     open_service(t, confirmed);
     return t;
 }
@@ -214,14 +216,17 @@ static void answer_frozen(Turn& t) {
 }
 
 void decide(Turn& t) {
+    if (t.frozen) t.s.pair.abstains_since.reset();
     if (t.frozen) return answer_frozen(t);
     if (!t.led) {
         apply(t, judge_switch(t.s, t.c, t.claims));
         run_rejoin(t);
         apply(t, judge_latch(t.s, t.c));
     }
+    note_pair_decisions(t);
     shed_load(t);
     AnswerPlan plan = make_plan(t);
+    if (t.abstains) plan = {.undecided = plan.undecided};
     plan.ttl = settle_ttl(t);
     expect_sound(plan, t);
     AnswerPlan before = std::exchange(t.s.plan, std::move(plan));

@@ -81,6 +81,7 @@ std::vector<std::string> ClusterView::offering(const Name& zone) const {
 OfferVerdict judge_offer(const Name& zone, std::uint64_t digest, ZoneOffer last, bool offers,
                          const ClusterView& view) {
     if (view.isolated) return {"this node is isolated from its cluster"};
+    if (view.abstaining.contains(zone)) return {"this node abstains for one of its services"};
     ZoneVoter own{.node = {}, .digest = digest, .last = last, .frozen = view.frozen.contains(zone)};
     if (const auto unread = view.unread.find(zone); unread != view.unread.end()) own.unread = unread->second;
     const std::vector<ZoneVoter> voters = zone_voters(zone, own, view);

@@ -82,6 +82,7 @@ Facts patroni_facts(const ApiAnswer& a, bool primary) {
     const auto received = a.number("/xlog/received_location"), replayed = a.number("/xlog/replayed_location");
     f.position = primary ? a.number("/xlog/location") : std::max(received, replayed);
     if (!primary) f.applied = replayed;
+    if (primary) f.standbys = static_cast<unsigned>(a.json->size_at("/replication"));
     if (primary) f.awaits_standby = has_synchronous_member(a);
     else f.receives = is_streaming(a);
     f.paused = a.is("/pause");

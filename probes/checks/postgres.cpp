@@ -282,6 +282,8 @@ Task<Finding> look(const PostgresCheck& check, Look at) {
     if (answer.simpler) asked_less[at.address.to_string()] = at.loop().now().mono + asked_less_for;
     Facts facts = facts_of(answer.row);
     facts.awaits_all = facts.awaits_standby && awaits_all_standbys(answer.row);
+    if (facts.role == Role::primary)
+        facts.standbys = static_cast<unsigned>(number(answer.row[wal_senders]).value_or(0));
     facts.cannot_commit = why_no_commit(answer.row, facts, at);
     const char* role = facts.role == Role::primary ? "primary" : "standby";
     co_return beside_certificate(pass(role, std::move(facts)), answer.certificate_ends, TlsSettings{},

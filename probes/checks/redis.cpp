@@ -119,6 +119,7 @@ bool is_out_of_memory(std::string_view memory) {
 Finding judge_master(std::string_view info, std::string_view memory) {
     Facts facts;
     facts.role = Role::primary;
+    facts.standbys = static_cast<unsigned>(number(field(info, "connected_slaves")).value_or(0));
     facts.position = number(field(info, "master_repl_offset"));
     facts.log = printable(field(info, "master_replid"));
     facts.read_only = field(info, "min_slaves_good_slaves") == "0";

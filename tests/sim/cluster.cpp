@@ -71,6 +71,7 @@ struct ClusterStory::Node {
     bool powered = true, no_etcd = false;
     int starts = 0, disks = 0;
     Moment started{}, awake_since{};
+    std::optional<Duration> uptime; ///< of its machine at the next start; unset: any
 };
 
 struct ClusterStory::Node::Process {
@@ -106,7 +107,8 @@ struct ClusterStory::Node::Process {
     Process(ClusterStory& s, Node& node)
         : story(s),
           n(node),
-          loop(story.time_, story_begins + n.stepped, Instant(story.random_.between(0s, 24h))),
+          loop(story.time_, story_begins + n.stepped,
+               Instant(std::exchange(n.uptime, std::nullopt).value_or(story.random_.between(0s, 24h)))),
           prober(
               loop, *story.world_, n.eye, story.random_.fork(),
               [this](auto batch) { controller->observe(batch); },
@@ -339,7 +341,7 @@ bool ClusterStory::reaches(NodeIndex from, NodeIndex to) const {
     const Eye &a = nodes_[from]->eye, &b = nodes_[to]->eye;
     if (now() < nodes_[to]->awake_since || !nodes_[from]->powered || !nodes_[to]->powered) return false;
     if (net_->private_link) return a.home->alive && b.home->alive;
-    return a.uplink && b.uplink && world_->connected(a.home->name, b.home->name);
+    return a.uplink && b.uplink && world_->connected_publicly(a.home->name, b.home->name);
 }
 
 void ClusterStory::runs(Duration d) {
@@ -431,6 +433,7 @@ Moment ClusterStory::start_node(const std::string& name) {
 
 Moment ClusterStory::power_off(const std::string& name) {
     node(name).powered = false;
+    if (node(name).model->cluster.pair) node(name).uptime = 20s;
     return kill_node(name);
 }
 

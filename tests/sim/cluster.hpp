@@ -39,6 +39,9 @@ void fail_scenario(const std::string& problems);
 inline const std::string with_etcd =
     "etcd: {endpoints: [\"http://10.1.0.9:2379\", \"http://10.2.0.9:2379\", \"http://10.3.0.9:2379\"]}";
 
+/// Likewise for a pair, which also needs `with_references`.
+inline const std::string as_pair = "pair: true";
+
 /// The whole configuration of one node. `yaml` and `more` are as in the constructor of ClusterStory.
 std::string file_of(const Stands& node, const std::string& yaml, const std::vector<Stands>& nodes,
                     const std::string& more);

@@ -141,6 +141,7 @@ Facts Database::facts(Moment when) const {
     else facts.receives = upstream_ != nullptr;
     if (role_ == Role::primary)
         facts.awaits_all = cluster_.strict && cluster_.servers_.size() == 2 && cluster_.has_standby(*this);
+    facts.standbys = static_cast<unsigned>(std::ranges::count(cluster_.servers_, this, &Database::upstream_));
     if (role_ == Role::primary && read_only) facts.read_only = true;
     if (role_ == Role::standby && upstream_) facts.upstream = upstream_->address;
     if (role_ == Role::standby && upstream_ && cluster_.tells_primary) {

@@ -84,6 +84,7 @@ void Runbook::finish(std::size_t which, std::string wrong) {
     Run& run = runs_[which];
     if (wrong.empty()) wrong = job.program.failure;
     if (wrong.empty()) wrong = unreached(job, run);
+    run.cuts_power = power_switch && run.step == Hook::Step::fence && !job.origin.reaches(run.from);
     if (wrong.empty() && !job.program.lies) wrong = carry_out(job.service, run);
     run.ended = time_.now();
     run.ok = wrong.empty();
@@ -118,7 +119,8 @@ std::string Runbook::unreached(const Job& job, const Run& run) const {
     if (!verifies || !job.origin.reaches) return {};
     const bool from = job.origin.reaches(run.from), to = job.origin.reaches(run.to);
     switch (run.step) {
-    case Hook::Step::fence: return from || (to && !run.no_loss) ? "" : "exit status 1: no route to host";
+    case Hook::Step::fence:
+        return from || (to && !run.no_loss && power_switch != false) ? "" : "exit status 1: no route to host";
     case Hook::Step::rejoin: return from && to ? "" : "exit status 113: no route to host";
     case Hook::Step::unfence: return from ? "" : "exit status 1: no route to host";
     default: return to ? "" : "exit status 1: no route to host";
@@ -162,7 +164,9 @@ std::string Runbook::fence(Cluster& cluster, const Run& run) {
     if (verifies && run.no_loss && !reaches(run.from))
         return "exit status 1: " + run.from + " does not answer";
     for (auto& s : cluster.servers())
-        if (s.site() == run.from) verifies&& reaches(run.from) ? s.fence() : s.crash();
+        if (s.site() != run.from) continue;
+        else if (run.cuts_power) s.freeze();
+        else verifies&& reaches(run.from) ? s.fence() : s.crash();
     return {};
 }
 

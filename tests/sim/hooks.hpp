@@ -45,6 +45,7 @@ struct Run {
     bool no_loss = false, superseded = false;
     std::string node;
     bool interrupted = false; ///< it ended with its node
+    bool cuts_power = false;  ///< a fence that has used the power switch
 };
 
 /// What a promotion by a hook did to the data, as the world knows it.
@@ -68,6 +69,8 @@ class Runbook {
     bool verifies = false;
     /// As the shipped hooks, they know only the first server of each site. `preflight` may report it.
     bool one_server = false, reports_server = false;
+    /// Set: a fence that does not reach the old primary switches its machine off, if this switch works.
+    std::optional<bool> power_switch;
     bool knows_shard = true; ///< they also act on a service's second database
     const std::vector<Promotion>& promotions() const { return promotions_; }
     const std::vector<Run>& runs() const { return runs_; }

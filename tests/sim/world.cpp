@@ -164,10 +164,24 @@ void World::settle() {
 }
 
 // A site we cannot reach is cut off from its peers too; a line between two can be cut besides.
-bool World::connected(const std::string& a, const std::string& b) const {
+bool World::has_line(const std::string& a, const std::string& b) const {
     const auto &left = sites_.at(a), &right = sites_.at(b);
     if (!left.alive || !right.alive) return false;
     return a == b || (left.reachable && right.reachable && !left.cut_from.contains(b));
+}
+
+bool World::connected(const std::string& a, const std::string& b) const {
+    return has_line(a, b) && (a == b || private_link);
+}
+
+bool World::connected_publicly(const std::string& a, const std::string& b) const {
+    return has_line(a, b) && (a == b || (public_link && sites_.at(a).uplink && sites_.at(b).uplink));
+}
+
+bool World::reaches(const Site& from, const Target& target) const {
+    if (!target.site) return from.reachable && from.uplink;
+    return target.database ? connected(from.name, target.site->name)
+                           : connected_publicly(from.name, target.site->name);
 }
 
 namespace {
@@ -221,10 +235,7 @@ Duration World::see(const Target& target, Moment when, Observation& seen, const 
     if (target.site && target.site->unreachable_at_once && !(eye.by_lines && at_home))
         return sees({.outcome = Outcome::fail, .reason = Reason::unreachable, .detail = "no route to host"},
                     latency(target));
-    if (eye.by_lines && eye.home) {
-        const bool reached = target.site ? connected(eye.home->name, target.site->name) : eye.home->reachable;
-        if (!reached) return sees(saying::nothing(), never);
-    }
+    if (eye.by_lines && eye.home && !reaches(*eye.home, target)) return sees(saying::nothing(), never);
     if (const auto alone = eye.says.find(target.name); alone != eye.says.end())
         return sees(alone->second, latency(target));
     const bool there =

@@ -34,6 +34,7 @@ struct Site {
     bool alive = true;                ///< false: everything in it is off, and stays as it was
     bool reachable = true;            ///< false: it lives, but no packet of ours comes back
     bool unreachable_at_once = false; ///< a router says EHOSTUNREACH instead of nothing
+    bool uplink = true;               ///< false: only the private link reaches it
     Duration rtt = 10ms;
     std::set<std::string> cut_from; ///< sites its line to which is cut
 };
@@ -85,6 +86,9 @@ class World {
     void cut(const std::string& a, const std::string& b);
     void mend(const std::string& a, const std::string& b);
     void settle();
+    /// Between all sites. Databases and hooks use the private one, applications and name servers the public
+    /// one.
+    bool public_link = true, private_link = true;
     std::map<std::string, ForeignName> names; ///< others do not exist
     Eye own;                                  ///< of the story's only name server
     Site& add_site(const std::string& name);  ///< a place without services
@@ -102,10 +106,13 @@ class World {
     Duration latency(const Target& target) const; ///< how long an answer takes, if one comes
 
     // ---- what is true, for asserts
-    bool connected(const std::string& a, const std::string& b) const;
+    bool connected(const std::string& a, const std::string& b) const; ///< by the private link
+    bool connected_publicly(const std::string& a, const std::string& b) const;
     bool works(const Target& target, Moment when) const; ///< for a client that is nowhere near us
 
   private:
+    bool has_line(const std::string& a, const std::string& b) const;
+    bool reaches(const Site& from, const Target& target) const;
     void serve(Target& target, Cluster*& cluster);
 
     const Timeline& time_;

@@ -38,7 +38,7 @@ std::vector<std::string> Danger::data() const {
 std::vector<std::string> Danger::unknown() const {
     using enum BlockerId;
     return texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
-                               without_cluster, runs_elsewhere});
+                               without_cluster, runs_elsewhere, without_peer});
 }
 
 std::string Danger::text() const {

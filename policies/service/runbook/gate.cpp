@@ -57,6 +57,7 @@ void Gate::check_forward(GateStep step) {
     check_lock();
     check_source_probed();
     check_sole_runner();
+    check_peer();
     if (step == GateStep::promote) check_fence(), check_old_primary();
     check_witnesses();
     check_promotable();

@@ -51,6 +51,8 @@ class Gate {
     void check_records();
     void check_lock();
     void check_sole_runner();
+    void check_peer();
+    void add_without_peer();
     void check_current();
     void check_source_probed();
 

@@ -1,4 +1,5 @@
 // The gate: whether this name server is the only one that runs the hooks, and its switch is current (L28).
+#include "policies/service/pair.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
 #include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -17,7 +18,7 @@ void Gate::check_other_runner() {
 }
 
 void Gate::check_records() {
-    std::string why = may_run_elsewhere(c_);
+    std::string why = may_run_elsewhere(c_, w_.to);
     if (!why.empty()) add(without_cluster, asks, std::move(why), Flag::without_cluster);
 }
 
@@ -32,9 +33,32 @@ void Gate::check_lock() {
 void Gate::check_sole_runner() {
     if (!c_.votes || c_.votes->cluster.etcd) return;
     check_records();
-    if (const auto runner = w_.alone() ? std::nullopt : other_sole_runner(c_))
+    if (const auto runner = w_.alone() ? std::nullopt : other_sole_runner(c_, w_.to))
         add(no_runner, waits,
             c_.votes->cluster.nodes[*runner].name + " runs the runbook, and takes over the switch");
+}
+
+/// In a pair only the peer's record shows that a switch is current. A failover with the permission to act
+/// alone is exempt, and so is what remains to be done after the promotion (L30).
+void Gate::check_peer() {
+    if (!c_.votes || !c_.votes->is_pair() || !has_pair_database(c_) || is_in_contact(s_, c_)) return;
+    const bool permitted = w_.operator_name.empty() && may_fail_over_alone(s_, c_);
+    const bool cleared = !w_.id.empty() && s_.pair.cleared_switch == w_.id;
+    if (!permitted && !cleared && seat(s_, c_) != to_) add_without_peer();
+}
+
+void Gate::add_without_peer() {
+    const NodeIndex peer = c_.model.cluster.peer();
+    const std::string& name = c_.model.cluster.nodes[peer].name;
+    if (c_.votes->connecting || c_.votes->is_present(peer)) {
+        add(not_current, waits, "the record of " + name + " has not arrived yet").due = c_.now.mono + 250ms;
+        return;
+    }
+    std::string text = name + " is unreachable, so " + c_.model.node.name + " cannot confirm that " +
+                       w_.from + " still has the primary";
+    if (!w_.rollback)
+        text += ". If the old primary can start again, keep it off until " + name + " is connected";
+    add(without_peer, asks, std::move(text)).accepted = false; // A stored approval does not count.
 }
 
 /// A node that was away, or stood still, may hold a switch that the cluster has left behind (L28).

@@ -1,4 +1,5 @@
 // The gate: the rollback, the rejoin and the hourly preflight (L17, L18).
+#include "policies/service/pair.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -10,6 +11,7 @@ void Gate::check_rollback() {
     expect(!w_.promotion_begun, "a promotion that may have happened is not rolled back");
     check_hooks();
     check_sole_runner();
+    check_peer();
     check_lock();
     check_claims();
     if (!to_ || c_.bound[*to_].stateful.empty()) return;
@@ -31,6 +33,7 @@ void Gate::check_rollback() {
 void Gate::check_rejoin() {
     check_hooks();
     check_sole_runner();
+    if (c_.votes && rejoin_needs_peer(w_.id, s_, c_)) add_without_peer();
     const ServiceState* at_work = s_.running && !s_.running->waits() ? &s_ : switching_database(s_, c_);
     if (at_work) add(hook_runs, waits, "switch " + at_work->running->id + " is under way");
     if (c_.doubt || (follows() && (!s_.claimed || s_.another_history || !s_.primaries.empty())))

@@ -23,7 +23,7 @@ void Gate::check_start() {
     check_other_runner();
     if (e_.assumed) check_standstill();
     else if (c_.votes && hooks && !runs_hooks(s_, c_, *to_, false)) add(no_runner, asks, why_no_runner());
-    if (!e_.assumed) check_records(), check_lock();
+    if (!e_.assumed) check_records(), check_lock(), check_peer();
     if (w_.cause == SwitchCause::application_down && !requires_fence(c_.service))
         add(no_required_fence, asks, database_runs_on());
     if (c_.forgetful && hooks)
@@ -118,6 +118,7 @@ Blockers Gate::after_loss() && {
         add(no_runner, asks,
             "the name server that runs the hooks, " + c_.model.node.name +
                 ", would be lost with the primary in " + w_.from);
+    if (c_.votes) add_if(no_runner, asks, pair_after_loss(s_, c_, w_.from));
     if (c_.votes) check_runners_reach();
     if (to_ && lacks_address(c_, *to_))
         add(not_ready, waits, c_.service.endpoints[*to_].source() + " in " + w_.to + " has no address");

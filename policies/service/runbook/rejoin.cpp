@@ -3,6 +3,7 @@
 // person mends.
 #include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
@@ -137,6 +138,17 @@ bool is_unattended(const ServiceState& s, const ServiceContext& c, EndpointIndex
     return c.any_member(e, [](const MemberState& m) { return m.health.last.answered(); });
 }
 
+/// In a pair: the old primary responds, and its rejoin has been waiting for the peer for a while.
+bool is_held_by_lost_peer(const Rejoin& rejoin, const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || s.rejoin_running || !rejoin_needs_peer(rejoin.switch_id, s, c)) return false;
+    const NodeIndex peer = c.model.cluster.peer();
+    const auto site = c.endpoint_in(rejoin.datacenter);
+    return !c.votes->is_present(peer) && c.now.mono - c.votes->peers[peer].since >= rejoin_known_within &&
+           site && c.any_member(*site, [](const MemberState& m) {
+               return m.spec.stateful && m.health.last.answered();
+           });
+}
+
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
     if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
@@ -210,7 +222,9 @@ std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext
         const auto other = c.votes->rejoins.find(c.service.title());
         if (other != c.votes->rejoins.end() && !has_ended(other->second.is, s)) known = &other->second.is;
     }
-    if (known) return known->failure.empty() ? std::nullopt : std::optional(*known);
+    if (known)
+        return known->failure.empty() && !is_held_by_lost_peer(*known, s, c) ? std::nullopt
+                                                                             : std::optional(*known);
     if (!s.followed || s.running || switch_elsewhere(s, c) || rejoining_database(s, c)) return std::nullopt;
     // Its record was lost with a node. That shows once the old primary is back, and accepts writes or stays
     // fenced.

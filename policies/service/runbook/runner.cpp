@@ -1,10 +1,12 @@
 #include "policies/service/runbook/runner.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -25,13 +27,33 @@ Announcement::Hooks hooks_of(NodeIndex n, const ServiceState& s, const ServiceCo
     return found == peer.announced->hooks.end() ? Announcement::Hooks{} : found->second;
 }
 
-/// The most able node comes first. With an etcd one that stands in `to` is next, and one in `from` is last.
+/// Each database of the service has a node of the pair beside it, and no other one may promote it (L30).
+bool is_bound_to_target(const ServiceContext& c) {
+    const auto has_node = [&](const Endpoint& e) {
+        return c.votes->nodes_in(c.model.datacenters[e.datacenter].name) != 0;
+    };
+    return c.votes->is_pair() && c.service.has_data_hooks() &&
+           std::ranges::all_of(c.service.endpoints, has_node);
+}
+
+/// Without an etcd: whether the node is meant to run the hooks of a switch to `to`.
+bool has_runbook(NodeIndex n, std::string_view to, const ServiceContext& c) {
+    const Assembly& votes = *c.votes;
+    if (is_bound_to_target(c) && votes.cluster.nodes[n].datacenter != to) return false;
+    if (n != votes.self()) return votes.is_pair() || votes.peers[n].runbook;
+    return c.model.node.runbook && votes.cluster.pair == votes.is_pair();
+}
+
+/// The most able node comes first. With an etcd or in a pair, one that stands in `to` is next, and one in
+/// `from` is last.
 std::optional<NodeIndex> first_in_line(const ServiceState& s, const ServiceContext& c, NodeSet among,
                                        std::string_view from, std::string_view to) {
     const Cluster& cluster = c.votes->cluster;
     const auto rank = [&](NodeIndex n) {
         const std::string& there = cluster.nodes[n].datacenter;
-        return std::pair(hooks_of(n, s, c).ability, !cluster.etcd || there == to ? 2 : there == from ? 0 : 1);
+        return std::pair(ability_for(n, to, s, c), !(cluster.etcd || c.votes->is_pair()) || there == to ? 2
+                                                   : there == from                                      ? 0
+                                                                                                        : 1);
     };
     std::optional<NodeIndex> first;
     for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
@@ -72,7 +94,7 @@ std::map<std::string, bool> own_preflights(const ServiceState& s, const ServiceC
 
 /// The nodes that this one reaches could not confirm the loss of the primary's datacenter (L28).
 bool lacks_majority(const ServiceState& s, const ServiceContext& c) {
-    return s.followed && !c.votes->acts() &&
+    return s.followed && !c.votes->acts() && !c.votes->is_pair() &&
            !c.votes->are_majority(c.votes->present(), c.datacenter(s.followed->endpoint));
 }
 
@@ -81,7 +103,7 @@ bool lacks_majority(const ServiceState& s, const ServiceContext& c) {
 /// versions choose the other one.
 bool yields_hooks(const ServiceState& s, const ServiceContext& c, const Announcement::Hooks& own) {
     const auto from = seat(s, c);
-    if (!from) return false;
+    if (!from || c.votes->is_pair()) return false;
     const auto fails = [](const Announcement::Hooks& hooks) {
         return std::ranges::any_of(hooks.preflights, [](const auto& target) { return target.second; });
     };
@@ -133,16 +155,23 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
     const Cluster& cluster = c.votes->cluster;
     if (cluster.nodes[cluster.self].witness) return {Ability::witness};
     if (c.service.hooks.empty()) return {Ability::able, true};
-    if (!c.model.node.runbook) return {};
+    // Beside a node without `cluster.pair`, one with the key leaves the hooks to it.
+    if (!c.model.node.runbook || cluster.pair != c.votes->is_pair()) return {};
     const bool automatic = c.service.failover != Service::Failover::approval && !lacks_majority(s, c);
     const Override* freeze = s.frozen ? freezing_override(c) : nullptr;
     if ((freeze && freeze->this_node) || c.doubt || !s.start.has_answer())
         return {Ability::paused, automatic};
     const bool writes = !c.forgetful && (!cluster.etcd || c.votes->records_answer);
     Announcement::Hooks own{Ability::asks, automatic, own_preflights(s, c)};
+    own.alone = may_fail_over_alone(s, c) && !references_time_out(c);
     if (writes && !yields_retry(s, c))
         own.ability = has_seen_primary(s, c) && !yields_hooks(s, c, own) ? Ability::able : Ability::unsure;
     return own;
+}
+
+Ability ability_for(NodeIndex n, std::string_view to, const ServiceState& s, const ServiceContext& c) {
+    const bool excluded = is_bound_to_target(c) && c.votes->cluster.nodes[n].datacenter != to;
+    return excluded ? Ability::none : hooks_of(n, s, c).ability;
 }
 
 RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,
@@ -174,7 +203,7 @@ bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const Servic
     if (!void_reason(other.is, s, c).empty() && other.is.service == c.service.title()) return false;
     const bool announces = c.votes->peers[other.node].announced.has_value();
     const auto rank = [&](const Switch& w, NodeIndex node) {
-        const Ability ability = announces ? hooks_of(node, s, c).ability : Ability::able;
+        const Ability ability = announces ? ability_for(node, w.to, s, c) : Ability::able;
         const bool advances = !w.waits() && (w.alone() || ability != Ability::none || c.votes->cluster.etcd);
         return std::tuple(announces && w.alone(), w.step, advances, ability, -static_cast<int>(node));
     };
@@ -228,22 +257,37 @@ std::string etcd_after_loss(const Assembly& votes, const std::string& lost) {
            (failed.size() == 1 ? " is failing" : " are failing");
 }
 
+std::string pair_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost) {
+    const Assembly& votes = *c.votes;
+    if (!votes.is_pair() || votes.nodes_in(lost) == 0 || !c.service.has_data_hooks()) return {};
+    if (!is_bound_to_target(c))
+        return "the service has an endpoint in a datacenter without a node of the pair";
+    if (!has_pair_database(c)) return {};
+    if (!requires_fence(c.service))
+        return "a pair needs a required fence hook, because a network partition looks like the loss of " +
+               lost;
+    const NodeIndex survivor =
+        votes.nodes_in(lost) == only(votes.self()) ? votes.cluster.peer() : votes.self();
+    if (hooks_of(survivor, s, c).alone) return {};
+    return votes.cluster.nodes[survivor].name + " would run the hooks, and first has to see the other name "
+                                                "server, a reference and a current standby";
+}
+
 const Assembly::Elsewhere* left_behind(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || c.votes->switches.empty()) return nullptr;
     const auto found = c.votes->switches.find(c.service.title());
     if (found == c.votes->switches.end()) return nullptr;
     const Assembly::Elsewhere& held = found->second;
     const Switch& w = held.is;
-    const Ability holder = hooks_of(held.node, s, c).ability;
+    const Ability holder = ability_for(held.node, w.to, s, c), own = ability_for(c.votes->self(), w.to, s, c);
     const bool may_not = !c.votes->cluster.etcd && holder == Ability::none && !w.alone() &&
                          c.votes->peers[held.node].announced.has_value();
-    const bool stuck =
-        (w.waits() || may_not) && holder <= Ability::asks && own_hooks(s, c).ability > Ability::asks;
+    const bool stuck = (w.waits() || may_not) && holder <= Ability::asks && own > Ability::asks;
     if ((!c.votes->orphaned(held) && !stuck) || !void_reason(w, s, c).empty()) return nullptr;
     const bool approved = w.requested() || w.approved || w.waits() || w.promotion_begun;
     const bool inside = c.votes->cluster.etcd && (c.votes->nodes_in(w.from) & only(c.votes->self())) != 0;
     // Without an etcd the others may not run it. One of them asks an operator, or hands it back to its node.
-    if (!c.votes->cluster.etcd && own_hooks(s, c).ability == Ability::none) {
+    if (!c.votes->cluster.etcd && own == Ability::none) {
         const bool overdue = c.votes->orphaned(held) && !takeover_due(c) && w.step <= SwitchStep::unfence;
         return (held.forgotten || overdue) && w.has_acted() && c.endpoint_in(w.to) ? &held : nullptr;
     }
@@ -255,8 +299,8 @@ const Rejoin* rejoin_left_behind(const ServiceState& s, const ServiceContext& c)
     const auto found = c.votes->rejoins.find(c.service.title());
     if (found == c.votes->rejoins.end()) return nullptr;
     const Assembly::Peer& holder = c.votes->peers[found->second.node];
-    const bool may_not =
-        !c.votes->cluster.etcd && holder.announced && !holder.runbook && !found->second.is.alone;
+    const bool may_not = !c.votes->cluster.etcd && holder.announced &&
+                         !has_runbook(found->second.node, found->second.is.to, c) && !found->second.is.alone;
     if (!c.votes->orphaned(found->second) && !may_not) return nullptr;
     return is_next(found->second, found->second.is.datacenter, s, c) ? &found->second.is : nullptr;
 }
@@ -278,10 +322,10 @@ bool rejoined_elsewhere(const ServiceContext& c, const Rejoin& rejoin) {
     const auto found = c.votes->rejoins.find(c.service.title());
     if (found == c.votes->rejoins.end() || c.votes->orphaned(found->second)) return false;
     const NodeIndex other = found->second.node;
-    const bool by_role = !c.votes->cluster.etcd && c.votes->peers[other].runbook != c.model.node.runbook &&
+    const bool is_ours = has_runbook(c.votes->self(), rejoin.to, c);
+    const bool by_role = !c.votes->cluster.etcd && has_runbook(other, rejoin.to, c) != is_ours &&
                          !rejoin.alone && !found->second.is.alone;
-    return found->second.is.switch_id == rejoin.switch_id &&
-           (by_role ? !c.model.node.runbook : other < c.votes->self());
+    return found->second.is.switch_id == rejoin.switch_id && (by_role ? !is_ours : other < c.votes->self());
 }
 
 std::optional<Instant> others_may_return(const ServiceContext& c) {
@@ -302,23 +346,23 @@ const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c
     return holds_primary && c.endpoint_in(w.to) && void_reason(w, s, c).empty() ? &w : nullptr;
 }
 
-std::optional<NodeIndex> other_sole_runner(const ServiceContext& c) {
-    if (!c.votes || c.votes->cluster.etcd || c.model.node.runbook || c.service.hooks.empty())
+std::optional<NodeIndex> other_sole_runner(const ServiceContext& c, std::string_view to) {
+    if (!c.votes || c.votes->cluster.etcd || has_runbook(c.votes->self(), to, c) || c.service.hooks.empty())
         return std::nullopt;
     for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
-        if (c.votes->is_present(n) && c.votes->peers[n].runbook) return n;
+        if (c.votes->is_present(n) && has_runbook(n, to, c)) return n;
     return std::nullopt;
 }
 
 bool left_to_another_node(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!c.votes) return false;
     if (switch_elsewhere(s, c)) return true;
-    if (other_sole_runner(c) || (orphaned_switchover(s, c) && takeover_due(c))) return true;
+    if (other_sole_runner(c, c.datacenter(to)) || (orphaned_switchover(s, c) && takeover_due(c))) return true;
     const auto runs = c.service.hooks.empty() ? std::nullopt : runs_hooks(s, c, to, true);
     return runs && *runs != c.votes->self();
 }
 
-std::string may_run_elsewhere(const ServiceContext& c) {
+std::string may_run_elsewhere(const ServiceContext& c, std::string_view to) {
     if (!c.votes || c.service.hooks.empty()) return {};
     const Assembly& votes = *c.votes;
     const NodeSet away = absent_nodes(votes, static_cast<bool>(votes.cluster.etcd));
@@ -327,8 +371,10 @@ std::string may_run_elsewhere(const ServiceContext& c) {
         return votes.records_answer
                    ? ""
                    : "etcd does not respond, so another name server may run the same hooks" + unheard;
-    const bool knows_runner = c.model.node.runbook || away == 0 || other_sole_runner(c);
-    return knows_runner ? "" : "the name server with the runbook may run the same hooks" + unheard;
+    const bool has_rival = votes.is_pair() && c.service.has_data_hooks() && !is_bound_to_target(c);
+    if ((has_runbook(votes.self(), to, c) && !has_rival) || away == 0 || other_sole_runner(c, to)) return {};
+    return (votes.is_pair() ? "the other name server of the pair" : "the name server with the runbook") +
+           (" may run the same hooks" + unheard);
 }
 
 std::string never_runs_hooks(const ServiceContext& c) {

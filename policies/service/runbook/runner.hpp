@@ -11,6 +11,9 @@ namespace fairway::policies {
 /// What this node announces for the service.
 Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c);
 
+/// How far a node can run the hooks of a switch to this datacenter.
+Ability ability_for(NodeIndex n, std::string_view to, const ServiceState& s, const ServiceContext& c);
+
 /// The switch that another node has, which is present, for this service or for one on the same database.
 /// Null: none.
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c);
@@ -56,6 +59,10 @@ RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContex
 /// none.
 std::string etcd_after_loss(const Assembly& votes, const std::string& lost);
 
+/// Why the remaining node of a pair would need an operator after the loss of a datacenter. Empty: it would
+/// not, or this is no pair.
+std::string pair_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost);
+
 /// A node that is not heard since a moment ago may be back at once, after an upgrade say, and know of a
 /// switch that this one does not: until when nobody takes its turn. Unset: nobody is away so shortly.
 std::optional<Instant> others_may_return(const ServiceContext& c);
@@ -64,14 +71,15 @@ std::optional<Instant> others_may_return(const ServiceContext& c);
 /// starts in its place. Null: there is none.
 const Switch* orphaned_switchover(const ServiceState& s, const ServiceContext& c);
 
-/// In a cluster without an etcd: the node with the runbook, if it is present and another one than this.
-std::optional<NodeIndex> other_sole_runner(const ServiceContext& c);
+/// In a cluster without an etcd: the node with the runbook for `to`, if it is present and another one than
+/// this.
+std::optional<NodeIndex> other_sole_runner(const ServiceContext& c, std::string_view to);
 
 /// Another node has a switch of it, or will begin the one to `to`.
 bool left_to_another_node(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
 /// Why nobody knows whether another node runs a hook of the service; empty: that is known, or there is none.
-std::string may_run_elsewhere(const ServiceContext& c);
+std::string may_run_elsewhere(const ServiceContext& c, std::string_view to);
 
 /// Why this node runs no hook of the service whatever is approved; empty: it may.
 std::string never_runs_hooks(const ServiceContext& c);

@@ -1,6 +1,7 @@
 // The stage that decides when the runbook starts, and where it leads (L12, L15 to L17).
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/gate.hpp"
@@ -74,6 +75,7 @@ class Stage {
         if (overtaken()) return;
         go_on_without_primary();
         go_on_with_records();
+        go_on_with_peer();
         judge_waiting_anew();
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
@@ -180,6 +182,20 @@ class Stage {
             return;
         if (!abandoned_lock(s_, c_).empty()) return;
         resume("the lock in etcd can be requested again: the switch continues");
+    }
+
+    /// In a pair, the peer is back, or has done what this node could only have done with an operator (L30).
+    void go_on_with_peer() {
+        if (!waits() || !c_.votes || !c_.votes->is_pair() || !c_.service.follows_primary()) return;
+        const Switch& w = *d_.running;
+        if (!w.has_acted() && !may_run_elsewhere(c_, w.to).empty() && seat(s_, c_) == c_.endpoint_in(w.to))
+            return end_waiting("the database in " + w.to + " has become the primary");
+        // One that began with a wait is judged anew instead.
+        const bool awaits_peer =
+            w.waits_for(Wait::Cause::blocker) && (w.wait->blocker.id == BlockerId::without_peer ||
+                                                  w.wait->blocker.id == BlockerId::without_cluster);
+        if (awaits_peer && is_in_contact(s_, c_) && !other_sole_runner(c_, w.to))
+            resume("the name servers are connected again: the switch continues");
     }
 
     /// One that only waits for an approval ends when another service's switch moves the database.

@@ -160,7 +160,8 @@ std::string not_borne_out(const ServiceContext& c, EndpointIndex e) {
         for (NodeIndex n = 0; n < casts.size(); ++n) fails |= votes.hears(n) && casts[n].vote > Vote::pass;
     });
     if (pass != 0) return votes.names(pass) + " still reached something in " + site;
-    if (votes.acts()) return {};
+    if (votes.decides_alone()) return {};
+    if (votes.is_pair()) return lacks_quorum(c, e, Loss::target);
     if (votes.places.names.size() - votes.places.find(site).has_value() < 2)
         return "only one datacenter besides " + site +
                " has a name server, and a network partition would look the same";
@@ -180,7 +181,7 @@ Outage with_votes(Outage o, const ServiceContext& c, EndpointIndex e) {
     if (o.kind == Outage::Kind::site_gone || !o.person.empty()) return o;
     if (o.disputed)
         o.person = c.votes->names(others) + " still reached the failing targets in " + c.datacenter(e);
-    else if (c.votes->acts()) return o;
+    else if (c.votes->decides_alone()) return o;
     else if (!c.votes->are_majority(c.votes->present()))
         o.person =
             "too few name servers are reachable, so " + c.datacenter(e) + " may fail only for this one";
@@ -214,12 +215,7 @@ bool would_be_isolated(const ServiceContext& c, EndpointIndex e) {
 
 /// All references time out, so a node that probes no third datacenter would doubt itself and not vote (L4).
 bool too_many_would_doubt(const ServiceContext& c, EndpointIndex e) {
-    const auto times_out = [&](MemberSlot slot) {
-        const MemberHealth& h = c.members[slot].health;
-        return h.works.verdict == Readiness::unready && !h.last.heard();
-    };
-    if (!c.binding || c.binding->references.empty() || !std::ranges::all_of(c.binding->references, times_out))
-        return false;
+    if (!references_time_out(c)) return false;
     NodeSet sure = 0;
     for (const MemberState& m : c.members)
         if (m.datacenter && m.spec.datacenter != c.datacenter(e) && m.health.last.heard())
@@ -232,6 +228,8 @@ Outage gone(const ServiceContext& c, EndpointIndex e) {
     o.what = "nothing in " + c.datacenter(e) + " responds any more";
     if (c.votes) {
         o.person = not_borne_out(c, e);
+        if (o.person.empty() && c.votes->is_pair() && !refuses(c, e) && !witnessed(c, e, silent_since(c, e)))
+            o.person = "no reference has responded since, so this name server may be isolated";
         if (o.person.empty()) return o;
         o.person = c.datacenter(e) + " may be down, but " + o.person;
         c.each_member(
@@ -350,6 +348,15 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
 
 } // namespace
 
+bool references_time_out(const ServiceContext& c) {
+    const auto times_out = [&](MemberSlot slot) {
+        const MemberHealth& h = c.members[slot].health;
+        return h.works.verdict == Readiness::unready && !h.last.heard();
+    };
+    return c.binding && !c.binding->references.empty() &&
+           std::ranges::all_of(c.binding->references, times_out);
+}
+
 bool database_is_disputed(const ServiceContext& c, EndpointIndex e) {
     bool disputed = false;
     each_database(c, e, [&](const MemberState& m) { disputed |= disputing_nodes(c, m) != 0; });
@@ -449,6 +456,10 @@ std::string database_runs_on() {
 
 std::string cannot_prove_loss(const ServiceContext& c, EndpointIndex e) {
     const std::string& site = c.datacenter(e);
+    if (c.votes && c.votes->is_pair())
+        return references_time_out(c)
+                   ? "no reference responds, so the loss of " + site + " would look like an isolation"
+                   : "";
     if (c.votes && !c.votes->acts()) {
         if (c.votes->places.names.size() - c.votes->places.find(site).has_value() < 2)
             return "only one datacenter besides " + site +

@@ -36,6 +36,9 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
 /// runbook back.
 Outage outage_of_group(const ServiceContext& c, EndpointIndex e);
 
+/// There are references, and all of them time out for this node.
+bool references_time_out(const ServiceContext& c);
+
 /// In a cluster: a database of the site is down by the votes, and passes for a node that is heard.
 bool database_is_disputed(const ServiceContext& c, EndpointIndex e);
 

@@ -141,7 +141,7 @@ std::map<std::string, std::string> option_values(const policies::Command& comman
 TEST_CASE("swarm: every key and word of the schema is drawn or excused") {
     std::set<std::string> drawn;
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {
-        const Setup setup = draw({seed, seed % 3 == 0}).setup;
+        const Setup setup = draw({.seed = seed, .cluster = seed % 3 == 0, .pair = seed % 15 == 0}).setup;
         for (const Stands& node : setup.nodes) {
             Diagnostics problems;
             const std::string file =

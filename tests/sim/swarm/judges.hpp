@@ -32,6 +32,7 @@ struct Subject {
 /// The configured services that this running server has published.
 std::vector<Subject> subjects_of(Stage& stage, Server& server);
 const policies::ServiceReport& report_of(const policies::Report& report, const std::string& title);
+bool abstains(const Subject& s); ///< as a node of a pair
 
 /// No needless outage.
 class OutageJudge {

@@ -1,9 +1,8 @@
 // Runs random worlds before the judges.
 //
-//     swarm                          FAIRWAY_SWARM_SEEDS lone servers and FAIRWAY_CLUSTER_SEEDS clusters,
-//     from
-//                                    the seed FAIRWAY_SWARM_FIRST on
-//     swarm --lone|--cluster SEED [--events 3,5|none] [--without s1,groups,rules,joins]
+//     swarm                          FAIRWAY_SWARM_SEEDS lone servers, FAIRWAY_CLUSTER_SEEDS clusters and
+//                                    FAIRWAY_PAIR_SEEDS pairs, from the seed FAIRWAY_SWARM_FIRST on
+//     swarm --lone|--cluster|--pair SEED [--events 3,5|none] [--without s1,groups,rules,joins]
 //                                    one world, with its configuration, events and journal
 //
 // For a world that fails it prints the arguments of the smallest one that fails in the same way.
@@ -41,7 +40,8 @@ Script script_of(std::span<char*> words) {
         std::istringstream list(words[i + 1]);
         if (option == "--events") s.events.emplace();
         for (std::string value; std::getline(list, value, ',');) {
-            if (option == "--lone" || option == "--cluster") s = {std::stoull(value), option == "--cluster"};
+            if (option == "--lone" || option == "--cluster" || option == "--pair")
+                s = {.seed = std::stoull(value), .cluster = option != "--lone", .pair = option == "--pair"};
             else if (option == "--without") s.without.insert(value);
             else if (option != "--events") throw std::invalid_argument("unknown option " + option);
             else if (value != "none") s.events->push_back(static_cast<unsigned>(std::stoul(value)));
@@ -57,11 +57,10 @@ int run_one(const Script& script) {
 }
 
 /// Returns how many have failed.
-unsigned run_many(bool cluster, std::uint64_t first, std::uint64_t count, Counts& counts,
-                  std::ostream& journals) {
+unsigned run_many(const Script& first, std::uint64_t count, Counts& counts, std::ostream& journals) {
     const auto begun = std::chrono::steady_clock::now();
     unsigned failed = 0;
-    for (Script script{first, cluster}; script.seed < first + count; ++script.seed) {
+    for (Script script = first; script.seed < first.seed + count; ++script.seed) {
         Verdict v = judge(draw(script));
         for (const auto& [what, n] : v.counts) counts[what] += n;
         const std::string decisions = v.journal.substr(v.journal.find("\nservices:") + 1);
@@ -74,9 +73,12 @@ unsigned run_many(bool cluster, std::uint64_t first, std::uint64_t count, Counts
         const Violation found = judge(draw(small)).violation.value_or(*v.violation);
         std::cout << "swarm " << arguments(small) << ": " << found.judge << ": " << found.text << std::endl;
     }
-    std::cout << count << (cluster ? " clusters" : " lone servers") << " from seed " << first << " in "
-              << (std::chrono::steady_clock::now() - begun) / 1ms << " ms; " << failed << " failed"
-              << std::endl;
+    std::cout << count
+              << (first.pair      ? " pairs"
+                  : first.cluster ? " clusters"
+                                  : " lone servers")
+              << " from seed " << first.seed << " in " << (std::chrono::steady_clock::now() - begun) / 1ms
+              << " ms; " << failed << " failed" << std::endl;
     return failed;
 }
 
@@ -88,8 +90,10 @@ int main(int argc, char** argv) try {
     const char* file = std::getenv("FAIRWAY_SWARM_JOURNALS");
     std::ofstream journals(file ? file : "/dev/null");
     Counts counts;
-    unsigned failed = run_many(false, first, number("FAIRWAY_SWARM_SEEDS", 20), counts, journals);
-    failed += run_many(true, first, number("FAIRWAY_CLUSTER_SEEDS", 4), counts, journals);
+    unsigned failed = run_many({first}, number("FAIRWAY_SWARM_SEEDS", 20), counts, journals);
+    failed += run_many({first, true}, number("FAIRWAY_CLUSTER_SEEDS", 4), counts, journals);
+    failed += run_many({.seed = first, .cluster = true, .pair = true}, number("FAIRWAY_PAIR_SEEDS", 0),
+                       counts, journals);
     for (const auto& [what, n] : counts) std::cout << n << '\t' << what << '\n';
     return failed > 0 ? 1 : 0;
 } catch (const std::exception& e) {

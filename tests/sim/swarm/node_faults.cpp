@@ -78,8 +78,9 @@ void fail_streams(Happening& h) {
         story.cut_streams();
         return h.fault("no node reaches another", [&story] { story.mend_streams(); });
     case 1: {
-        const auto from = static_cast<NodeIndex>(h.random.below(3)),
-                   to = static_cast<NodeIndex>((from + 1) % 3);
+        const std::uint64_t nodes = h.stage.setup.pair ? 2 : 3;
+        const auto from = static_cast<NodeIndex>(h.random.below(nodes)),
+                   to = static_cast<NodeIndex>((from + 1) % nodes);
         story.net().cut.insert({from, to});
         return h.fault("a stream fails in one direction", [&story, from, to] {
             story.net().cut.erase({from, to});

@@ -78,6 +78,11 @@ const policies::ServiceReport& report_of(const policies::Report& report, const s
     return *found;
 }
 
+bool abstains(const Subject& s) {
+    return s.stage.setup.pair && s.served.servfail > 0 &&
+           report_of(s.stage.report(s.server), s.title()).state == policies::ServiceStatus::abstains;
+}
+
 /// An empty answer needs a key or a command, even if no site is healthy.
 void OutageJudge::judge_empty(const Subject& s) {
     const auto mode = s.service.on_all_down.mode;
@@ -85,6 +90,7 @@ void OutageJudge::judge_empty(const Subject& s) {
     const bool servfail = s.served.servfail > 0 && mode != OnAllDown::Mode::servfail;
     if ((!nodata && !servfail) || s.served.undecided || stage_.now() - s.served.at < 3s) return;
     if (s.excluded() || s.frozen() || !stage_.sees_clearly(s.server, 12s)) return;
+    if (abstains(s)) return void(stage_.excused(Excuse::abstains)); // PairJudge decides whether it may.
     const auto lacks_address = [](const Endpoint& e) { return e.addresses.empty() && !e.cname; };
     if (std::ranges::any_of(s.service.endpoints, lacks_address)) return;
     if (std::ranges::any_of(s.service.endpoints, &Endpoint::deleted)) return; // A failure ends its addresses.
@@ -133,6 +139,7 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
     const policies::ServiceReport& r = report_of(report, s.title());
     if (healthy.none()) return stage_.excused(follows_primary);
     if (s.frozen()) return stage_.excused(frozen);
+    if (r.state == policies::ServiceStatus::abstains) return stage_.excused(Excuse::abstains);
     const Duration settles = stage_.setup.detection() + outage_slack;
     if (report.doubt || stage_.doubts.within(now, settles)) return stage_.excused(self_doubt);
     if (s.drawn.database && stage_.probe_errors.within(now, settles)) return stage_.excused(probe_error);

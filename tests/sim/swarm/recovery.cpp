@@ -60,6 +60,11 @@ void repair_databases(Stage& stage) {
     stage.refresh();
 }
 
+/// A pair fails it over in both directions.
+bool is_pairs_database(const Setup& setup, const DrawnService& s) {
+    return setup.pair && setup.sites == 2 && s.yaml.find("required: false") == std::string::npos;
+}
+
 /// As `fairwayctl kubernetes accept`.
 void confirm_deletions(Stage& stage, Server& server) {
     for (std::size_t site = 0; stage.setup.joins && site < stage.setup.sites; ++site)
@@ -107,8 +112,10 @@ std::string Trial::unrecovered() {
             if (s.drawn.follows && s.served.only_site() != stage.site_of(primary->site()))
                 return s.answers() + ", and the primary is in " + primary->site();
             const bool runs_elsewhere = std::ranges::any_of(stage.wanted.nodes, [&](const Stands& n) {
-                return !n.witness && (stage.setup.etcd || n.runbook || !stage.setup.cluster) && primary &&
-                       n.datacenter != primary->site();
+                return !n.witness &&
+                       (stage.setup.etcd || n.runbook || !stage.setup.cluster ||
+                        is_pairs_database(stage.setup, s.drawn)) &&
+                       primary && n.datacenter != primary->site();
             });
             if (r.runs_runbook && s.service.failover == Service::Failover::automatic && runs_elsewhere &&
                 stage.setup.cluster && !stage.setup.acts_without_quorum && !s.service.group &&

@@ -98,6 +98,39 @@ class ScheduleDraw {
         }
     }
 
+    /// Links fail alone and together, a site is lost for long, and machines restart meanwhile.
+    void partitions() {
+        const Duration span = one_of<Duration>(r_, {20s, 2min, 8min});
+        if (r_.chance(0.4)) add(long_site_loss, 0s, 20s).at_primary = r_.chance(0.5);
+        for (auto n = 2 + r_.below(6); n > 0; --n) {
+            const Kind kind = one_of(r_, {public_link, private_link, public_uplink, power_switch, link_cut,
+                                          link_cut, site_isolation, site_loss, site_loss, node_loss, database,
+                                          blind, stall, restart, move, approve});
+            Event& e = add(kind, 0s, span);
+            e.at_primary = r_.chance(0.6);
+            if (r_.chance(0.25)) e.lasts = r_.between(3min, 9min);
+        }
+    }
+
+    /// What a pair has to survive without an operator: one event at a time, or two at once.
+    void ordinary_days() {
+        Duration from{};
+        for (int n = 0; n < 4; ++n) {
+            Event& e = add(one_of(r_, {node_loss, node_loss, restart, upgrade, change_check, public_link,
+                                       private_link, promotion_by_hand}),
+                           from, from + 10s);
+            if (r_.chance(0.6)) from += e.lasts + 40s;
+        }
+    }
+
+    /// The events so far happen after a failover to west.
+    void in_reverse() {
+        for (Event& e : s_.events)
+            if (!e.during) e.at += 150s;
+        Event& loss = add(site_loss, 5s, 10s);
+        loss.at_primary = true, loss.lasts = 45s;
+    }
+
   private:
     Kind world_fault() {
         if (r_.chance(0.5))
@@ -105,9 +138,10 @@ class ScheduleDraw {
         return between(application_everywhere, latency_sample);
     }
     Kind node_fault() {
+        if (s_.setup.pair) return r_.chance(0.25) ? node_loss : between(node_loss, power_switch);
         return r_.chance(0.25) ? node_loss : between(node_loss, s_.setup.cluster ? etcd_fault : link_cut);
     }
-    Kind work() { return between(restart, s_.setup.cluster ? remove_node : rename); }
+    Kind work() { return between(restart, s_.setup.cluster && !s_.setup.pair ? remove_node : rename); }
     Kind command() {
         return r_.chance(0.3) ? one_of(r_, {exclude, weight, move, approve}) : between(exclude, hook_command);
     }
@@ -140,7 +174,9 @@ Schedule draw(const Script& script) {
         primary_site_dies,
         fault_during_hook,
         routine,
-        standby_site_isolated
+        standby_site_isolated,
+        partitions,
+        ordinary_days
     };
     using enum Theme;
     Theme theme = script.cluster
@@ -148,11 +184,14 @@ Schedule draw(const Script& script) {
                                         fault_during_hook, routine})
                       : one_of(random, {steady, steady, steady, steady, anything, anything, anything,
                                         anything, anything, primary_site_dies, fault_during_hook, routine});
+    if (script.pair)
+        theme = one_of(random, {partitions, partitions, partitions, ordinary_days, anything, anything,
+                                primary_site_dies, fault_during_hook, fault_during_hook, routine});
     if (script.seed % 12 == 7) theme = standby_site_isolated;
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
-                         theme == standby_site_isolated;
-    Schedule s{draw_setup(random.fork(),
-                          {script.cluster, script.cluster && theme == steady, runbook, script.without})};
+                         theme >= standby_site_isolated || (script.pair && random.chance(0.6));
+    Schedule s{draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook,
+                                          script.without, script.pair})};
     s.seed = random.next();
     ScheduleDraw events(random.fork(), s);
     switch (theme) {
@@ -162,7 +201,10 @@ Schedule draw(const Script& script) {
     case fault_during_hook: events.fault_during_hook(); break;
     case routine: events.routine(); break;
     case standby_site_isolated: events.standby_site_isolated(); break;
+    case partitions: events.partitions(); break;
+    case ordinary_days: events.ordinary_days(); break;
     }
+    if (script.pair && theme != standby_site_isolated && random.chance(0.3)) events.in_reverse();
     if (!script.events) return s;
     std::vector<Event> kept;
     for (const unsigned number : *script.events) kept.push_back(s.events.at(number));

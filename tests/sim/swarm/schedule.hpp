@@ -16,6 +16,8 @@ enum class Kind {
     // Name servers and their network (node_faults.cpp)
     node_loss, disk_loss, disk_fault, stall, clock_step, uplink, references, blind, link_cut, stream_fault,
     etcd_fault,
+    // The links and the power switch of a pair (pair_faults.cpp)
+    public_link, private_link, public_uplink, power_switch, long_site_loss, promotion_by_hand,
     // Routine work (routine.cpp)
     restart, upgrade, reload, change_check, add_service, rename, add_node, remove_node,
     // Commands (commands.cpp)
@@ -39,6 +41,7 @@ struct Script {
     bool cluster = false;
     std::optional<std::vector<unsigned>> events{}; ///< the numbers of those that happen; unset: all
     std::set<std::string> without{};               ///< as in SetupWishes
+    bool pair = false;                             ///< the cluster is one
     bool operator==(const Script&) const = default;
 };
 

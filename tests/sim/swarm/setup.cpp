@@ -323,6 +323,11 @@ void draw_nodes(Random r, Setup& s, const SetupWishes& wishes) {
         s.nodes[0].keys += r.chance(0.05) ? ", runbook: false" : ", runbook: true";
         return;
     }
+    if (wishes.pair) {
+        s.nodes = {{"ns1", "east"}, {"ns2", "west"}};
+        if (r.chance(0.5)) std::swap(s.nodes[0].datacenter, s.nodes[1].datacenter);
+        return;
+    }
     s.etcd = r.chance(0.8);
     s.acts_without_quorum = r.chance(0.1);
     s.nodes = {{"ns1", "east"}, {"ns2", "west"}, {"ns3", s.sites > 2 ? "north" : "cloud"}};
@@ -422,6 +427,7 @@ std::string Setup::yaml(const Edition& edition) const {
 
 std::string Setup::cluster_keys() const {
     if (!cluster) return no_cluster;
+    if (pair) return as_pair;
     return std::string("no_quorum: ") + (acts_without_quorum ? "act" : "hold") +
            (etcd ? "\n  " + with_etcd : "");
 }
@@ -437,12 +443,14 @@ bool Setup::has_late() const {
 
 Setup draw_setup(Random random, const SetupWishes& wishes) {
     Setup s{.cluster = wishes.cluster, .sites = one_of<std::size_t>(random, {2, 2, 3, 3, 3, 4})};
+    s.pair = wishes.pair;
+    if (s.pair && random.chance(0.9)) s.sites = 2;
     s.no_primary_hold = one_of<Duration>(random, {10s, 20s, 60s});
     s.hooks_take = random.between(300ms, 2500ms);
     s.synchronous = random.chance(0.3);
     s.joins = random.chance(0.25) && !wishes.without.contains("joins");
     draw_nodes(random.fork(), s, wishes);
-    draw_places(random.fork(), s, wishes.same_view);
+    draw_places(random.fork(), s, wishes.same_view || wishes.pair);
     draw_checks(random.fork(), s);
     if (const Random rules = random.fork(); !wishes.without.contains("rules")) draw_rules(rules, s);
 

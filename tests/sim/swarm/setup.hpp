@@ -59,7 +59,7 @@ struct Setup {
     bool cluster = false;
     std::size_t sites = 2;
     std::vector<Stands> nodes;
-    bool etcd = false, acts_without_quorum = false;
+    bool pair = false, etcd = false, acts_without_quorum = false;
     CheckTiming timing;
     Duration no_primary_hold{}, hooks_take{};
     bool synchronous = false;
@@ -85,6 +85,7 @@ struct SetupWishes {
     bool same_view = false;        ///< three nodes outside the sites, which see what one node would see
     bool runbook = false;          ///< the first service follows a primary
     std::set<std::string> without; ///< labels of services, "groups", "rules", "joins"
+    bool pair = false;             ///< the cluster is one
 };
 
 /// What `without` leaves out changes nothing of the rest.

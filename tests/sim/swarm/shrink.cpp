@@ -38,8 +38,11 @@ Script shrink(const Script& script, const Tamper& tamper) {
 }
 
 std::string arguments(const Script& script) {
-    std::string text = (script.cluster ? "--cluster " : "--lone ") + std::to_string(script.seed), events,
-                without;
+    std::string text = (script.pair      ? "--pair "
+                        : script.cluster ? "--cluster "
+                                         : "--lone ") +
+                       std::to_string(script.seed),
+                events, without;
     for (const unsigned n : script.events.value_or(std::vector<unsigned>()))
         events += (events.empty() ? "" : ",") + std::to_string(n);
     for (const std::string& part : script.without) without += (without.empty() ? "" : ",") + part;

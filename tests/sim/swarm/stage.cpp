@@ -27,6 +27,7 @@ Stage::Stage(const Setup& drawn, std::uint64_t seed)
       story(setup.yaml(wanted), setup.nodes, setup.cluster_keys(), seed) {
     story.allow_outages();
     story.runbook().verifies = story.hooks_end_with_process = true;
+    if (setup.pair) story.runbook().power_switch = true;
     if (setup.nodes.front().datacenter == "cloud1") story.etcd().move_to({"cloud1", "cloud2", "cloud3"});
     using enum Hook::Step;
     for (const Hook::Step step : {prepare, fence, promote, unfence, rejoin, failback})
@@ -187,7 +188,7 @@ void Stage::refresh(const DrawnService& s, std::size_t site) {
                (primary && t.database->facts(now()).upstream == primary->address && t.database->lag() < 1s &&
                 reached(primary->site()) && !target(primary->address).says);
     };
-    const bool up = reached(site_names[site]);
+    const bool up = reached(site_names[site]) && world.site(site_names[site]).uplink;
     const bool named =
         p.source == Place::Source::addresses || world.names.contains(p.name) || objects.contains(p.name);
     const Database* primary = nullptr;
@@ -213,8 +214,9 @@ void Stage::refresh(const DrawnService& s, std::size_t site) {
     t.dead.set(!up || all(p.targets, fails_plainly) || (!named && p.source == Place::Source::cname) ||
                    no_database || (needs_primary && !primary),
                now());
-    t.responds.set(up && (!all(p.targets, [](const Target& x) { return !passes_plainly(x); }) ||
-                          !all(p.servers, [&](const Target& x) { return !runs(x) || x.says; })),
+    t.responds.set(reached(site_names[site]) &&
+                       (!all(p.targets, [](const Target& x) { return !passes_plainly(x); }) ||
+                        !all(p.servers, [&](const Target& x) { return !runs(x) || x.says; })),
                    now());
     t.ever_unhealthy |= !t.healthy.holds;
 }

@@ -26,7 +26,8 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
     story.runbook().begun = [this](const Run& run) { on_hook(run); };
     story.runbook().ended = [this](const Run& run) {
         for (const auto& all = stage.story.runbook().promotions(); promotions_ < all.size(); ++promotions_)
-            hooks.promoted(all[promotions_]), answers.promoted(all[promotions_]);
+            hooks.promoted(all[promotions_]), answers.promoted(all[promotions_]),
+                pairs.promoted(all[promotions_]);
         hooks.ended(run);
         stage.refresh();
     };
@@ -93,6 +94,7 @@ void Trial::look() {
         for (const Subject& s : subjects) previews.audit(s, report_of(report, s.title()));
     }
     hooks.look();
+    pairs.look();
     if (const std::string broken = stage.story.take_problems(); !broken.empty())
         stage.violated("invariant", broken.substr(0, broken.find('\n')));
 }
@@ -137,7 +139,8 @@ void Trial::happen(const Event& e, Server* of_hook) {
     const Stands& node = stage.wanted.nodes[node_draw % stage.wanted.nodes.size()];
     Happening h{*this, stage, e, random, service, site, of_hook ? *of_hook : stage.servers.at(node.node)};
     if (e.kind < Kind::node_loss) strike_world(h);
-    else if (e.kind < Kind::restart) strike_node(h);
+    else if (e.kind < Kind::public_link) strike_node(h);
+    else if (e.kind < Kind::restart) strike_pair(h);
     else if (e.kind < Kind::exclude) do_routine(h);
     else give_command(h);
     stage.changed = stage.now();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tests/sim/swarm/judges.hpp"
+#include "tests/sim/swarm/pair_judge.hpp"
 
 namespace fairway::sim::swarm {
 
@@ -26,6 +27,7 @@ class Trial {
     AnswerJudge answers{stage};
     HookJudge hooks{stage};
     PreviewJudge previews{stage};
+    PairJudge pairs{stage};
     std::vector<Checkpoint> checkpoints;
     std::vector<policies::Command> commands; ///< all that were given, also as dry runs
 
@@ -83,6 +85,8 @@ void give_late_addresses(Stage& stage);
 void replace_frozen_addresses(Stage& stage);
 void strike_world(Happening& h);
 void strike_node(Happening& h);
+void cut_links(Stage& stage, bool public_link, bool private_link, Duration lasts);
+void strike_pair(Happening& h);
 void do_routine(Happening& h);
 void give_command(Happening& h);
 

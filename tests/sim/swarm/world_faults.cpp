@@ -24,6 +24,14 @@ void start_database(Stage& stage, Database& d) {
     if (!held || d.role() != Role::primary || d.cluster().primary()) d.recover();
 }
 
+void boot_site(Stage& stage, const std::string& site, Duration links_later) {
+    for (const Target* t : stage.story.world().targets(site))
+        if (t->database && !t->database->fenced()) start_database(stage, *t->database);
+    if (links_later == 0s) return;
+    stage.note("the links of " + site + " are still down");
+    cut_links(stage, true, true, links_later);
+}
+
 void lose_site(Happening& h) {
     Stage& stage = h.stage;
     const std::string site = h.site_name();
@@ -35,8 +43,11 @@ void lose_site(Happening& h) {
     for (Server* s : inside) stage.take_down(*s, orderly, true);
     stage.story.kill(site);
     if (elects && !inside.empty()) stage.story.etcd().elects_until = stage.now() + 2s;
-    h.fault(site + " loses power", [&stage, site, inside] {
+    // Everything in the site of a pair boots at once, and its links may come later.
+    const Duration links_later = stage.setup.pair && h.random.chance(0.5) ? h.random.between(1s, 90s) : 0s;
+    h.fault(site + " loses power", [&stage, site, inside, links_later] {
         stage.story.revive(site);
+        if (stage.setup.pair) boot_site(stage, site, links_later);
         for (Server* s : inside) stage.bring_up(*s);
     });
 }

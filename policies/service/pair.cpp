@@ -1,0 +1,291 @@
+#include "policies/service/pair.hpp"
+
+#include "policies/service/cold.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/troubles.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+using Basis = PairStanding::Basis;
+
+/// A node may fail over for this long after its last evidence that the peer cannot be sole.
+constexpr Duration permission_lasts = 3min;
+/// By then the peer's permission has expired, also if the clocks run at different rates.
+constexpr Duration sole_after = 5min;
+/// By then the peer has seen the connection too, and has stored that it is not sole.
+constexpr Duration contact_settles = 2s;
+/// No datacenter is fenced, replaced and started again within this time.
+constexpr Duration longest_restart = 10s;
+/// A machine that has been up for less may have a clock that has not counted its downtime.
+constexpr Duration shortest_uptime = 2min;
+constexpr Duration review_every = 10s, longest_pause = 30s;
+/// A connection that was dead when the process continued is known to be lost by then.
+constexpr Duration dead_link_noticed = 5s;
+
+struct PairSites {
+    EndpointIndex own = 0, other = 0;
+};
+
+std::optional<PairSites> sites_of(const ServiceContext& c) {
+    const Cluster& cluster = c.model.cluster;
+    if (!cluster.pair || !c.service.follows_primary() || c.service.endpoints.size() != 2) return std::nullopt;
+    const auto own = c.endpoint_in(cluster.nodes[cluster.self].datacenter);
+    const auto other = c.endpoint_in(cluster.nodes[cluster.peer()].datacenter);
+    return own && other ? std::optional(PairSites{*own, *other}) : std::nullopt;
+}
+
+/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the
+/// same.
+bool is_broken(const SiteClaim& site, const ServiceContext& c) {
+    const auto has_failed = [](const MemberState& m) {
+        const Observation& last = m.health.last;
+        return m.health.claim.known == Role::primary && last.outcome == Outcome::fail && !last.inconclusive();
+    };
+    return site.ended() || (!site.fresh && c.any_member(site.endpoint, has_failed));
+}
+
+/// A probe shows that the database there has not been promoted. That of a cold standby may be stopped.
+bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const ServiceContext& c) {
+    if (!site.ended()) return false;
+    if (!site.copies.empty()) return true;
+    bool responds = c.service.has_cold_standbys() && has_standby(s, c, site.endpoint);
+    c.each_stateful(site.endpoint, [&](const MemberState& m) { responds &= m.health.last.answered(); });
+    return responds;
+}
+
+/// The peer has a switch that has begun to replace this node's primary.
+bool is_being_replaced(const ServiceState& s, const ServiceContext& c, EndpointIndex own) {
+    return std::ranges::any_of(c.votes->switches, [&](const auto& entry) {
+        const Switch& w = entry.second.is;
+        const auto index = c.model.find_titled(entry.first);
+        if (!index || w.from != c.datacenter(own) || w.rolled_back()) return false;
+        const bool ours = *index == s.index || share_database(s, c, c.all[*index]);
+        return ours && (w.fence.begun() || w.promotion_begun) &&
+               void_reason(w, c.all[*index], context_of(c, *index)).empty();
+    });
+}
+
+/// The other database replies, or the primary has more standbys than its own datacenter.
+bool has_sign_of_standby(const ServiceContext& c, PairSites sites) {
+    bool replies = false;
+    c.each_stateful(sites.other, [&](const MemberState& m) {
+        replies |= proves_response(m.health.last, *m.spec.check) && m.health.last.reason != Reason::refused;
+    });
+    unsigned connected = 0, local = 0;
+    c.each_stateful(sites.own, [&](const MemberState& m) {
+        connected = std::max(connected, m.health.last.facts->standbys);
+        local += m.health.last.facts->receives == true ? 1 : 0;
+    });
+    return replies || connected > local;
+}
+
+bool has_current_standby(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const bool stands_by =
+        c.service.has_cold_standbys() ? has_standby(s, c, e) : has_standby_database(s, c, e);
+    return stands_by && !is_replaced(s, c, e) && !rpo_guard(s, c, e);
+}
+
+bool has_permission(const PairStanding& standing, Instant now) { return standing.may_fail_over_until > now; }
+
+/// Contact with the peer grants the permission to fail over, and responses of the primary extend it.
+std::optional<Instant> permission_until(const ServiceState& s, const ServiceContext& c, PairSites sites) {
+    const Instant now = c.now.mono;
+    if (seat(s, c) != sites.other || !c.votes->is_pair()) return std::nullopt;
+    const auto held = has_permission(s.pair, now) ? s.pair.may_fail_over_until : std::nullopt;
+    if (!has_current_standby(s, c, sites.own)) return held;
+    const Assembly::Peer& peer = c.votes->peers[c.model.cluster.peer()];
+    if (is_in_contact(s, c) && now - peer.since >= contact_settles) return now + permission_lasts;
+    Instant response{};
+    c.each_stateful(sites.other,
+                    [&](const MemberState& m) { response = std::max(response, m.health.responses.last()); });
+    return held ? std::max(held, std::optional(response + permission_lasts)) : std::nullopt;
+}
+
+/// What one turn knows about the primary in this node's own datacenter.
+struct OwnSite {
+    bool contact = false;
+    bool informed = false; ///< by the peer, or by a probe of the other database
+    bool broken = false, being_replaced = false;
+    bool just_promoted = false;
+    bool peer_stopped = false; ///< it has said goodbye, and starts without the permission to fail over
+    bool alone_for_long = false;
+};
+
+Basis basis_of(Basis before, const OwnSite& site) {
+    if (!site.contact && (before == Basis::sole || site.just_promoted)) return Basis::sole;
+    if (site.broken) return Basis::none;
+    if (before == Basis::none && (!site.informed || site.being_replaced)) return Basis::none;
+    const bool survives = (site.peer_stopped && !site.being_replaced) || site.alone_for_long;
+    return survives && !site.contact ? Basis::sole : Basis::unbroken;
+}
+
+/// Only a hook can replace the primary without an operator.
+bool may_be_failed_over(const ServiceState& s, const ServiceContext& c) {
+    const auto promotes = [&](ServiceIndex index) {
+        return c.model.services[index].hooks.contains(Hook::Step::promote);
+    };
+    return promotes(s.index) || std::ranges::any_of(sharing_database(s, c), promotes);
+}
+
+/// A service that a reload has added knows what the others know of its database.
+Basis inherited_basis(const ServiceState& s, const ServiceContext& c) {
+    for (const ServiceIndex other : sharing_database(s, c))
+        if (c.all[other].pair.basis != Basis::none) return c.all[other].pair.basis;
+    return Basis::none;
+}
+
+struct PairDecision {
+    PairStanding standing;
+    bool abstains = false;
+};
+
+PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims,
+                            PairSites sites) {
+    const Instant now = c.now.mono;
+    PairStanding next = s.pair;
+    OwnSite site{.contact = is_in_contact(s, c)};
+    site.informed = site.contact || is_seen_as_standby(claims[sites.other], s, c);
+    site.broken = !only_played(c, sites.own) && is_broken(claims[sites.own], c);
+    site.being_replaced = is_being_replaced(s, c, sites.own);
+    site.just_promoted = s.followed && s.pair.follows_peer;
+    site.peer_stopped = c.votes->is_pair() && c.votes->departed != 0;
+    const bool alone =
+        !site.informed && !site.broken && !c.doubt && !c.drill && !has_sign_of_standby(c, sites);
+    next.alone_since = alone ? std::optional(next.alone_since.value_or(now)) : std::nullopt;
+    site.alone_for_long = alone && now - *next.alone_since >= sole_after;
+    const bool is_new = !s.start.ever_served() && next.reviewed == Instant{} && !site.informed;
+    next.basis = basis_of(is_new ? inherited_basis(s, c) : next.basis, site);
+    next.promoted_here = (next.promoted_here || site.just_promoted) && !site.broken;
+    const bool knows = site.informed || (next.basis != Basis::none && !site.broken);
+    return {std::move(next), !knows && may_be_failed_over(s, c)};
+}
+
+PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims,
+                        PairSites sites) {
+    const bool elsewhere = s.followed ? s.followed->endpoint == sites.other : claims[sites.other].fresh;
+    PairDecision d = elsewhere ? PairDecision{s.pair} : judge_own_site(s, c, claims, sites);
+    if (elsewhere) {
+        d.standing.basis = Basis::none;
+        d.standing.alone_since.reset();
+        d.standing.promoted_here = false;
+    }
+    d.standing.follows_peer = elsewhere && s.followed;
+    d.standing.may_fail_over_until = permission_until(s, c, sites);
+    return d;
+}
+
+/// The process has stood still, as in a suspended virtual machine.
+PairStanding after_pause(const PairStanding& standing, Instant now) {
+    PairStanding next = after_interruption(standing, now);
+    if (next.basis == Basis::unbroken) next.basis = Basis::none;
+    next.promoted_here = false;
+    next.alone_since.reset();
+    next.cleared_switch.clear();
+    next.cleared_rejoin.clear();
+    return next;
+}
+
+/// Once its fence has begun beside the peer, or has succeeded with the permission, a switch is completed.
+bool is_cleared(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    if (s.pair.cleared_switch == w.id) return true;
+    if (is_in_contact(s, c)) return w.fence.begun() || w.promotion_begun;
+    return w.fence.done() && has_permission(s.pair, c.now.mono);
+}
+
+} // namespace
+
+void review_pair(Turn& t) {
+    const Instant now = t.c.now.mono;
+    PairStanding& standing = t.s.pair;
+    const Basis before = standing.basis;
+    const auto sites = sites_of(t.c);
+    if (!sites) standing = {.abstains_since = standing.abstains_since};
+    else if (!t.c.votes) // A preview has no news.
+        t.abstains = standing.abstains_since && seat(t.s, t.c) != sites->other && before != Basis::sole;
+    else {
+        if (standing.reviewed != Instant{} && now - standing.reviewed > longest_pause)
+            standing = after_pause(standing, now);
+        PairDecision d = judge_pair(t.s, t.c, t.claims, *sites);
+        standing = std::move(d.standing);
+        t.abstains = d.abstains;
+    }
+    t.noted |= standing.basis != before;
+    if (!sites || !t.c.votes) return;
+    standing.reviewed = now;
+    const bool awaits_permission = standing.follows_peer && !has_permission(standing, now);
+    const bool connected = t.c.votes->is_present(t.c.model.cluster.peer());
+    t.due(now + (connected && (awaits_permission || t.abstains) ? 1s : review_every));
+    if (standing.may_fail_over_until) t.due(*standing.may_fail_over_until);
+}
+
+void note_pair_decisions(Turn& t) {
+    PairStanding& standing = t.s.pair;
+    t.news |= t.abstains != standing.abstains_since.has_value();
+    standing.abstains_since =
+        t.abstains ? std::optional(standing.abstains_since.value_or(t.c.now.mono)) : std::nullopt;
+    if (!t.c.votes || !has_pair_database(t.c)) return;
+    const auto& running = t.s.running;
+    standing.cleared_switch = running && is_cleared(*running, t.s, t.c) ? running->id : "";
+    if (!t.s.rejoin) standing.cleared_rejoin.clear();
+}
+
+PairStanding after_start(PairStanding stored, std::optional<Duration> absence, Instant now) {
+    const bool continues =
+        absence && *absence > -1s && *absence <= longest_restart && now.time_since_epoch() >= shortest_uptime;
+    if (stored.basis == Basis::unbroken && !continues) stored.basis = Basis::none;
+    return stored;
+}
+
+PairStanding after_interruption(PairStanding standing, Instant now) {
+    standing.may_fail_over_until.reset();
+    standing.interrupted = now;
+    return standing;
+}
+
+PairStanding after_accepted_claim(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    PairStanding next = s.pair;
+    if (const auto sites = sites_of(c); sites && sites->own == e) next.basis = Basis::sole;
+    return next;
+}
+
+bool is_in_contact(const ServiceState& s, const ServiceContext& c) {
+    const NodeIndex peer = c.model.cluster.peer();
+    if (!c.votes->is_present(peer) || c.votes->claims.contains(c.service.title())) return false;
+    const Instant interrupted = s.pair.interrupted;
+    return c.votes->peers[peer].since >= interrupted || c.now.mono - interrupted >= dead_link_noticed;
+}
+
+bool has_pair_database(const ServiceContext& c) { return sites_of(c).has_value(); }
+
+bool may_fail_over_alone(const ServiceState& s, const ServiceContext& c) {
+    return has_permission(s.pair, c.now.mono) && requires_fence(c.service);
+}
+
+bool rejoin_needs_peer(const std::string& switch_id, const ServiceState& s, const ServiceContext& c) {
+    return c.votes->is_pair() && has_pair_database(c) && !is_in_contact(s, c) && !s.pair.promoted_here &&
+           s.pair.cleared_rejoin != switch_id;
+}
+
+OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) {
+    const Cluster& cluster = c.model.cluster;
+    const ClusterNode &self = cluster.nodes[cluster.self], &peer = cluster.nodes[cluster.peer()];
+    OperatorMessage message{self.name + " abstains, and returns SERVFAIL for " + c.service.title() +
+                            ". It cannot know whether the primary is still in " + self.datacenter +
+                            ", because " + peer.name + " and the database in " + peer.datacenter +
+                            " are unreachable. Resolvers use " + peer.name + " if it runs"};
+    const auto sites = sites_of(c);
+    if (sites && claims_of(s, c)[sites->own].fresh)
+        message.offers.push_back(accept_claim_offer(
+            "if you know that the database in " + peer.datacenter + " has not been promoted", c, sites->own));
+    return message;
+}
+
+} // namespace fairway::policies
