@@ -61,16 +61,32 @@ bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const Serv
     return responds;
 }
 
-/// The peer has a switch that has begun to replace this node's primary.
-bool is_being_replaced(const ServiceState& s, const ServiceContext& c, EndpointIndex own) {
-    return std::ranges::any_of(c.votes->switches, [&](const auto& entry) {
-        const Switch& w = entry.second.is;
-        const auto index = c.model.find_titled(entry.first);
-        if (!index || w.from != c.datacenter(own) || w.rolled_back()) return false;
-        const bool ours = *index == s.index || share_database(s, c, c.all[*index]);
-        return ours && (w.fence.begun() || w.promotion_begun) &&
-               void_reason(w, c.all[*index], context_of(c, *index)).empty();
-    });
+/// The current switch of the database that has begun to replace the followed primary, on either node.
+const Switch* replacing_switch(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed) return nullptr;
+    const auto replaces = [&](const Switch& w, const ServiceState& of) {
+        return w.from == c.datacenter(s.followed->endpoint) && (w.fence.begun() || w.promotion_begun) &&
+               !w.rolled_back() && void_reason(w, of, context_of(c, of.index)).empty();
+    };
+    for (const ServiceState* user : {&s, switching_database(s, c)})
+        if (user && user->running && replaces(*user->running, *user)) return &*user->running;
+    for (const auto& [title, elsewhere] : c.votes->switches) {
+        const auto index = c.model.find_titled(title);
+        const bool ours = index && (*index == s.index || share_database(s, c, c.all[*index]));
+        if (ours && replaces(elsewhere.is, c.all[*index])) return &elsewhere.is;
+    }
+    return nullptr;
+}
+
+/// The promotion may have taken effect, and the old primary may have started again since its fence.
+bool is_promotion_in_doubt(const ServiceState& s, const ServiceContext& c,
+                           std::span<const SiteClaim> claims) {
+    const auto to = promoted_after_fence(s, c);
+    if (!to || is_seen_as_standby(claims[*to], s, c)) return false;
+    const Instant fenced = c.now.at(replacing_switch(s, c)->fence.ended);
+    const SiteClaim& old = claims[s.followed->endpoint];
+    return (old.fresh && old.latest_begun >= fenced) ||
+           (to == sites_of(c)->own && fenced < s.pair.interrupted);
 }
 
 /// The other database replies, or the primary has more standbys than its own datacenter.
@@ -154,7 +170,7 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     OwnSite site{.contact = is_in_contact(s, c)};
     site.informed = site.contact || is_seen_as_standby(claims[sites.other], s, c);
     site.broken = !only_played(c, sites.own) && is_broken(claims[sites.own], c);
-    site.being_replaced = is_being_replaced(s, c, sites.own);
+    site.being_replaced = replacing_switch(s, c) != nullptr;
     site.just_promoted = s.followed && s.pair.follows_peer;
     site.peer_stopped = c.votes->is_pair() && c.votes->departed != 0;
     const bool alone =
@@ -177,6 +193,7 @@ PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::spa
         d.standing.alone_since.reset();
         d.standing.promoted_here = false;
     }
+    d.abstains |= is_promotion_in_doubt(s, c, claims);
     d.standing.follows_peer = elsewhere && s.followed;
     d.standing.may_fail_over_until = permission_until(s, c, sites);
     return d;
@@ -241,7 +258,7 @@ PairStanding after_start(PairStanding stored, std::optional<Duration> absence, I
     const bool continues =
         absence && *absence > -1s && *absence <= longest_restart && now.time_since_epoch() >= shortest_uptime;
     if (stored.basis == Basis::unbroken && !continues) stored.basis = Basis::none;
-    return stored;
+    return after_interruption(stored, now);
 }
 
 PairStanding after_interruption(PairStanding standing, Instant now) {
@@ -263,6 +280,11 @@ bool is_in_contact(const ServiceState& s, const ServiceContext& c) {
     return c.votes->peers[peer].since >= interrupted || c.now.mono - interrupted >= dead_link_noticed;
 }
 
+std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c) {
+    const Switch* w = c.votes && has_pair_database(c) ? replacing_switch(s, c) : nullptr;
+    return w && w->fence.done() && w->promotion_begun ? c.endpoint_in(w->to) : std::nullopt;
+}
+
 bool has_pair_database(const ServiceContext& c) { return sites_of(c).has_value(); }
 
 bool may_fail_over_alone(const ServiceState& s, const ServiceContext& c) {
@@ -277,14 +299,20 @@ bool rejoin_needs_peer(const std::string& switch_id, const ServiceState& s, cons
 OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) {
     const Cluster& cluster = c.model.cluster;
     const ClusterNode &self = cluster.nodes[cluster.self], &peer = cluster.nodes[cluster.peer()];
-    OperatorMessage message{self.name + " abstains, and returns SERVFAIL for " + c.service.title() +
-                            ". It cannot know whether the primary is still in " + self.datacenter +
-                            ", because " + peer.name + " and the database in " + peer.datacenter +
-                            " are unreachable. Resolvers use " + peer.name + " if it runs"};
-    const auto sites = sites_of(c);
-    if (sites && claims_of(s, c)[sites->own].fresh)
-        message.offers.push_back(accept_claim_offer(
-            "if you know that the database in " + peer.datacenter + " has not been promoted", c, sites->own));
+    const auto promoted = promoted_after_fence(s, c);
+    const std::string& standby = promoted ? c.datacenter(*promoted) : peer.datacenter;
+    OperatorMessage message{self.name + " abstains, and returns SERVFAIL for " + c.service.title() + ". "};
+    if (promoted) message.prose += "It cannot know whether the promotion in " + standby + " has taken effect";
+    else
+        message.prose += "It cannot know whether the primary is still in " + self.datacenter + ", because " +
+                         peer.name + " and the database in " + standby + " are unreachable. Resolvers use " +
+                         peer.name + " if it runs";
+    if (const auto sites = sites_of(c)) {
+        const EndpointIndex primary = seat(s, c).value_or(sites->own);
+        if (claims_of(s, c)[primary].fresh)
+            message.offers.push_back(accept_claim_offer(
+                "if you know that the database in " + standby + " has not been promoted", c, primary));
+    }
     return message;
 }
 

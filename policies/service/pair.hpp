@@ -24,6 +24,9 @@ bool is_in_contact(const ServiceState& s, const ServiceContext& c);
 /// The service has the rules of a pair for its database: it follows a primary that is in one of the two
 /// datacenters.
 bool has_pair_database(const ServiceContext& c);
+/// The target of a switch that has fenced the followed primary, and has begun its promotion. In a pair it is
+/// followed even if the old primary has started again, because no node has named that since.
+std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c);
 /// This node would fail over automatically if the peer were lost with the primary.
 bool may_fail_over_alone(const ServiceState& s, const ServiceContext& c);
 /// The rejoin after this switch may be outdated, and waits for the peer or for an operator.

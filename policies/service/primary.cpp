@@ -2,6 +2,7 @@
 // is wrong with the followed site (L13, L14).
 #include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/trigger.hpp"
 #include "policies/service/troubles.hpp"
@@ -114,6 +115,8 @@ FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<c
     const bool goes_on = s.running && !s.running->rollback;
     if (goes_on && s.running->accepts_two_primaries() && s.running->step >= SwitchStep::promote)
         terms.accepted = c.endpoint_in(s.running->to);
+    if (!terms.accepted && c.votes && !c.votes->claims.contains(c.service.title()))
+        terms.accepted = promoted_after_fence(s, c);
     if (goes_on && s.running->accepts_unknown() && s.running->step >= SwitchStep::await_role)
         terms.unseen = c.endpoint_in(s.running->to);
     if (s.followed && claims[s.followed->endpoint].unconfirmed) terms.shared = followed_by_another(s, c);

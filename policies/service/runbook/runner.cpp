@@ -36,10 +36,17 @@ bool is_bound_to_target(const ServiceContext& c) {
            std::ranges::all_of(c.service.endpoints, has_node);
 }
 
+/// In a pair, one node runs the hooks that touch a database. With a third datacenter it is always the first
+/// one.
+bool is_left_to_peer(NodeIndex n, std::string_view to, const ServiceContext& c) {
+    if (!c.votes->is_pair() || !c.service.has_data_hooks()) return false;
+    return is_bound_to_target(c) ? c.votes->cluster.nodes[n].datacenter != to : n != 0;
+}
+
 /// Without an etcd: whether the node is meant to run the hooks of a switch to `to`.
 bool has_runbook(NodeIndex n, std::string_view to, const ServiceContext& c) {
     const Assembly& votes = *c.votes;
-    if (is_bound_to_target(c) && votes.cluster.nodes[n].datacenter != to) return false;
+    if (is_left_to_peer(n, to, c)) return false;
     if (n != votes.self()) return votes.is_pair() || votes.peers[n].runbook;
     return c.model.node.runbook && votes.cluster.pair == votes.is_pair();
 }
@@ -170,8 +177,7 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
 }
 
 Ability ability_for(NodeIndex n, std::string_view to, const ServiceState& s, const ServiceContext& c) {
-    const bool excluded = is_bound_to_target(c) && c.votes->cluster.nodes[n].datacenter != to;
-    return excluded ? Ability::none : hooks_of(n, s, c).ability;
+    return is_left_to_peer(n, to, c) ? Ability::none : hooks_of(n, s, c).ability;
 }
 
 RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost,

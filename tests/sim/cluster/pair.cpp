@@ -322,6 +322,25 @@ TEST_CASE("L30: a switch from before a start waits for the peer, whose record vo
     });
 }
 
+TEST_CASE("L30: no node names the old primary after a promotion whose result was lost with its site") {
+    in_both_directions([](PairStory& s) {
+        s.lose_power(s.home);
+        s.run_until_hook(fairway::Hook::Step::promote);
+        s.runbook().interrupt(s.away.node, true);
+        s.lose_power(s.away);
+        s.runs(1min);
+        s.regain_power(s.home);
+        s.regain_power(s.away);
+        s.database(s.away).starts_up();
+        s.runs(1min);
+        CHECK(s.both_answer("SERVFAIL"));
+        s.database(s.away).recover();
+        s.runs(1min);
+        CHECK(s.both_answer(s.away.site));
+        CHECK_FALSE(s.database(s.home).takes_writes());
+    });
+}
+
 TEST_CASE("L30: a switchover that loses both links after its fence promotes nothing on the other node") {
     in_both_directions([](PairStory& s) {
         REQUIRE(s.command(s.home.node, fairway::policies::Move{s.shop, s.away.site}).accepted);

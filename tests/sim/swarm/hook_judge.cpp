@@ -37,6 +37,12 @@ bool has_broken_application(Stage& stage, const DrawnService& s, std::size_t sit
            std::ranges::any_of(s.places[site].agents, is_broken);
 }
 
+bool sees_application(Stage& stage, const Server& server, const DrawnService& s, std::size_t site) {
+    const Eye& eye = stage.story.eye(server.name);
+    return eye.uplink && !eye.says.contains(s.places[site].targets.front()) &&
+           stage.story.world().connected_publicly(eye.home->name, site_names[site]);
+}
+
 } // namespace
 
 // ---- No needless move
@@ -170,7 +176,10 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
     const Duration known = stage_.setup.rise() + reason_outlasts;
     const bool seen =
         t.witnessed.held_for(now, known) || (t.healthy.held_for(now, known) && !stage_.votes_failed);
-    const bool acts_alone = stage_.setup.acts_without_quorum && server.blind.within(now, known);
+    const bool cut_from_peer =
+        stage_.setup.pair && !stage_.story.linked("ns1", "ns2") && !sees_application(stage_, server, s, from);
+    const bool acts_alone =
+        (stage_.setup.acts_without_quorum && server.blind.within(now, known)) || cut_from_peer;
     const bool sighted = stage_.setup.cluster ? !acts_alone : stage_.sees_clearly(server, known);
     const auto in_use = [&](const DrawnService& other) {
         if (is_grouped(stage_, s, other))
@@ -343,7 +352,9 @@ void HookJudge::audit(Server& server, const policies::Report& report) {
         return;
     // The report also has the switch of another node, which ends it after its own next probes.
     for (const auto& [name, other] : stage_.servers)
-        if (other.blind.within(stage_.now(), stage_.setup.detection()) && other.blind.open == 0) return;
+        if (other.blind.within(stage_.now(), stage_.setup.detection()) &&
+            (other.blind.open == 0 || stage_.setup.pair))
+            return;
     for (const policies::ServiceReport& r : report.services) {
         const DrawnService* s = stage_.setup.find(r.name);
         if (!s || !s->follows || !r.group.empty() || !r.running || r.running->fence.begun() ||

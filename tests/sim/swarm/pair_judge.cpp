@@ -92,12 +92,21 @@ void PairJudge::judge_abstention(Knowledge& k, const Subject& s) {
     if (lasts < news_arrive) return;
     const bool serves =
         s.truth(home).healthy.held_for(now, news_arrive) && !s.server.blind.within(now, news_arrive);
-    if (k.informed.held_for(now, news_arrive) && !stage_.drills.within(now, news_arrive))
+    const policies::Report report = stage_.report(s.server);
+    const auto promotes = [](const policies::ServiceReport& r) {
+        return r.running && r.running->promotion_begun;
+    };
+    const auto is_unseen = [&](const Database& d) { return !is_readable(stage_, s.server, d); };
+    if (std::ranges::any_of(report.services, promotes) &&
+        std::ranges::any_of(stage_.database_of(s.drawn)->servers(), is_unseen))
+        k.in_doubt = now;
+    if (now - k.in_doubt < news_arrive) ++stage_.counts["Pair: a promotion is in doubt"];
+    else if (k.informed.held_for(now, news_arrive) && !stage_.drills.within(now, news_arrive))
         stage_.violated("Pair", s.answers() + ", although it has news from the other site");
     else if (!k.broken) stage_.violated("Pair", s.answers() + ", although its primary has had no break");
     else if (k.sole && serves) stage_.violated("Pair", s.answers() + ", although it is the sole survivor");
     const auto pages = [&](const policies::Alarm& a) { return a.id == "abstains" && a.service == s.title(); };
-    if (std::ranges::none_of(stage_.report(s.server).alarms, pages) && now - s.server.started > news_arrive)
+    if (std::ranges::none_of(report.alarms, pages) && now - s.server.started > news_arrive)
         stage_.violated("G7", s.answers() + ", and no alarm says why");
 }
 

@@ -21,6 +21,7 @@ class PairJudge {
         std::optional<Moment>
             broken{}; ///< the first failure of the node or its primary since it was informed
         bool sole = false;
+        Moment in_doubt = long_ago; ///< a promotion had begun, and a database could not be read
         std::optional<Moment> abstains{}, names_replaced{};
     };
     void track(Knowledge& k, const Server& server, const DrawnService& s);

@@ -148,7 +148,9 @@ void Stage::refresh() {
         faults += s.impaired.within(now(), votes_recover) ? 1 : 0;
         blind |= s.blind.within(now());
     }
-    votes_failed |= setup.cluster && !setup.acts_without_quorum ? faults > 1 || network.open > 1 : blind;
+    // A pair has no majority, and decides as a lone server does (L30).
+    const bool outvotes = setup.cluster && !setup.acts_without_quorum && !setup.pair;
+    votes_failed |= outvotes ? faults > 1 || network.open > 1 : blind;
 }
 
 /// The application of a cold standby stops with its primary, and starts some seconds after a promotion.
