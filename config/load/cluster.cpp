@@ -2,6 +2,7 @@
 
 #include "config/load/binding.hpp"
 #include "config/load/secret_file.hpp"
+#include "config/load/text_file.hpp"
 #include "config/text.hpp"
 
 #include <algorithm>
@@ -53,12 +54,23 @@ void read_nodes(const Mapping& m, Cluster& c, Binding& b) {
     std::ranges::sort(c.nodes, {}, &ClusterNode::name);
 }
 
+/// Without `node.name`, the host name may have a domain that the list of nodes leaves out. The one file of a
+/// pair can also be checked on a machine that is neither node.
+void complete_host_name(const Mapping& m, const Cluster& c, Binding& b) {
+    std::string& name = b.model.node.name;
+    if (b.node_name.line || c.find(name)) return;
+    if (const std::string host = name.substr(0, name.find('.')); c.find(host)) name = host;
+    else if (c.pair && is_for_any_host()) {
+        b.problems.warning(m.place(), "the host name " + name +
+                                          " is not among `cluster.nodes`, so the file is checked for " +
+                                          c.nodes.front().name);
+        name = c.nodes.front().name;
+    }
+}
+
 /// Which of the nodes this one is. Its datacenter is said once, in the list that all nodes have alike.
 void find_self(const Mapping& m, Cluster& c, Binding& b) {
     fairway::Node& node = b.model.node;
-    if (const std::string host = node.name.substr(0, node.name.find('.'));
-        !b.node_name.line && !c.find(node.name) && c.find(host))
-        node.name = host;
     const auto self = c.find(node.name);
     const Place place = b.node_name.line ? b.node_name : m.place();
     if (!self) {
@@ -69,6 +81,7 @@ void find_self(const Mapping& m, Cluster& c, Binding& b) {
                              with_nearest(node.name, names) + ", which is not among `cluster.nodes` (" +
                              m.get("nodes")->place().to_string() + ")");
         c.nodes.clear();
+        c.pair = false;
         return;
     }
     c.self = *self;
@@ -209,8 +222,9 @@ void read_cluster(const Mapping& m, Binding& b) {
     if (pair) review_pair(m, c, b);
     else choose_for_two(m, c, b);
     review_places_of_etcd(m, c, b);
-    find_self(m, c, b);
     c.pair = pair && has_two_full_nodes_apart(c);
+    complete_host_name(m, c, b);
+    find_self(m, c, b);
     if (c && (c.etcd || c.pair) && !b.runbook_said && !c.nodes[c.self].witness) b.model.node.runbook = true;
 }
 

@@ -148,7 +148,7 @@ void review_hooks(Service& s, const Place& place, Binding& b) {
     if (!std::holds_alternative<ActivePassive>(s.policy) || s.hooks.empty()) return;
     const bool automatic = s.failover == Service::Failover::automatic;
     const auto zone = b.zone_of(s.name);
-    if (zone && b.zones[*zone].name_servers >= 2 && !b.model.cluster && !b.model.node.runbook) {
+    if (zone && b.zones[*zone].name_servers >= 2 && b.model.cluster.name.empty() && !b.model.node.runbook) {
         s.hooks_run_elsewhere = b.runbook_said;
         if (automatic && !b.runbook_said)
             b.problems.error(

@@ -28,6 +28,8 @@ Reading::~Reading() { source = std::move(outer_); }
 
 bool reads_latency_map() { return !source.without_latency_map; }
 
+bool is_for_any_host() { return source.for_any_host; }
+
 std::optional<std::string> read_text(const std::string& file, std::string& why) {
     if (source.given) {
         const auto found = source.given->find(absolute(file));

@@ -30,6 +30,7 @@ struct TextSource {
     std::optional<User> judge{}; ///< by whose rights files are judged that are not read here; none: our own
     std::vector<std::string>* unjudged = nullptr; ///< gets those that we may not look at, and others may
     bool without_latency_map = false;             ///< `clients.latency` is ignored
+    bool for_any_host = false;                    ///< the file may be meant for another machine
 };
 
 /// While it lives, this thread reads from there.
@@ -58,6 +59,7 @@ std::string closed(const std::string& file);
 std::string closed_program(const std::string& file,
                            const std::function<std::string(const std::string&)>& fault);
 bool reads_latency_map(); ///< see TextSource
+bool is_for_any_host();   ///< likewise
 /// Whether this thread says of other files that they are there.
 bool may_look_for(const std::string& file);
 

@@ -237,6 +237,7 @@ ModelPtr read(const Context& c, const std::string& file, Diagnostics& problems, 
     std::vector<std::string> unjudged;
     load::TextSource source = judging(file, user, unjudged);
     source.keep = &texts;
+    source.for_any_host = c.flag("offline");
     const load::Reading reading(source);
     const ModelPtr model = load::load(file, problems);
     problems = load::refusing_programs(problems);

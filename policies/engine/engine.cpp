@@ -448,6 +448,9 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
     if (result.ok && result.step == Hook::Step::promote && s.running->accepts_unknown())
         believe_promotion(*index, s.running->to, out, now);
+    // The answer moves as soon as a probe has seen the new primary.
+    if (const auto to = c.endpoint_in(result.to); to && result.ok && result.step == Hook::Step::promote)
+        c.each_stateful(*to, [&](const MemberState& m) { out.look.push_back(m.id); });
     if (step.ended) {
         note_end(s, end_of(*s.running, out.transitions.back().reason, now.wall));
         s.running.reset();

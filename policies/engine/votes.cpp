@@ -157,6 +157,7 @@ bool Engine::State::witnessed(const MemberState& m) const {
     if (votes.acts()) return true;
     const Instant since = m.health.last.begun;
     if (votes.reference_answered >= since) return true;
+    if (votes.cluster.pair) return false; // Only a reference ends its isolation (L25).
     for (DatacenterIndex d = 0; d < votes.answered.size(); ++d)
         if (d != m.datacenter && d != model->node.datacenter && votes.answered[d] >= since) return true;
     return false;
@@ -248,8 +249,9 @@ void Engine::State::await_witness(MemberSlot slot, Effects& out) {
     if (!first) return; // they have been asked just now
     std::size_t asked = 0;
     for (const MemberState& other : members) {
-        const bool elsewhere = !other.datacenter || (other.datacenter != members[slot].datacenter &&
-                                                     other.datacenter != model->node.datacenter);
+        const bool elsewhere =
+            !other.datacenter || (!votes.cluster.pair && other.datacenter != members[slot].datacenter &&
+                                  other.datacenter != model->node.datacenter);
         if (!elsewhere || !other.health.last.heard() || is_told(*other.spec.check)) continue;
         out.look.push_back(other.id);
         if (++asked == asked_elsewhere) return;

@@ -185,6 +185,8 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     // No client stays with a replaced primary that may accept writes (G4).
     const Switch* w = switch_of_database(t.s, t.c);
     const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed());
+    // In a pair, the old datacenter may have started again behind a partition.
+    if (t.c.votes && t.c.votes->is_pair() && t.c.votes->decides_alone()) return std::nullopt;
     const SiteClaim& site = t.claims[old];
     const bool may_write = t.c.any_member(old, [](const MemberState& m) {
         return m.health.claim.known == Role::primary || (m.spec.stateful && !m.health.claim.known);

@@ -144,6 +144,7 @@ void AnswerJudge::judge_kept(const Subject& s) {
     const auto first = baseline.find(s.title());
     if (first == baseline.end() || s.served.undecided || stage_.votes_failed) return;
     if (stage_.steered.contains(s.drawn.label) || s.service.load || s.server.blind.ever()) return;
+    if (abstains(s)) return; // PairJudge decides whether it may.
     if (s.service.group && (stage_.steered.contains("s0") || stage_.steered.contains("s1"))) return;
     Sites faulty;
     for (const DrawnService& other : stage_.setup.services)
@@ -198,7 +199,10 @@ void AnswerJudge::judge_move(const Subject& s, std::size_t from, std::size_t to)
     // Until it has seen a primary, `on_all_down` chooses (L13).
     if (!report_of(s.engine.report(stage_.story.clock(s.server.name)), s.title()).followed) return;
     ++stage_.counts["L14: a move follows the primary"];
-    if (!s.truth(to).primary.within(now, memory))
+    const auto writes = [&](const std::string& server) {
+        return stage_.target(server).database->takes_writes();
+    };
+    if (!s.truth(to).primary.within(now, memory) && std::ranges::none_of(s.drawn.places[to].servers, writes))
         stage_.violated("L14", s.answers() + ", where no primary is");
     if (s.truth(from).healthy.held_for(now, memory))
         stage_.violated("L14", s.answers() + ", although " + site_names[from] + " still has the primary");

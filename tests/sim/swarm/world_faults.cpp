@@ -25,8 +25,12 @@ void start_database(Stage& stage, Database& d) {
 }
 
 void boot_site(Stage& stage, const std::string& site, Duration links_later) {
-    for (const Target* t : stage.story.world().targets(site))
-        if (t->database && !t->database->fenced()) start_database(stage, *t->database);
+    for (const Target* t : stage.story.world().targets(site)) {
+        const auto boot = [&stage, d = t->database] {
+            if (d && !d->fenced()) start_database(stage, *d);
+        };
+        stage.after(2s, boot);
+    }
     if (links_later == 0s) return;
     stage.note("the links of " + site + " are still down");
     cut_links(stage, true, true, links_later);
