@@ -186,7 +186,10 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     const Switch* w = switch_of_database(t.s, t.c);
     const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed());
     // In a pair, the old datacenter may have started again behind a partition.
-    if (t.c.votes && t.c.votes->is_pair() && t.c.votes->decides_alone()) return std::nullopt;
+    if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
+        const NodeIndex peer = votes->cluster.peer();
+        if (!votes->is_present(peer) || votes->peers[peer].since >= t.s.followed_since) return std::nullopt;
+    }
     const SiteClaim& site = t.claims[old];
     const bool may_write = t.c.any_member(old, [](const MemberState& m) {
         return m.health.claim.known == Role::primary || (m.spec.stateful && !m.health.claim.known);

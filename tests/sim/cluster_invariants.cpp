@@ -278,8 +278,10 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         const bool pressed = needs_last_resort(a, service);
         // A node that starts counts each delay from its own first probes.
         Duration delay = static_cast<int>(service.ramp.steps.size()) * service.ramp.hold;
-        if (service.on_no_primary != Service::OnNoPrimary::hold && !world_.cluster_of(service).primary())
-            delay = service.no_primary_hold;
+        const Service& leader =
+            service.group ? model.services[model.groups[*service.group].services.front()] : service;
+        if (leader.on_no_primary != Service::OnNoPrimary::hold && !world_.cluster_of(leader).primary())
+            delay = leader.no_primary_hold;
         for (const auto& check : model.checks)
             if (pressed)
                 delay = std::max(delay, static_cast<int>(check->timing.rise) * check->timing.interval);

@@ -146,6 +146,9 @@ void HookJudge::begun(const Run& run) {
 
 void HookJudge::judge_overlap(const Run& run, const DrawnService& s, const std::string& what) {
     if (stage_.history(s).risked) return;
+    // The nodes of a pair that are apart may both run a hook that touches no database (L30).
+    const bool apart = stage_.setup.pair && stage_.votes_failed;
+    if (apart && !s.follows && s.yaml.find("fence") == std::string::npos) return;
     ++stage_.counts["G3: a hook runs alone"];
     bool fenced = false;
     for (const Run& other : stage_.story.runbook().runs()) {

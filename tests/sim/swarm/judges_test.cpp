@@ -207,4 +207,25 @@ TEST_CASE("swarm: the judges of the guarantees find wrong answers") {
     CHECK_MESSAGE(found.starts_with("G4:"), found);
 }
 
+TEST_CASE("swarm: the judge of a pair finds a replaced primary, and a needless abstention") {
+    Schedule schedule = runbook_world({loss_of_east});
+    schedule.setup.cluster = schedule.setup.pair = true;
+    schedule.setup.nodes = {{"ns1", "east"}, {"ns2", "west"}};
+    const Act partition = at(80s, [](Trial& t) { cut_links(t.stage, true, true, 2min); });
+    const policies::Failover claim{"s0" + zone_suffix, "east", true};
+    check_finds(schedule, at(2min, secretly(claim)), "G4", "replaced primary accepts writes", partition);
+
+    schedule.events.clear();
+    const Act survives = [](Trial& t) {
+        Stage& stage = t.stage;
+        stage.after(30s, [&stage] {
+            stage.take_down(stage.servers.at("ns2"), false, true), stage.story.kill("west");
+        });
+        stage.after(7min, [&t] { t.restart(t.stage.servers.at("ns1"), 30s, false, true); });
+        stage.after(9min, [&stage] { stage.story.revive("west"), stage.bring_up(stage.servers.at("ns2")); });
+    };
+    const Act forgets = at(7min + 1s, [](Trial& t) { t.stage.story.lose_disk("ns1"); });
+    check_finds(schedule, forgets, "Pair", "sole survivor", survives);
+}
+
 } // namespace fairway::sim::swarm

@@ -92,7 +92,7 @@ int main(int argc, char** argv) try {
     Counts counts;
     unsigned failed = run_many({first}, number("FAIRWAY_SWARM_SEEDS", 20), counts, journals);
     failed += run_many({first, true}, number("FAIRWAY_CLUSTER_SEEDS", 4), counts, journals);
-    failed += run_many({.seed = first, .cluster = true, .pair = true}, number("FAIRWAY_PAIR_SEEDS", 0),
+    failed += run_many({.seed = first, .cluster = true, .pair = true}, number("FAIRWAY_PAIR_SEEDS", 8),
                        counts, journals);
     for (const auto& [what, n] : counts) std::cout << n << '\t' << what << '\n';
     return failed > 0 ? 1 : 0;

@@ -158,8 +158,9 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
             return other.group == r.group && other.running;
         };
         if (std::ranges::any_of(report.services, waits)) return stage_.excused(approval);
-        if (has_alarm(report, "two_primaries", stage_.setup.services[0].name()))
-            return stage_.excused(follows_primary);
+        for (const char* conflict : {"two_primaries", "stale_claim"})
+            if (has_alarm(report, conflict, stage_.setup.services[0].name()))
+                return stage_.excused(follows_primary);
         for (const Subject& other : subjects_of(stage_, s.server))
             for (std::size_t site = 0; other.service.group && site < stage_.setup.sites; ++site)
                 if (healthy[site] && (other.excluded(site) || !other.truth(site).healthy.held_for(

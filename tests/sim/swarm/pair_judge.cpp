@@ -57,7 +57,11 @@ void PairJudge::track(Knowledge& k, const Server& server, const DrawnService& s)
         stage_.probe_errors.within(now) || stage_.network.within(now))
         k.last_sign = now;
     if (linked) k.sole = false;
-    if (!awake || !serves || now - server.started < 2s) k.broken = now;
+    // A failure between two looks of this judge may have ended the claim.
+    const Truth& truth = stage_.truth(s, stage_.site_of(home));
+    const bool has_failed = !truth.primary.held_for(now, 1s) || server.blind.ended > now - 1100ms ||
+                            stage_.probe_errors.ended > now - 1100ms;
+    if (!awake || !serves || has_failed || now - server.started < 2s) k.broken = now;
     else if (k.informed.held_for(now, news_arrive) && !other_primary) k.broken.reset();
     k.sole |= !k.broken && now - k.last_sign > sole_after;
     if (other_primary || stage_.state_lost) k.sole = false, k.broken = now;

@@ -1,4 +1,5 @@
 // cluster: which node this one is, and what is warned of.
+#include "config/load/text_file.hpp"
 #include "config/load/writing.hpp"
 #include "config/load/yaml.hpp"
 #include "tests/unit/config/fixture.hpp"
@@ -175,4 +176,51 @@ TEST_CASE("a cluster is warned of missing references, an etcd in one place, and 
     };
     CHECK(warns(probed("250ms"), "probe 192.0.2.1:80 12 times a second"));
     CHECK_FALSE(warns(probed("1s"), "times a second"));
+}
+
+namespace {
+
+const std::string two = node("ns1", "east") + node("ns2", "west");
+const std::string references = "\nself_doubt: {references: [\"tcp://192.0.2.9:53\"]}";
+
+bool reports(const Loaded& l, const std::string& text) { return l.told().find(text) != std::string::npos; }
+
+} // namespace
+
+TEST_CASE("both nodes of a pair run hooks, and no witness is suggested") {
+    const Loaded l = with("{name: ns2}" + references, two, "  pair: true\n");
+    INFO(l.told());
+    REQUIRE(l.model);
+    CHECK(l.model->cluster.pair);
+    CHECK(l.model->cluster.nodes[l.model->cluster.peer()].name == "ns1");
+    CHECK(l.model->node.runbook);
+    CHECK_FALSE(reports(l, "witness"));
+    CHECK_FALSE(with("{name: ns2}" + references, two, "  pair: false\n").model->node.runbook);
+}
+
+TEST_CASE("a pair refuses what it excludes") {
+    const auto refuses = [](const Loaded& l, const std::string& cause) {
+        return !l.model && reports(l, cause);
+    };
+    const std::string pair = "  pair: true\n", ns1 = "{name: ns1}" + references;
+    CHECK(refuses(with("{name: ns1}", two, pair), "needs `self_doubt.references`"));
+    CHECK(refuses(with(ns1, three, pair), "exactly two nodes"));
+    CHECK(refuses(with(ns1, node("ns1", "east"), pair), "exactly two nodes"));
+    CHECK(refuses(with(ns1, node("ns1", "east") + node("ns2", "east"), pair), "two different datacenters"));
+    CHECK(
+        refuses(with(ns1, node("ns1", "east") + node("ns2", "west", ", role: witness"), pair), "no witness"));
+    CHECK(refuses(with(ns1, two, pair + "  no_quorum: hold\n"), "excludes `cluster.no_quorum`"));
+    CHECK(refuses(with(ns1, two, pair + "  etcd: {endpoints: [\"http://192.0.2.1:2379\"]}\n"),
+                  "excludes `cluster.etcd`"));
+    CHECK(refuses(with("{name: ns1, runbook: false}" + references, two, pair), "excludes `node.runbook`"));
+}
+
+TEST_CASE("the file of a pair needs a node's host name, unless it is checked for any host") {
+    const std::string unnamed = "{role: full}" + references;
+    CHECK(reports(with(unnamed, two, "  pair: true\n"), "defaults to the host name"));
+    const Reading reading({.for_any_host = true});
+    const Loaded l = with(unnamed, two, "  pair: true\n");
+    REQUIRE(l.model);
+    CHECK(reports(l, "checked for ns1"));
+    CHECK_FALSE(with(unnamed, two).model);
 }

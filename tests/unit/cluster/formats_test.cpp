@@ -156,6 +156,17 @@ TEST_CASE("holds, switches and announcements have their released bytes") {
                    "65cd1d0000000001010106636865636b730807060504030201010473686f70030100");
 }
 
+TEST_CASE("the announcement of a pair follows what older nodes read") {
+    Votes m;
+    m.said.announcement = {.hooks = {{"shop", {.ability = Ability::able, .automatic = true}}}};
+    const std::string older = hex(encode(m, now));
+    m.said.announcement->pair = m.said.announcement->hooks["shop"].alone = true;
+    check_bytes(m, older + "00000101");
+    const Announcement read = *std::get<Votes>(*decode(encode(m, now), now)).said.announcement;
+    CHECK(read.pair);
+    CHECK(read.hooks.at("shop").alone);
+}
+
 TEST_CASE("the other node messages have their released bytes") {
     check_bytes(Hello{2, "prod", "ns1", "1.2", {"ns1", "ns2"}, 5, 900, true},
                 "01020470726f64036e733103312e3202036e7331036e73320500000000000000840701");

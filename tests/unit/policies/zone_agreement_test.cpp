@@ -231,3 +231,10 @@ TEST_CASE("a withheld zone is a late warning while another node offers it, and c
     CHECK(severity(13min, {}).empty());
     CHECK(severity(14min, {}) == "critical");
 }
+
+TEST_CASE("a node of a pair withholds a zone while it abstains for one of its services") {
+    ClusterView view;
+    CHECK(verdict({}, view).withheld.empty());
+    view.abstaining = {apex()};
+    CHECK(verdict({}, view).withheld.find("abstains") != std::string::npos);
+}
