@@ -11,6 +11,7 @@
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -28,6 +29,8 @@ namespace {
 constexpr Duration rejoin_stops_old_primary = std::chrono::seconds(20);
 /// A check without a result pages this long after its next probe. One refused login needs no operator.
 constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
+/// The sites of a pair return unattended, and the hook may have to wait this long for what is still starting.
+constexpr Duration site_boots = std::chrono::minutes(2);
 /// The nodes of a pair that start together are connected within this time.
 constexpr Duration abstention_may_pass = std::chrono::seconds(5);
 
@@ -37,6 +40,21 @@ std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
     if (s.plan.kind == AnswerPlan::Kind::servfail) return "The frozen answer is an error (SERVFAIL).";
     if (!s.followed || !s.claimed || c.drill || !claims_of(s, c)[s.followed->endpoint].ended()) return {};
     return "The primary has left " + c.datacenter(s.followed->endpoint) + ", and traffic does not follow it.";
+}
+
+/// A node has a rejoin of the service's database in this datacenter that has not failed.
+bool is_being_rejoined(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const auto is_at_work = [&](const Rejoin& r) {
+        return r.datacenter == c.datacenter(e) && r.failure.empty();
+    };
+    std::vector<ServiceIndex> users = sharing_database(s, c);
+    users.push_back(s.index);
+    return std::ranges::any_of(users, [&](ServiceIndex user) {
+        if (c.all[user].rejoin) return is_at_work(*c.all[user].rejoin);
+        const auto peers = c.votes->rejoins.find(c.model.services[user].title());
+        return peers != c.votes->rejoins.end() && !c.votes->orphaned(peers->second) &&
+               is_at_work(peers->second.is);
+    });
 }
 
 /// The alarms of one service, derived from its state: raised and cleared with it.
@@ -71,11 +89,7 @@ class Alarms {
             add(AlarmId::abstains, abstention_text(s_, c_), *since);
         if (!s_.primaries.empty())
             add(AlarmId::two_primaries, two_primaries_text(s_, c_, s_.primaries), s_.primaries_since);
-        if (!s_.refused_claims.empty())
-            add(AlarmId::stale_claim, stale_claim_text(s_, c_, s_.refused_claims.front()), s_.refused_since,
-                dc(s_.refused_claims.front()))
-                .quiet = c_.model.cluster.nodes.size() > 1 && c_.service.hooks.contains(Hook::Step::rejoin) &&
-                         c_.now.mono - s_.refused_since < rejoin_stops_old_primary;
+        if (!s_.refused_claims.empty()) stale_claim(s_.refused_claims.front());
         if (s_.another_history) {
             const SiteClaim site = claims_of(s_, c_)[s_.followed->endpoint];
             add(AlarmId::another_history, another_history_text(s_, c_, site), s_.history_since,
@@ -136,6 +150,14 @@ class Alarms {
     }
 
   private:
+    void stale_claim(EndpointIndex e) {
+        Alarm& a = add(AlarmId::stale_claim, stale_claim_text(s_, c_, e), s_.refused_since, dc(e));
+        const Duration lasts = c_.now.mono - s_.refused_since;
+        a.quiet = c_.model.cluster.nodes.size() > 1 && c_.service.hooks.contains(Hook::Step::rejoin) &&
+                  lasts < rejoin_stops_old_primary;
+        if (c_.votes && c_.votes->is_pair() && lasts < site_boots && is_being_rejoined(s_, c_, e))
+            a.severity = Severity::warning;
+    }
     void overload(const std::vector<LoadedSite>& sites) {
         const auto has_room = [&](const LoadedSite& site) {
             return site.fit && site.use <= c_.service.load->shed_above;

@@ -274,7 +274,7 @@ std::string return_text(const ServiceState& s, const ServiceContext& c) {
 }
 
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
-    if (s.pair.abstains_since) return abstention_text(s, c).text();
+    if (s.pair.abstains_since) return abstention_text(s, c).prose;
     std::string held = !s.primaries.empty() ? two_primaries_text(s, c, s.primaries)
                        : s.no_primary       ? no_primary_text(s, c)
                        : has_not_started(s) ? start_text(s, c)

@@ -63,6 +63,14 @@ NodeSet outdated_voters(const Assembly& votes, std::span<const Cast> casts) {
     return votes.departed & passing & newer;
 }
 
+/// The peer of a pair that has just connected, if its timeouts may still be those of the partition.
+NodeSet unprobed_since_contact(const Assembly& votes, std::span<const Cast> casts, const CheckTiming& timing,
+                               Instant now) {
+    const NodeIndex peer = votes.cluster.peer();
+    const bool times_out = casts[peer].vote == Vote::silent && casts[peer].failing;
+    return times_out && now - votes.peers[peer].since < believed_for(timing) ? only(peer) : 0;
+}
+
 /// Whether the latest probe of another node has had a response.
 bool responds_to_another(const Assembly& votes, std::span<const Cast> casts) {
     for (NodeIndex n = 0; n < casts.size(); ++n) {
@@ -188,7 +196,9 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     }
     if (seen.facts->role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
     cast(slot, out, now);
-    if (m.health.has_returned()) recount(slot, out, now);
+    // In a pair the peer's timeouts begin to count without another ballot.
+    const bool peer_fails = votes.cluster.pair && poll.casts[votes.cluster.peer()].failing;
+    if (m.health.has_returned() || peer_fails) recount(slot, out, now);
     if (!dates_are_doubtful(m)) return;
     for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
         if (other != slot && dates_are_doubtful(members[other])) cast(other, out, now);
@@ -277,7 +287,9 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     Poll& poll = votes.polls[slot];
     const auto home = m.datacenter ? votes.place_of[*m.datacenter] : std::nullopt;
     const NodeSet voters =
-        votes.cluster.pair ? votes.present() : votes.heard & ~outdated_voters(votes, poll.casts);
+        votes.cluster.pair
+            ? votes.present() & ~unprobed_since_contact(votes, poll.casts, m.spec.check->timing, now.mono)
+            : votes.heard & ~outdated_voters(votes, poll.casts);
     const NodeSet heard = of_same_target(poll.casts, votes.self(), voters);
     const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
     const auto tally = [&](std::span<const Cast> casts, bool silence) {

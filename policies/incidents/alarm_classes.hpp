@@ -16,9 +16,8 @@ inline constexpr std::array of_outage{
     AlarmId::partial_failure, AlarmId::cannot_commit, AlarmId::missing_primary,    AlarmId::not_started};
 /// What is wrong with a database itself, and would still be wrong if its datacenter were well.
 inline constexpr std::array of_database{
-    AlarmId::two_primaries,       AlarmId::stale_claim,     AlarmId::another_history,
-    AlarmId::database_unreadable, AlarmId::diverging,       AlarmId::rejoin,
-    AlarmId::cannot_commit,       AlarmId::missing_primary, AlarmId::abstains};
+    AlarmId::two_primaries, AlarmId::stale_claim, AlarmId::another_history, AlarmId::database_unreadable,
+    AlarmId::diverging,     AlarmId::rejoin,      AlarmId::cannot_commit,   AlarmId::missing_primary};
 /// What every switchover raises until the old primary has rejoined.
 inline constexpr std::array of_switchover{AlarmId::no_primary, AlarmId::redundancy_lost, AlarmId::objectives,
                                           AlarmId::replication_relaxed, AlarmId::not_started};

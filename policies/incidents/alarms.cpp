@@ -96,7 +96,8 @@ std::span<const AlarmKind> alarm_kinds() {
      "Split brain: two databases accept writes. Traffic stays where it is.",
      "Stop the wrong database.", {{C::two_primaries}}, {{C::two_primaries_over}}},
     {A::stale_claim, "stale_claim", critical,
-     "A database accepts writes in a datacenter that does not get the traffic.",
+     "A database accepts writes in a datacenter that does not get the traffic. In a pair it is a warning for 2 minutes while"
+     " the `rejoin` hook is at work.",
      "Stop it. If it is the intended primary, run `fairwayctl failover` with `--accept-claim`.", {{C::stale_claim}}},
     {A::another_history, "another_history", critical,
      "The primary has a different history, as after a restore, a major upgrade or the loss of its "

@@ -79,7 +79,8 @@ Incident& Grouping::in_site(Incident& i, const std::string& datacenter, bool unr
 
 Incident& Grouping::of_kind(Incident& i, const Alarm& a) {
     i.group = "alarm-" + a.id;
-    if (is_one_of(a, of_any_fault)) i.follows = Incident::Follows::service;
+    const bool rejoins = a.id == AlarmId::stale_claim && i.kind == IncidentKind::service;
+    if (is_one_of(a, of_any_fault) || rejoins) i.follows = Incident::Follows::service;
     return i;
 }
 
@@ -173,6 +174,25 @@ Incident& Grouping::target(const MemberReport& m) {
     return in_site(*known, m.datacenter, is_gone(m));
 }
 
+/// In a pair, a database that only its own node reaches shows that the private link has failed. Null: none
+/// does.
+Incident* Grouping::broken_link(Instant since) {
+    const auto is_hidden = [](const MemberReport& m) {
+        return m.stateful && std::ranges::count(m.votes, Vote::pass) > 0 &&
+               std::ranges::count(m.votes, Vote::silent) > 0;
+    };
+    if (!link_is_broken_)
+        link_is_broken_ = r_.cluster && r_.cluster->pair && std::ranges::any_of(r_.members, is_hidden);
+    if (!*link_is_broken_) return nullptr;
+    Incident& i =
+        open(IncidentKind::database, "link",
+             "A database is reachable only from its own datacenter. Check the private link between the "
+             "datacenters.",
+             since);
+    i.since = std::min(i.since, since);
+    return &i;
+}
+
 /// Its checks pass, and it is kept out because they have failed too often.
 Incident& Grouping::unsteady(const EndpointReport& e) {
     return in_site(open(IncidentKind::unsteady, e.datacenter,
@@ -191,7 +211,10 @@ Incident* Grouping::cause_at(const Standing& s, const EndpointReport& e) {
         if (Incident* by = act_on(e)) return by;
     if (e.suppressed) return &unsteady(e);
     const auto m = std::ranges::find(s.failing, e.datacenter, &MemberReport::datacenter);
-    return m == s.failing.end() || (e.cold && is_being_started(**m)) ? nullptr : &target(**m);
+    if (m == s.failing.end() || (e.cold && is_being_started(**m))) return nullptr;
+    Incident* const link =
+        (*m)->stateful && (*m)->verdict == Readiness::ready ? broken_link((*m)->failing_since) : nullptr;
+    return link ? link : &target(**m);
 }
 
 /// Planned work is never the cause of what is `urgent`. That is due to the failure that came last.
@@ -229,7 +252,10 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
     if (a.id == AlarmId::awaiting_failback)
         return open(IncidentKind::failback, r.preferred, r.preferred + " can serve again.", a.since,
                     r.preferred);
-    if (is_one_of(a, of_database)) {
+    if (Incident* link = a.id == AlarmId::cannot_commit ? broken_link(a.since) : nullptr) return *link;
+    // While its rejoin is at work, an old primary is a part of the outage that it returns from.
+    const bool rejoins = a.id == AlarmId::stale_claim && a.severity < Severity::critical;
+    if (is_one_of(a, of_database) && !rejoins) {
         const std::string known = r.followed ? r.followed->system : "";
         std::string text = as_sentence(a.prose());
         constexpr std::string_view split_brain = "Split brain:";
@@ -237,12 +263,15 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
         s.database = &open(IncidentKind::database, (known.empty() ? r.name : known) + "-" + a.id, text,
                            a.since, a.datacenter);
         if (a.id == AlarmId::database_unreadable) unreadable_.try_emplace(a.datacenter, s.database);
-        if (a.id == AlarmId::abstains && s.database->offers.empty()) s.database->offers = a.offers;
         // The page for the loss of its site is still open.
         if (a.id == AlarmId::stale_claim) s.database->quiet = dead_.contains(a.datacenter);
         return of_kind(*s.database, a);
     }
-    if (!is_one_of(a, of_runbook)) {
+    const auto failed_meanwhile = [&](const MemberReport* m) {
+        return std::chrono::abs(m->since - a.since) < 1min;
+    };
+    const bool interrupted = a.id == AlarmId::preflight && std::ranges::any_of(s.failing, failed_meanwhile);
+    if (!is_one_of(a, of_runbook) || interrupted) {
         const std::string& where = a.id == AlarmId::approval && r.running ? r.running->from : a.datacenter;
         if (Incident* cause = cause_in(s, where, is_urgent(r_, a, r))) return *cause;
         if (s.database) return *s.database;

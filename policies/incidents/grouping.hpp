@@ -51,6 +51,7 @@ class Grouping {
     static std::string state_of(const MemberReport& m, const std::string& since);
     Incident& target(const MemberReport& m);
     Incident& unsteady(const EndpointReport& e);
+    Incident* broken_link(Instant since);
     Incident* cause_at(const Standing& s, const EndpointReport& e);
     Incident* cause_in(const Standing& s, const std::string& datacenter, bool urgent);
     Incident& cause_of(const Alarm& a);
@@ -72,6 +73,7 @@ class Grouping {
     std::unordered_map<const DeadSite*, Incident*> sites_;
     std::unordered_map<const MemberReport*, Incident*> targets_;
     std::map<std::string, Incident*> unreadable_; ///< by datacenter: a primary that rejects the probes
+    std::optional<bool> link_is_broken_;          ///< of a pair; unset: not determined yet
     std::map<std::string, Incident> found_;       ///< by id
 };
 

@@ -27,6 +27,12 @@ bool Grouping::is_pooler_of_fenced(const Alarm& a) {
 Incident& Grouping::cause_beside_services(const Alarm& a) {
     if (const auto dead = dead_.find(a.datacenter); dead != dead_.end())
         return site(a.datacenter, dead->second);
+    const bool of_link = a.id == AlarmId::seen_differently ||
+                         (a.id == AlarmId::notifications && a.severity < Severity::critical);
+    if (Incident* link = of_link ? broken_link(a.since) : nullptr) {
+        add_sentence(link->text, a.prose());
+        return *link;
+    }
     // An etcd member that is lost with the machine of a name server is a part of that incident.
     const bool with_node = a.id == AlarmId::node_lost || (a.id == AlarmId::etcd_member && is_lost(a.subject));
     const std::string home = with_node ? datacenter_of_node(a.subject) : "";
@@ -90,9 +96,10 @@ bool Grouping::is_of_rollout(const Alarm& a) const {
            (r_.cluster && std::ranges::any_of(r_.cluster->nodes, explains));
 }
 
-/// Whether this node reaches none of several others, so that the fault is probably its own.
+/// Whether this node reaches none of several others, or neither its peer nor a reference, so that the fault
+/// is probably its own.
 bool Grouping::is_alone() const {
-    return r_.cluster && r_.cluster->nodes.size() > 2 &&
+    return r_.cluster && (r_.cluster->nodes.size() > 2 || (r_.cluster->pair && r_.cluster->cut_off)) &&
            std::ranges::count(r_.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
 }
 

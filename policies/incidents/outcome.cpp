@@ -57,6 +57,13 @@ std::string unobserved_loss(const Incident& i, AffectedServices affected) {
     return {};
 }
 
+std::string abstention(const Incident& i, AffectedServices affected) {
+    for (const ServiceReport* s : affected)
+        if (s->state == ServiceStatus::abstains && i.text.find(s->reason) == std::string::npos)
+            return s->reason;
+    return {};
+}
+
 /// What has to be done before an approval is safe (policies/service/runbook/danger.cpp).
 void add_first_acts(std::string& text, const Incident& i, AffectedServices affected) {
     std::set<std::string> acts;
@@ -95,6 +102,7 @@ std::string outcome_of(const Incident& i, std::span<const ServiceReport* const> 
         if (s->running) fences.insert(fence_text(*s->running));
     for (const std::string& fence : fences) add_sentence(text, fence);
     add_sentence(text, unobserved_loss(i, affected));
+    add_sentence(text, abstention(i, affected));
     add_first_acts(text, i, affected);
     if (i.node_lost) add_sentence(text, automatic_failover_outcome(report));
     return text;

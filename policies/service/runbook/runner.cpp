@@ -266,6 +266,7 @@ std::string etcd_after_loss(const Assembly& votes, const std::string& lost) {
 std::string pair_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost) {
     const Assembly& votes = *c.votes;
     if (!votes.is_pair() || votes.nodes_in(lost) == 0 || !c.service.has_data_hooks()) return {};
+    if (c.service.failover == Service::Failover::approval) return {};
     if (!is_bound_to_target(c))
         return "the service has an endpoint in a datacenter without a node of the pair";
     if (!has_pair_database(c)) return {};

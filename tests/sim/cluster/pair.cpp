@@ -1,5 +1,6 @@
 // A pair of name servers (L30). Each scenario runs with the primary in east, and with the primary in west.
-#include "tests/sim/cluster.hpp"
+#include "policies/incidents/incidents.hpp"
+#include "tests/sim/cluster/pager.hpp"
 
 #include <algorithm>
 
@@ -12,7 +13,7 @@ namespace {
 const std::string pair_service =
     follow + "failover: automatic\n" +
     "hooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], timeout: 30s}, "
-    "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin]}}\n";
+    "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin], timeout: 2m}}\n";
 
 struct PairSide {
     std::string site, node;
@@ -515,4 +516,104 @@ TEST_CASE("L30: without a required fence a pair is never ready, and a partition 
     s.cut("east", "west");
     s.runs(2min);
     CHECK(s.runbook().text() == "");
+}
+
+namespace {
+
+struct OnCallPair {
+    ClusterStory story{
+        sites(2, {{"shop", pair_service}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    Pager pager{story};
+
+    OnCallPair() {
+        story.without_invariants();
+        story.runbook().verifies = true;
+        story.runbook().power_switch = true;
+        pager.runs(1min);
+    }
+    /// How many notifications there have been since the last call, without those of resolutions.
+    std::size_t pages() {
+        const std::string text = pager.take();
+        std::size_t n = 0;
+        for (const std::string severity : {"critical", "warning"})
+            for (std::size_t at = 0; (at = text.find(severity, at)) != std::string::npos; ++at) ++n;
+        return n;
+    }
+};
+
+} // namespace
+
+TEST_CASE("pages: each site of a pair pages once, although its old primary returns and rejoins slowly") {
+    OnCallPair c;
+    c.story.runbook().programs[fairway::Hook::Step::rejoin].takes = 55s;
+    for (const std::string site : {"east", "west"}) {
+        c.story.kill(site);
+        c.pager.runs(1min);
+        c.story.revive(site);
+        c.story.world().database(site).recover();
+        c.pager.runs(3min);
+        INFO(c.pager.log());
+        CHECK(c.story.runbook().runs().back().ok);
+        CHECK(c.pages() == 1);
+    }
+}
+
+TEST_CASE("pages: a pair warns of a dead node, and not of a switchover") {
+    OnCallPair c;
+    c.story.runbook().programs[fairway::Hook::Step::promote].takes = 14s;
+    REQUIRE(c.story.command("ns1", fairway::policies::Move{"shop.gtm.example.com", "west"}).accepted);
+    c.pager.runs(3min);
+    CHECK(c.pager.take() == "");
+    c.story.power_off("ns1");
+    c.pager.runs(1min);
+    CHECK(c.pager.take().starts_with("warning"));
+    CHECK(mentions(c.pager.last_description(), "ns1"));
+}
+
+TEST_CASE("pages: the loss of a pair's private link is one warning") {
+    OnCallPair c;
+    c.story.world().private_link = false;
+    c.story.world().settle();
+    c.pager.runs(5min);
+    c.story.world().private_link = true;
+    c.story.world().settle();
+    c.pager.runs(3min);
+    INFO(c.pager.log());
+    CHECK_FALSE(mentions(c.pager.log(), "critical"));
+    CHECK(c.pages() == 1);
+}
+
+TEST_CASE("pages: a node that abstains adds its command to the page of the lost site") {
+    OnCallPair c;
+    c.story.kill("west");
+    c.pager.runs(1min);
+    c.story.power_off("ns1");
+    c.pager.runs(30s);
+    c.story.start_node("ns1");
+    c.pager.runs(1min);
+    INFO(c.pager.log());
+    CHECK(mentions(c.pager.take(), "critical"));
+    CHECK(mentions(c.pager.last_description(), "--to east --accept-claim"));
+    CHECK(mentions(fairway::policies::headline(c.story.report("ns1")), "ns1 abstains"));
+}
+
+TEST_CASE("L30: the timeouts of a partition are no second failure of a site when the nodes connect again") {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ClusterStory s{sites(2, {{"www", weighted}}, with_references),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair,
+                       seed};
+        s.compare_answers(false);
+        s.runs(1min);
+        s.world().public_link = false;
+        s.target("10.1.0.1:8080", saying::refused());
+        s.runs(10s);
+        s.target_works("10.1.0.1:8080");
+        s.runs(1min + 700ms * seed);
+        s.world().public_link = true;
+        s.runs(2min);
+        CHECK(s.count("ns1", Change::endpoint_suppressed) == 0);
+        CHECK(mentions(s.answers("ns2", "www"), "east"));
+        CHECK(s.equal("www"));
+    }
 }
