@@ -217,6 +217,8 @@ bool Engine::State::dates_are_doubtful(const MemberState& m) const {
 }
 
 bool Engine::State::somebody_cannot_see(const Poll& poll) const {
+    // The role would be outdated before the peer's vote changes.
+    if (votes.cluster.pair && poll.casts[votes.cluster.peer()].failing) return true;
     for (NodeIndex n = 0; n < poll.casts.size(); ++n)
         if (n != votes.self() && (votes.heard & only(n)) && poll.casts[n].vote != Vote::pass) return true;
     return false;

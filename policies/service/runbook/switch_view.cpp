@@ -1,6 +1,7 @@
 #include "policies/service/runbook/switch_view.hpp"
 
 #include "policies/service/cold.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
@@ -208,8 +209,10 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
-        view.target_failed = target_failed(s, c, *to) && !may_be_half_promoted(running, c, *to) &&
-                             !is_tolerated(running, s, c, *to);
+        // A pair has no other standby, and has to learn whether the promotion has taken effect (L30).
+        view.target_failed = target_failed(s, c, *to) &&
+                             !(promoted_after_fence(s, c) && !running.no_loss()) &&
+                             !may_be_half_promoted(running, c, *to) && !is_tolerated(running, s, c, *to);
         view.lag = lag_of(s, c, *to);
     }
     if (left) {
