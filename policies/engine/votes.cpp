@@ -63,14 +63,6 @@ NodeSet outdated_voters(const Assembly& votes, std::span<const Cast> casts) {
     return votes.departed & passing & newer;
 }
 
-/// The peer of a pair that has just connected, if its timeouts may still be those of the partition.
-NodeSet unprobed_since_contact(const Assembly& votes, std::span<const Cast> casts, const CheckTiming& timing,
-                               Instant now) {
-    const NodeIndex peer = votes.cluster.peer();
-    const bool times_out = casts[peer].vote == Vote::silent && casts[peer].failing;
-    return times_out && now - votes.peers[peer].since < believed_for(timing) ? only(peer) : 0;
-}
-
 /// Whether the latest probe of another node has had a response.
 bool responds_to_another(const Assembly& votes, std::span<const Cast> casts) {
     for (NodeIndex n = 0; n < casts.size(); ++n) {
@@ -196,9 +188,7 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     }
     if (seen.facts->role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
     cast(slot, out, now);
-    // In a pair the peer's timeouts begin to count without another ballot.
-    const bool peer_fails = votes.cluster.pair && poll.casts[votes.cluster.peer()].failing;
-    if (m.health.has_returned() || peer_fails) recount(slot, out, now);
+    if (m.health.has_returned()) recount(slot, out, now);
     if (!dates_are_doubtful(m)) return;
     for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
         if (other != slot && dates_are_doubtful(members[other])) cast(other, out, now);
@@ -289,9 +279,7 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     Poll& poll = votes.polls[slot];
     const auto home = m.datacenter ? votes.place_of[*m.datacenter] : std::nullopt;
     const NodeSet voters =
-        votes.cluster.pair
-            ? votes.present() & ~unprobed_since_contact(votes, poll.casts, m.spec.check->timing, now.mono)
-            : votes.heard & ~outdated_voters(votes, poll.casts);
+        votes.cluster.pair ? votes.present() : votes.heard & ~outdated_voters(votes, poll.casts);
     const NodeSet heard = of_same_target(poll.casts, votes.self(), voters);
     const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
     const auto tally = [&](std::span<const Cast> casts, bool silence) {
@@ -320,8 +308,10 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
         out.members.push_back(record_of(m, now));
     }
     if (t.pass != 0 && m.health.standing_error->restored) m.health.standing_error.edit().restored = false;
+    const Readiness expected = tally(after_hold_down(poll.casts), true).verdict;
+    const bool stays = votes.cluster.pair && expected == Readiness::undecided && before.recovers;
     next.recovers = next.works == Readiness::unready && !m.health.last.about_us() &&
-                    tally(after_hold_down(poll.casts), true).verdict == Readiness::ready;
+                    (expected == Readiness::ready || stays);
     if (t.pass != 0) {
         next.meets = agreed(poll.casts, t.pass, &Cast::unmet);
         next.keeps_up = agreed(poll.casts, t.pass, &Cast::behind);
@@ -516,6 +506,8 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
     votes.departed = departs ? votes.departed | only(node) : votes.departed & ~only(node);
     if (present != votes.is_present(node)) peer.since = now.mono;
+    if (departs && votes.cluster.pair) // They would count again between its next hello and its new votes.
+        for (Poll& poll : votes.polls) poll.casts[node] = Cast{.row = poll.casts[node].row};
     if (votes.hears_most_places()) votes.majority_since = votes.majority_since.value_or(now.mono);
     else if (!votes.connecting) votes.majority_since.reset();
     votes.informed = true;
