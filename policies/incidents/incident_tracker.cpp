@@ -140,7 +140,11 @@ IncidentTracker::Entry* IncidentTracker::entry_of(const Incident& cause, Instant
         const auto affects = [&is = e.is](const std::string& service) {
             return is.services.contains(service);
         };
-        if ((together || consequence) && std::ranges::any_of(cause.services, affects)) of_service = &e;
+        // A consequence stays with a page, although a node that has just started sees another fault briefly.
+        const bool is_placed =
+            cause.follows == Incident::Follows::service && of_service && of_service->is.page;
+        const bool joins = consequence || (together && !is_placed);
+        if (joins && std::ranges::any_of(cause.services, affects)) of_service = &e;
         if (e.is.group != cause.group) continue;
         const bool dying = cause.unreachable && now - e.grown < absorbs;
         const bool returns = (cause.ending && is_recent(e.node_lost, now)) ||

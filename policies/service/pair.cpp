@@ -42,6 +42,14 @@ std::optional<PairSites> sites_of(const ServiceContext& c) {
     return own && other ? std::optional(PairSites{*own, *other}) : std::nullopt;
 }
 
+/// The connection to the peer is known to have outlasted the last interruption.
+bool is_connected(const ServiceState& s, const ServiceContext& c) {
+    const NodeIndex peer = c.model.cluster.peer();
+    const Instant interrupted = s.pair.interrupted;
+    return c.votes->is_present(peer) &&
+           (c.votes->peers[peer].since >= interrupted || c.now.mono - interrupted >= dead_link_noticed);
+}
+
 /// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the
 /// same.
 bool is_broken(const SiteClaim& site, const ServiceContext& c) {
@@ -180,7 +188,9 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     const bool is_new = !s.start.ever_served() && next.reviewed == Instant{} && !site.informed;
     next.basis = basis_of(is_new ? inherited_basis(s, c) : next.basis, site);
     next.promoted_here = (next.promoted_here || site.just_promoted) && !site.broken;
-    const bool knows = site.informed || (next.basis != Basis::none && !site.broken);
+    // A record of the peer that awaits the next probe begins no abstention.
+    const bool stays = is_connected(s, c) && !next.abstains_since && next.reviewed > next.interrupted;
+    const bool knows = site.informed || stays || (next.basis != Basis::none && !site.broken);
     return {std::move(next), !knows && may_be_failed_over(s, c)};
 }
 
@@ -274,10 +284,7 @@ PairStanding after_accepted_claim(const ServiceState& s, const ServiceContext& c
 }
 
 bool is_in_contact(const ServiceState& s, const ServiceContext& c) {
-    const NodeIndex peer = c.model.cluster.peer();
-    if (!c.votes->is_present(peer) || c.votes->claims.contains(c.service.title())) return false;
-    const Instant interrupted = s.pair.interrupted;
-    return c.votes->peers[peer].since >= interrupted || c.now.mono - interrupted >= dead_link_noticed;
+    return is_connected(s, c) && !c.votes->claims.contains(c.service.title());
 }
 
 std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c) {
@@ -286,6 +293,11 @@ std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const S
 }
 
 bool has_pair_database(const ServiceContext& c) { return sites_of(c).has_value(); }
+
+bool may_be_replaced(const ServiceState& s, const ServiceContext& c) {
+    const auto sites = sites_of(c);
+    return sites && seat(s, c) == sites->own && s.pair.basis == Basis::none;
+}
 
 bool may_fail_over_alone(const ServiceState& s, const ServiceContext& c) {
     return has_permission(s.pair, c.now.mono) && requires_fence(c.service);

@@ -27,6 +27,8 @@ bool has_pair_database(const ServiceContext& c);
 /// The target of a switch that has fenced the followed primary, and has begun its promotion. In a pair it is
 /// followed even if the old primary has started again, because no node has named that since.
 std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c);
+/// The followed primary is in this node's datacenter, and the peer may have replaced it.
+bool may_be_replaced(const ServiceState& s, const ServiceContext& c);
 /// This node would fail over automatically if the peer were lost with the primary.
 bool may_fail_over_alone(const ServiceState& s, const ServiceContext& c);
 /// The rejoin after this switch may be outdated, and waits for the peer or for an operator.

@@ -139,6 +139,8 @@ FollowedSite judge_followed(const ServiceState& s, const ServiceContext& c, std:
     out.primaries = std::move(d.primaries);
     out.refused = std::move(d.refused);
     if (frozen || !d.followed || !is_another(*d.followed, s.followed)) return out;
+    // Patroni begins a timeline at each restart. The record would then outrank that of the peer (L30).
+    if (!d.moved && may_be_replaced(s, c)) return out;
     out.takes = std::move(d.followed);
     out.moved = d.moved;
     if (!d.moved) return out;

@@ -69,6 +69,14 @@ bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex
     return writes && !application_fails(c, from);
 }
 
+/// A pair has no other standby. Its failover outlasts a failure of the target while the fence holds, and
+/// until the result of the promotion is known (L30).
+bool awaits_only_standby(const Switch& running, const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || !has_pair_database(c) || running.no_loss() || !running.fence.done()) return false;
+    const auto from = c.endpoint_in(running.from);
+    return promoted_after_fence(s, c) || (from && !source_serves(running, c, *from));
+}
+
 /// An interrupted promote hook may have left a primary that cannot commit, so that its application fails
 /// until the hook has run again.
 bool may_be_half_promoted(const Switch& running, const ServiceContext& c, EndpointIndex to) {
@@ -209,9 +217,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
     if (to) {
-        // A pair has no other standby, and has to learn whether the promotion has taken effect (L30).
-        view.target_failed = target_failed(s, c, *to) &&
-                             !(promoted_after_fence(s, c) && !running.no_loss()) &&
+        view.target_failed = target_failed(s, c, *to) && !awaits_only_standby(running, s, c) &&
                              !may_be_half_promoted(running, c, *to) && !is_tolerated(running, s, c, *to);
         view.lag = lag_of(s, c, *to);
     }

@@ -342,6 +342,39 @@ TEST_CASE("L30: no node names the old primary after a promotion whose result was
     });
 }
 
+TEST_CASE("L30: an old primary that restarts on a new timeline does not outrank the promoted standby") {
+    in_both_directions([](PairStory& s) {
+        s.lose_power(s.home);
+        s.runs(30s);
+        s.links(false, false);
+        s.regain_power(s.home);
+        s.database(s.home).promote_to(s.database(s.away).timeline());
+        s.runs(1min);
+        s.links(true, false);
+        for (int n = 0; n < 100; ++n) {
+            s.runs(100ms);
+            REQUIRE(s.answer(s.home) != s.home.site);
+        }
+        CHECK(s.both_answer(s.away.site));
+    });
+}
+
+TEST_CASE("L30: a failover that has fenced the primary outlasts a short failure of the target") {
+    PairStory s(false);
+    s.runbook().programs[fairway::Hook::Step::fence].takes = 8s;
+    s.lose_power(s.home);
+    s.run_until_hook(fairway::Hook::Step::fence);
+    s.target("10.2.0.1:8080", saying::refused());
+    s.runs(30s);
+    CHECK(s.count(s.away.node, Change::switch_obsolete) == 0);
+    s.target_works("10.2.0.1:8080");
+    s.runs(1min);
+    REQUIRE(s.approve(s.away.node, s.waiting_switch(s.away)).accepted);
+    s.runs(20s);
+    CHECK(s.hooks_run() == s.failover_hooks());
+    CHECK(s.answer(s.away) == s.away.site);
+}
+
 TEST_CASE("L30: a switchover that loses both links after its fence promotes nothing on the other node") {
     in_both_directions([](PairStory& s) {
         REQUIRE(s.command(s.home.node, fairway::policies::Move{s.shop, s.away.site}).accepted);
