@@ -1,7 +1,17 @@
-node:
-  name: ns1
-  datacenter: east
-  runbook: false
+cluster:
+  name: prod
+  pair: true
+  tls:
+    cert: node.pem
+    key: node.key
+    ca: cluster-ca.pem
+  nodes:    # by host name, at their public addresses
+    ns1:
+      datacenter: east
+      url: "https://192.0.2.53:9555"
+    ns2:
+      datacenter: west
+      url: "https://198.51.100.53:9555"
 zones:
   gtm.example.com:
     nameservers:
@@ -15,7 +25,7 @@ datacenters:
 self_doubt:    # outside both datacenters
   references: ["tcp://203.0.113.9:53", "tcp://203.0.113.8:53"]
 alerts:
-  alertmanager: ["http://127.0.0.1:9093"]
+  alertmanager: ["http://10.1.0.53:9093", "http://10.2.0.53:9093"]
 checks:
   web:
     type: https
