@@ -3,10 +3,9 @@
 
 A code block that follows the line `<!-- listing: PATH -->` must equal that file. Each step of a deployment and each file of its machines
 must be quoted or linked in a guide to which the deployment's README.md links. That covers all files that differ from it only in the
-names, locations and addresses of the machines, and in `runbook`.
+names, locations and addresses of the machines.
 """
 
-import itertools
 import pathlib
 import re
 import sys
@@ -17,7 +16,7 @@ from links import resolved
 from markdown_pages import LISTING, ROOT, Page, project_pages
 
 DEPLOYMENTS = "packaging/deployments"
-README_FILE = f"{DEPLOYMENTS}/postgresql/files/ns2/etc/fairway/fairway.yaml"
+README_FILE = f"{DEPLOYMENTS}/postgresql/files/name-servers/etc/fairway/fairway.yaml"
 
 
 def listings_of(page: Page) -> Iterator[tuple[int, str, str]]:
@@ -41,7 +40,7 @@ def masked(text: str, folder: pathlib.Path) -> str:
     pattern = "|".join(rf"\b{re.escape(word)}\b" for word in words)
     if text.startswith("node:"):  # of fairway.yaml, whose other lines are the same on every name server
         return re.sub(r"\Anode:\n(  .*\n)+", "", text)
-    return re.sub(rf"{pattern}|runbook: (true|false)", "*", text)
+    return re.sub(pattern, "*", text)
 
 
 def unquoted_files(root: pathlib.Path, folder: pathlib.Path, pages: dict[pathlib.Path, Page]) -> Iterator[str]:
@@ -67,14 +66,8 @@ def problems(root: pathlib.Path) -> list[str]:
 
 
 def readme_problems() -> Iterator[str]:
-    """The README quotes the file of one name server, and the section `node` of the other."""
-    readme = Page(ROOT / "README.md")
-    if README_FILE not in [path for _, path, _ in listings_of(readme)]:
+    if README_FILE not in [path for _, path, _ in listings_of(Page(ROOT / "README.md"))]:
         yield f"README.md: does not quote {README_FILE}"
-    other = (ROOT / README_FILE.replace("/ns2/", "/ns1/")).read_text().splitlines()
-    for line in itertools.takewhile(lambda line: line.startswith(" "), other[1:]):
-        if f"`{line.strip()}`" not in readme.text:
-            yield f"README.md: does not quote `{line.strip()}`"
 
 
 def check_the_checker() -> None:
