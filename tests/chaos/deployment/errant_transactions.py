@@ -37,6 +37,7 @@ def restore_if_errant(scenario: "Scenario", old: str) -> None:
     pages, problem = scenario.world.logs / "pages.jsonl", f"{old} has errant transactions"
     scenario.expect("G7", f"a page reports that {problem}", lambda: problem in pages.read_text(), DEADLINE, needed=True)
     primary, replica = (scenario.world.machines[scenario.layout.databases[site][0].name] for site in (new, old))
+    scenario.repairs.append(time.time())
     history.work.append((time.time(), f"the operator restores {old} from a backup of {new}"))
     run(1, primary)
     shutil.move(primary.path(BACKUP), replica.path(BACKUP))

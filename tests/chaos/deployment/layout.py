@@ -43,14 +43,19 @@ class Layout:
         self.folder = folder
         self.hosts = {name: Host(name, location, tuple(addresses)) for name, location, *addresses in _rows(folder / "machines", "#")}
         self.steps = [self._step(file) for file in sorted(folder.glob("steps/*.sh"))]
-        self.nodes: dict[str, dict[str, Any]] = {name: yaml.safe_load(file.read_text()) for name in self.hosts
-                                                 if (file := folder / "files" / name / "etc/fairway/fairway.yaml").exists()}
+        self.nodes = self._configurations()
         self.configuration = next(c for c in self.nodes.values() if c.get("services"))
         self.service, self.settings = next(iter(self.configuration["services"].items()))
         self.sites: tuple[str, ...] = tuple(self.settings["endpoints"])  # the first one serves at the start
         self.applications = {site: self._hosts_at(endpoint["addresses"])[0] for site, endpoint in self.settings["endpoints"].items()}
         self.databases = {site: self._hosts_at(endpoint.get("stateful")) for site, endpoint in self.settings["endpoints"].items()}
         self.delegation = {self._hosts_at(words[-1])[0].name: words[-1] for words in _rows(folder / "parent.zone", ";") if words[-2] == "A"}
+
+    def _configurations(self) -> dict[str, dict[str, Any]]:
+        """Of each name server. The nodes of a pair share one file."""
+        files = {file.parents[2].name: yaml.safe_load(file.read_text()) for file in sorted(self.folder.glob("files/*/etc/fairway/fairway.yaml"))}
+        shared = files.pop("name-servers", None)
+        return dict.fromkeys(shared["cluster"]["nodes"], shared) if shared else files
 
     def _step(self, file: pathlib.Path) -> Step:
         first = file.read_text().partition("\n")[0]
@@ -71,8 +76,8 @@ class Layout:
         return list(dict.fromkeys([*self.sites, *(host.location for host in self.hosts.values() if host.location != OUTSIDE)]))
 
     @property
-    def is_cluster(self) -> bool:
-        return "cluster" in self.configuration
+    def is_pair(self) -> bool:
+        return self.configuration["cluster"].get("pair", False)
 
     @property
     def standby(self) -> str:
@@ -82,8 +87,7 @@ class Layout:
     @property
     def hook_runners(self) -> list[str]:
         """The name servers that may start a failover automatically."""
-        return [name for name, configuration in self.nodes.items()
-                if "hooks" in self.settings and configuration["node"].get("runbook", self.is_cluster and not configuration["node"].get("witness"))]
+        return [name for name, node in self.configuration["cluster"]["nodes"].items() if "hooks" in self.settings and node.get("role") != "witness"]
 
     @property
     def health_check(self) -> dict[str, Any]:

@@ -1,5 +1,6 @@
-"""What else the on-call team of a cluster meets besides the loss of a location: a partition, and the rollout of a configuration."""
+"""What the on-call team meets: the page for the loss of a location, a partition, and the rollout of a configuration."""
 
+import re
 import time
 from typing import TYPE_CHECKING
 
@@ -20,6 +21,21 @@ ROLLOUT_STEP = 45      # seconds between two nodes, so that the nodes differ for
 def expect_resolution(scenario: "Scenario", what: str) -> None:
     """The judge counts the pages of a fault strictly only if no other page is open when it begins."""
     scenario.expect("PAGES", f"the page for {what} is resolved", lambda: not open_pages(scenario.history, time.time()), 2 * DEADLINE)
+
+
+def expect_pages(scenario: "Scenario", what: str, since: float, count: int) -> None:
+    """Every message but a resolution counts, also a revision of an open page."""
+    pages = [page.summary for page in scenario.history.pages if page.severity and page.at > since]
+    scenario.expect("PAGES", f"the number of pages for {what} is {count} (received: {pages})", lambda: len(pages) == count, 0)
+
+
+def expect_quiet_start(scenario: "Scenario") -> None:
+    """The installation and the start of all machines page nobody, unless the store reports a fault."""
+    pages, warning = scenario.history.pages, scenario.variant.start_warning
+    if warning and pages and pages[0].severity == "warning" and re.search(warning, pages[0].summary):
+        expect_resolution(scenario, "the first copy")
+        pages[:] = [page for page in pages[1:] if page.severity]
+    expect_pages(scenario, "the installation and the start of all machines", 0, 0)
 
 
 def cut_off_location(scenario: "Scenario") -> None:

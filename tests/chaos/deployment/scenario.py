@@ -1,4 +1,4 @@
-"""Installs a deployment, and then loses, restores and fails back to each location. It runs in namespaces of its own (isolation.py).
+"""Installs a deployment, and then loses and restores each location. It runs in namespaces of its own (isolation.py).
 
 The operator does what the guides say: docs/postgresql.md under "Verify" and "When the primary fails", and docs/getting-started.md.
 """
@@ -26,6 +26,7 @@ from ..violation import Violation
 from . import cold, on_call
 from .application import TABLE, Applications
 from .clients import DelegatedClients
+from .cluster_checks import cluster_is_complete
 from .layout import Layout
 from .name_server import NameServer
 from .variants import VARIANTS
@@ -60,13 +61,14 @@ class Scenario:
         layout = self.layout
         self.history = History(layout.sites, self.variant.timing, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
                                hook_time=self.variant.hook_time,
-                               machines={name: layout.hosts[name].location for name in layout.nodes} if layout.is_cluster else {})
+                               machines={name: layout.hosts[name].location for name in layout.nodes})
         self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"), self.variant.files)
         self.applications = Applications(layout, self.variant.login, self.world.secrets.get("APPLICATION_PASSWORD", ""), self.world.directory, self.history)
         self.clients = DelegatedClients(self.applications, layout, self.history, random.Random(f"resolver/{job.seed}"))
         self.nodes = {name: NameServer(self.world.machines[name], layout.service, self.history) for name in layout.nodes}
         self.serving = layout.sites[0]
         self.violations: list[Violation] = []
+        self.repairs: list[float] = []  # when a page made the operator restore an old primary that could not rejoin
         self.errors: list[str] = []
         self.threads: list[threading.Thread] = []
 
@@ -78,9 +80,11 @@ class Scenario:
                 self._verify()
                 for location in self.layout.locations:
                     self._disaster(location)
-                    if self.layout.is_cluster:
-                        on_call.expect_resolution(self, f"the loss of {location}")
-                if self.layout.is_cluster:
+                if self.layout.is_pair and self.variant.login:
+                    self._switch_over_and_back()
+                elif self.layout.is_pair:
+                    self._drain()
+                else:
                     on_call.cut_off_location(self)
                     on_call.roll_out(self)
                 self._come_to_rest()
@@ -137,13 +141,14 @@ class Scenario:
             self.expect("START", "every name server follows the primary", lambda: all(node.service_status().get("followed") for node in self.nodes.values()), RECOVERY)
         self._preflight("START")
         self._check("")
-        self.expect("START", "the pages about the start of the machines are resolved", lambda: not open_pages(self.history, time.time()), DEADLINE)
-        self.history.pages.clear()
+        on_call.expect_quiet_start(self)
         self.history.before, self.history.start = self._survey(), time.time()
         self.background(self._observe)
 
     def _disaster(self, location: str) -> None:
+        """In a pair with a database the primary stays where it has failed over to, so each loss is that of the primary's datacenter."""
         has_primary = bool(self.layout.databases.get(location))
+        unattended = has_primary and self.layout.is_pair
         if has_primary and location != self.serving:
             self._move(location)
         was_serving = location == self.serving
@@ -165,10 +170,6 @@ class Scenario:
             self.expect("G7", f"the loss of {location} reaches the pager", lambda: any(p.severity and p.at > begin for p in self.history.pages), DEADLINE)
         self._check(location)
         self.world.restore(location, faults)
-        if was_serving and self.variant.login:  # the old primary stays off until no resolver has its address any more
-            self._expect_served("G9")
-            time.sleep(self.history.timing.ttl)
-            self.world.switch_on(location)
         if was_serving and self.variant.rejoin:
             self.variant.rejoin(self, location)
         elif was_serving and has_primary and self.layout.standby == "warm":  # Patroni runs a fenced standby while the hook copies its data
@@ -176,37 +177,67 @@ class Scenario:
                         lambda: any(h.step == "rejoin" and h.end > begin and h.status == 0 for h in self.history.hooks), RECOVERY, needed=True)
         if location in self.layout.sites:
             self._expect_healthy("G9", location)
-        if was_serving:
-            self._move(location)
-        self._preflight("END")
+        if not unattended:
+            if was_serving:
+                self._move(location)
+            self._preflight("END")
         self._check("")
+        on_call.expect_resolution(self, f"the loss of {location}")
+        if unattended:
+            self._expect_unattended(location, begin)
+
+    def _expect_unattended(self, location: str, since: float) -> None:
+        """Only the restore of a backup needs approval. A rejoin that fails, as for errant transactions, is a second reason to page."""
+        commands = [command.words[0] for command in self.history.commands if command.start > since]
+        needed = ["approve"] if self.layout.standby == "backup" else []
+        self.expect("G6", f"the loss of {location} needs {needed or 'no command'} (given: {commands})", lambda: commands == needed, 0)
+        on_call.expect_pages(self, f"the loss of {location}", since, 1 + sum(at > since for at in self.repairs))
+
+    def _switch_over_and_back(self) -> None:
+        begin = time.time()
+        self._preflight("END")
+        for site in reversed(self.layout.sites):
+            self._move(site)
+        self._check("")
+        on_call.expect_pages(self, "the switchovers", begin, 0)
+
+    def _drain(self) -> None:
+        """Each command is given on one name server, and applies to both."""
+        home, other = self.layout.sites
+        first, second = self.nodes.values()
+        self._command("G8", first, "drain", home, "--reason", "maintenance")
+        self.serving = other
+        self._expect_served("G8")
+        self._command("G8", second, "undrain", home)
+        self._move(home)
 
     def _preflight(self, rule: str) -> None:
-        for node in self.nodes.values():
-            if "hooks" in self.layout.settings and not self.layout.nodes[node.name]["node"].get("witness"):
-                self._command(rule, node, "preflight", self._short_name)
+        for name in self.layout.hook_runners:
+            self._command(rule, self.nodes[name], "preflight", self._short_name)
 
     def _move(self, site: str) -> None:
-        """A switchover on a name server that runs hooks. Without a database, a failback on each name server that needs one."""
+        """A switchover, or without a database a failback if one is needed. The command is given outside the target, so a pair forwards it."""
         self._expect_healthy("G9", site)
         words = ("failback", self._short_name) if site == self.layout.sites[0] else ("switch", self._short_name, "--to", site)
-        for name in self.layout.hook_runners[:1] or [sample.node for sample in self._survey() if sample.site != site]:
-            self._command("SWITCH", self.nodes[name], *words)
+        if self.variant.login or any(sample.site != site for sample in self._survey()):
+            self._command("SWITCH", next(node for name, node in self.nodes.items() if self.layout.hosts[name].location != site), *words)
         previous, self.serving = self.serving, site
         self._expect_served("SWITCH")
         self._expect_healthy("G9", previous)
         if self.variant.login and self.layout.standby == "warm":  # A fenced Patroni standby passes its checks before it has rejoined.
             self.expect("G9", f"{previous} could take over again",
-                        lambda: all(self.nodes[name].service_status().get("survives") for name in self.layout.hook_runners[:1]), RECOVERY)
+                        lambda: all(node.service_status().get("survives") for node in self.nodes.values()), RECOVERY)
 
     def _expect_true_readiness(self) -> None:
-        """Automatic failover is ready if, and only if, a name server that may run the hooks survives the primary's datacenter, and no backup is restored."""
-        surviving = [name for name in self.layout.hook_runners if self.layout.hosts[name].location != self.serving and self.layout.standby != "backup"]
-        if surviving:
-            self.expect("READY", f"{' and '.join(surviving)} report automatic failover from {self.serving} as ready",
-                        lambda: all(self.nodes[name].readiness().get("ready") for name in surviving), RECOVERY)
+        """Every name server reports automatic failover as ready, unless it would restore a backup. A pair names the node that would survive."""
+        def is_ready(node: NameServer) -> bool:
+            readiness = node.readiness()
+            return readiness.get("ready", False) and (not self.layout.is_pair or self.layout.hosts[readiness["node"]].location != self.serving)
+
+        if self.layout.standby != "backup":
+            self.expect("READY", f"every name server reports automatic failover from {self.serving} as ready", lambda: all(map(is_ready, self.nodes.values())), RECOVERY)
         ready = tuple(name for name, node in self.nodes.items() if node.readiness().get("ready"))
-        if not surviving:
+        if self.layout.standby == "backup":
             self.expect("READY", f"no name server reports automatic failover from {self.serving} as ready, because it would need an operator",
                         lambda: not ready and all(node.readiness() for node in self.nodes.values()), 0)
         self.history.promises.append(Promise(time.time(), bool(ready), ready))
@@ -240,6 +271,8 @@ class Scenario:
     def _check(self, lost: str) -> None:
         for check in self.variant.checks:
             check(self, lost)
+        if not lost:
+            cluster_is_complete(self)
 
     @property
     def _short_name(self) -> str:
@@ -285,14 +318,10 @@ class Scenario:
             self._follow_pages()
 
     def _follow_pages(self) -> None:
-        """Runs each approval that a page gives, once, on the name server that has sent it. If that is no hook runner, only while none is up.
-        Any node of a cluster passes it on."""
-        running = {node.name: node for node in self._running()}
-        runners = {name: node for name, node in running.items() if name in self.layout.hook_runners}
+        """Runs each approval that a page gives, once. Any node passes it on."""
+        node = next(iter(self._running()), None)
         while self.world.messages:
             for alert in self.world.messages.pop(0)["alerts"]:
-                node = (runners or running).get(alert["labels"].get("instance"))
-                node = node or (next(iter(running.values()), None) if self.layout.is_cluster else None)
                 for words in offers_in(alert["annotations"]) if alert["status"] == "firing" else ():
                     if node and words[0] == "approve" and not accepts_risk(words) and not any(c.words == words for c in self.history.commands):
                         node.command(*words, offered=True)

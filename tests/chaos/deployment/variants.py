@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 from ..history import CLIENT_TIMEOUT, DEFAULT, HOOK_TIME, Timing
 from ..store import Session
 from ..violation import Violation
-from .cluster_checks import cluster_is_complete
 from .cold import APPLICATION_PORT, VolumeSession, application_files, only_one_site_runs, take_backup
 from .errant_transactions import restore_if_errant
 
@@ -40,6 +39,7 @@ class Variant:
     expected: tuple[ExpectedFailure, ...] = ()
     timing: Timing = DEFAULT
     files: dict[str, str] = field(default_factory=dict)  # what the operator adds to the folder besides `power-off`
+    start_warning: str = ""  # matches the page about a copy that the store itself reports as unusable for a while after its start
     refresh: Callable[["Scenario", str], None] | None = None  # updates the copy in a cold site, if its schedule is too slow for a test
 
 
@@ -77,9 +77,9 @@ VARIANTS = {
     "postgresql": Variant(postgresql),
     "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
     "mariadb": Variant(mariadb, rejoin=restore_if_errant),
-    "three-locations": Variant(postgresql, checks=(secondary_validates, secondary_keeps_zone, cluster_is_complete)),
+    "three-locations": Variant(postgresql, checks=(secondary_validates, secondary_keeps_zone)),
     "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=10, timeout=10, max_lag=300),
-                       files=application_files("volume")),
+                       files=application_files("volume"), start_warning="^check-volume-.* has no snapshot of the current primary"),
     "backups": Variant(postgresql_behind_application, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=3600),
                        files=application_files("relay"), refresh=take_backup),
 }

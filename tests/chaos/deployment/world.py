@@ -115,18 +115,10 @@ class World:
         return faults
 
     def restore(self, location: str, faults: list[Fault]) -> None:
-        """What the power switch has cut off stays off."""
-        kept_off = [host.name for host in self.layout.databases[location]] if self._cut_offs(location) else []
-        self.start([name for name in self._hosts_in(location) if name not in kept_off])
-        for fault in faults:
+        """All its machines boot, also an old primary that the power switch has cut off."""
+        self.start(self._hosts_in(location))
+        for fault in (*faults, *self._cut_offs(location)):
             fault.end = time.time()
-
-    def switch_on(self, site: str) -> None:
-        """Undoes `cut_off`."""
-        if faults := self._cut_offs(site):
-            self.start([host.name for host in self.layout.databases[site]], stagger=0)
-            for fault in faults:
-                fault.end = time.time()
 
     def _hosts_in(self, location: str) -> list[str]:
         return [name for name, host in self.layout.hosts.items() if host.location == location]
@@ -144,8 +136,6 @@ class World:
 
     def _page(self, request: Request) -> None:
         message = json.loads(request.body)
-        if not self.layout.is_cluster:  # each name server has an Alertmanager of its own
-            message["groupKey"] = f"{message['commonLabels']['instance']} {message['groupKey']}"
         self.messages.append(message)
         self.history.pages.append(page_of(message, time.time()))
         with open(self.logs / "pages.jsonl", "ab") as log:
