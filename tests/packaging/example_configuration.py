@@ -143,13 +143,8 @@ class Files:
         return self.write(f"file{number}", content.replace("DATACENTER", next(iter(whole.get("datacenters", [""])))))
 
     def configuration(self, text: str, directory: pathlib.Path) -> pathlib.Path:
-        """Writes the text with each path replaced, and otherwise unchanged. Files that exist in `directory` are used as they are.
-
-        A file that all nodes share takes `node.name` from the host name, so it gets that of its first node."""
+        """Writes the text with each path replaced, and otherwise unchanged. Files that exist in `directory` are used as they are."""
         whole = parsed(text)
-        if "cluster" in whole and "node" not in whole:
-            text += f"node: {{name: {next(iter(whole['cluster']['nodes']))}}}\n"
-            whole = parsed(text)
         for number, (key, node) in enumerate(reversed(list(self.named_files(yaml.compose(text, StrictLoader))))):
             if key in ("control.socket", "state.directory"):
                 continue
