@@ -9,6 +9,7 @@ import secrets
 import shutil
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from lab import Failure, pki
@@ -28,7 +29,7 @@ PLACEHOLDER = re.compile(r"\b[A-Z][A-Z_]*_(?:PASSWORD|SECRET)\b")
 POWER_OFF = f"""#!/bin/bash
 exec 8<>/dev/tcp/{TEST}/{SWITCH_PORT} && printf 'POST /%s HTTP/1.0\\r\\n\\r\\n' "$1" >&8 && read -r _ status _ <&8 && [ "$status" = 200 ]
 """
-STAGGER = 1.0  # at most so many seconds lie between the starts of two machines
+STAGGER = 3.0  # machines that get power together begin to boot within so many seconds
 
 
 class World:
@@ -81,15 +82,20 @@ class World:
                     raise Failure(f"{step.path} exits with {result.returncode} on {name}:\n{result.stdout[-1500:]}")
 
     def start(self, names: list[str], stagger: float = STAGGER) -> None:
-        """In an order that the seed selects."""
-        for name in self.rng.sample(names, len(names)):
-            with self.lock:
+        """They boot at once, each after a delay that the seed selects. The power switch waits meanwhile."""
+        filtering = threading.Lock()
+
+        def boot(name: str, delay: float) -> None:
+            time.sleep(delay)
+            with filtering:
                 self.off.discard(name)
                 self._filter()
-                if name in self.machines:
-                    self.machines[name].boot()
             self.history.work.append((time.time(), f"{name} starts"))
-            time.sleep(self.rng.uniform(0, stagger))
+            if name in self.machines:
+                self.machines[name].boot()
+
+        with self.lock, ThreadPoolExecutor(len(names)) as pool:
+            list(pool.map(boot, names, [self.rng.uniform(0, stagger) for _ in names]))
 
     def stop(self, names: list[str]) -> None:
         """Cuts their power at one moment, as far as the network shows."""
