@@ -42,13 +42,13 @@ def not_sent_back(history: History, promotions: list[Promotion]) -> Iterator[Vio
         samples = _informed(history, "shop", p.run.start, min(promoted_again, rejoined_at(history, p)))
         moved = {s.node: s.answered for s in _first_of_each_node(s for s in samples if s.site not in ("", p.old))}
         first = min(moved.values(), default=math.inf)
-        thawed = _end_of_freeze(history, first)
+        thawed = end_of_freeze(history, first)
         due = max(first, thawed) + 2 * history.timing.interval + history.timing.timeout + SLACK
         for s in _first_of_each_node(s for s in samples if s.site == p.old and s.asked > min(moved.get(s.node, math.inf), due)):
             yield Violation("G4", s.asked, f"{s.node} sent clients to {p.old}, which {p.new} had replaced and which had not rejoined")
 
 
-def _end_of_freeze(history: History, moved: float) -> float:
+def end_of_freeze(history: History, moved: float) -> float:
     """A freeze that meets a move may keep some nodes at the old answer."""
     freezes = [c for c in history.commands if c.words[0] == "freeze" and concerns(c, "shop") and c.status != 1 and c.start < moved + RECOVERY]
     return max((min((c.end for c in history.commands if c.words[0] == "unfreeze" and concerns(c, "shop") and c.status == 0 and c.start > freeze.start),

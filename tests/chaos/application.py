@@ -6,9 +6,7 @@ from collections.abc import Callable
 from lab.network import inside
 from lab.web import Request, WebServer
 
-from .network import address
-
-PORT = 8080
+from .network import APPLICATION_PORT, address
 
 
 def serve(site: str, healthy: Callable[[], bool], passes: list[float], failures: list[tuple[float, str]]) -> None:
@@ -21,4 +19,4 @@ def serve(site: str, healthy: Callable[[], bool], passes: list[float], failures:
             failures.append((time.time(), site))
 
     with inside(site):
-        WebServer(address(site), PORT, respond)
+        WebServer(address(site), APPLICATION_PORT, respond)

@@ -17,6 +17,7 @@ ZONE = "gtm.example.com"
 SERVICE = f"shop.{ZONE}"
 PAUSE = 0.1  # between the writes of one writer
 RETRY = 0.25
+FAST_TIMEOUT = 0.5  # of a resolver that keeps querying a name server that is down, as that of a pair does
 
 
 class Clients:
@@ -64,12 +65,13 @@ class Clients:
         for server in self.name_servers():
             asked = time.time()
             try:
-                answer = ask((server, 53), SERVICE, timeout=1)
+                answer = ask((server, 53), SERVICE, timeout=FAST_TIMEOUT if self.history.is_pair else 1)
             except (Silence, OSError):
                 continue
             sites = tuple(site for site in self.history.sites if address(site) in answer.addresses)
             self.history.answers.append(Answer(asked, sites))
-            return sites, min((record.ttl for record in answer.answers), default=RETRY)
+            if answer.rcode != "SERVFAIL":
+                return sites, min((record.ttl for record in answer.answers), default=RETRY)
         return (), RETRY
 
     def survey(self) -> list[Sample]:

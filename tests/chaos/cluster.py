@@ -20,6 +20,9 @@ SAMPLING = 0.25  # seconds between two queries for one service on one node
 
 
 class Cluster:
+    node_type = Node
+    query_timeout = 1.5
+
     def __init__(self, store: Store, programs: pathlib.Path, hooks: pathlib.Path, history: History, seed: str) -> None:
         assert store.setup.cluster
         self.history, self.commands, self.rng, self.turn = history, history.commands, random.Random(seed), itertools.count()
@@ -27,7 +30,7 @@ class Cluster:
         pki.authority(store.machines)
         (store.machines / "prepare").write_text(f"#!/bin/sh\nexec sleep {store.setup.cluster.prepare}\n")
         (store.machines / "prepare").chmod(0o755)
-        self.nodes = {name: Node(name, store, programs, hooks, history, self.etcd) for name in NODES if name in history.machines}
+        self.nodes = {name: self.node_type(name, store, programs, hooks, history, self.etcd) for name in NODES if name in history.machines}
         self.statuses: dict[str, Any] = {}
 
     def running(self) -> list[Node]:
@@ -84,7 +87,7 @@ class Cluster:
             for service in SERVICES if node.answers_queries else ():
                 asked = time.time()
                 try:
-                    addresses = ask((address(node.node), 53), f"{service}.{ZONE}", timeout=1.5).addresses
+                    addresses = ask((address(node.node), 53), f"{service}.{ZONE}", timeout=self.query_timeout).addresses
                 except (Silence, OSError):
                     pause = 0.1
                     break

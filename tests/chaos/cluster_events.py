@@ -1,15 +1,17 @@
 """Carries out the events that only a cluster has, and passes the others on to events.py."""
 
+import contextlib
 import dataclasses
 import math
+import pathlib
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from lab import Failure
 from lab.load import Load
 
-from . import processes
+from . import pager, processes
 from .anchors import HOOK_STEPS, has_occurred, is_idle
 from .clients import SERVICE
 from .cluster import Cluster
@@ -49,7 +51,11 @@ class ClusterEvents(Events):
         elif event.anchor:
             self._wait_for(event.anchor, ANCHOR_PATIENCE)
         time.sleep(event.at)
-        site, node = self._site(event.role), self._node(event)
+        self._dispatch(event, self._node(event), self._site(event.role))
+        self.finished[number].set()
+        time.sleep(AFTERMATH)
+
+    def _dispatch(self, event: Event, node: Node, site: str) -> None:
         if event.kind in ("site_loss", "site_shutdown"):
             self._lose_site(event, site)
         elif event.kind == "etcd_restore":
@@ -59,7 +65,7 @@ class ClusterEvents(Events):
         elif event.kind in ("change_check", "add_service", "rename", "add_node", "remove_node"):
             self._change(event, node, site)
         elif event.kind == "new_release":
-            self._upgrade_under_load(node)
+            self._upgrade_under_load(node, "new", node.release)
         elif event.kind in ("drain", "freeze", "drain_www", "freeze_mail"):
             self._cluster_override(event, node, *event.kind.split("_"), *([site] if site else []))
         elif event.kind == "wait":
@@ -68,8 +74,6 @@ class ClusterEvents(Events):
             self._switch(event, node, site)
         else:
             self._begin(event, site)
-        self.finished[number].set()
-        time.sleep(AFTERMATH)
 
     def _wait_for(self, anchor: str, seconds: float) -> None:
         sleep_until(lambda: anchor and (has_occurred(self.history, anchor) or is_idle(self.history)), seconds)
@@ -96,7 +100,7 @@ class ClusterEvents(Events):
         if kind == "stop":
             node.stop()
             with self.power.lock:
-                processes.kill(node.place)  # what is left, as systemd does
+                processes.kill(node.place, spared=processes.find(node.place, pager.PROCESS))  # what is left, as systemd does
         return fault
 
     def _bring_up(self, fault: Fault) -> None:
@@ -190,19 +194,24 @@ class ClusterEvents(Events):
                     break
                 time.sleep(1)
 
-    def _upgrade_under_load(self, node: Node) -> None:
-        self._note(f"{node.node} gets the new release")
+    def _upgrade_under_load(self, node: Node, name: str, release: tuple[pathlib.Path, pathlib.Path]) -> None:
+        with self._under_load(node, f"gets the {name} release"):
+            node.install(*release)
+            node.command("upgrade")
+            sleep_until(node.runs_installed, 30)
+        if not node.runs_installed():
+            raise Failure(f"{node.node} still runs its previous program: see operator.log")
+
+    @contextlib.contextmanager
+    def _under_load(self, node: Node, step: str) -> Iterator[None]:
+        self._note(f"{node.node} {step}")
         with Load((address(node.node), 53), SERVICE, map(address, self.history.sites), rate=100, patience=10) as load:
             time.sleep(0.5)
-            node.install(*node.release)
-            node.command("upgrade")
-            sleep_until(node.runs_release, 30)
+            yield
             time.sleep(1.5)
-        if not node.runs_release():
-            raise Failure(f"{node.node} still runs the old program: see operator.log")
-        self._note(f"{node.node} was upgraded: {load.summary()}")
+        self._note(f"{node.node} under load: {load.summary()}")
         if not load.good():
-            self.history.dropped.append((time.time(), f"{node.node} lost queries during its upgrade: {load.summary()}"))
+            self.history.dropped.append((time.time(), f"{node.node} {step}, and loses queries: {load.summary()}"))
 
     def _switch(self, event: Event, node: Node, site: str) -> None:
         """A switchover back waits until Fairway accepts the standby that has just rejoined."""

@@ -35,11 +35,15 @@ class ClusterTrial(Trial):
         (self.store.machines / "resolv.conf").write_text("nameserver 127.0.0.1\n")
         if pathlib.Path("/etc/resolv.conf").exists():
             run("mount", "--bind", self.store.machines / "resolv.conf", "/etc/resolv.conf")
+        return self._cluster(programs, hooks)
+
+    def _cluster(self, programs: pathlib.Path, hooks: pathlib.Path) -> tuple[Fairway, Events]:
         self.cluster = Cluster(self.store, programs, hooks, self.history, self.schedule.name)
         return self.cluster, ClusterEvents(self.store, self.power, self.cluster, self.history, self.schedule.events)
 
     def _start(self, template: pathlib.Path) -> list[threading.Thread]:
-        self.cluster.etcd.install()
+        if self.cluster.etcd.members:
+            self.cluster.etcd.install()
         for node in self.cluster.nodes.values():
             self.background(self.cluster.observe, node)
         writers = super()._start(template)

@@ -206,4 +206,7 @@ class Events:
                 break
             time.sleep(0.2)
         sleep_until(lambda: self._replaced(cut_off), self.history.timing.ttl + 5)
+        self._switch_on(cut_off)
+
+    def _switch_on(self, cut_off: Fault) -> None:
         self.power.end(cut_off)

@@ -97,7 +97,8 @@ class HookRun:
 
 @dataclass
 class Fault:
-    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, `no_references`, or `cut_off` while a hook keeps a site off."""
+    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, `no_references`, a part of a pair's link
+    (pair_links.py), or `cut_off` while a hook keeps a site off."""
 
     kind: str
     site: str
@@ -192,6 +193,11 @@ class History:
     failures: list[tuple[float, str]] = field(default_factory=list)  # when which application answered a probe with 503
     work: list[tuple[float, str]] = field(default_factory=list)      # the steps of rollouts and upgrades
     dropped: list[tuple[float, str]] = field(default_factory=list)   # upgrades during which a node lost queries
+
+    @property
+    def is_pair(self) -> bool:
+        """Two linked name servers, and no etcd."""
+        return len(self.machines) == 2
 
     def snapshot(self) -> "History":
         """A copy whose lists no other thread appends to."""

@@ -16,6 +16,7 @@ from lab.world import run
 from . import processes
 from .cluster_trial import ClusterTrial
 from .history import History
+from .pair_trial import PairTrial
 from .schedule import Schedule
 from .store import Store
 from .trial import LIMIT, Trial
@@ -47,7 +48,8 @@ class Job:
     def run(self) -> History:
         machines = pathlib.Path("/run/chaos")
         machines.mkdir()
-        trial = ClusterTrial if self.schedule.setup.cluster else Trial
+        cluster = self.schedule.setup.cluster
+        trial = Trial if not cluster else PairTrial if cluster.pair else ClusterTrial
         return trial(self.store(self.schedule.setup, machines, self.logs), self.schedule, self.programs, self.hooks).run(self.template)
 
 

@@ -1,7 +1,8 @@
 """The judge: a pure function from a history to a verdict on G1 to G9 (docs/guarantees.md), switchovers, the final state and the number of pages.
 
 It knows none of Fairway's rules. Where a time is uncertain it takes the bound that favors Fairway, so a slow machine can hide a
-violation but cannot produce one. The operator never passes --accept-* and the fence is always required, so the exceptions for those do not arise.
+violation but cannot produce one. The fence is always required, and the operator passes --accept-* only to confirm the rightful primary of a pair, so
+the exceptions for those do not arise.
 """
 
 import itertools
@@ -9,7 +10,7 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from . import answer_rules, final_rules, hook_rules, loss_rules, page_rules, recovery_rules, switch_rules
+from . import answer_rules, final_rules, hook_rules, loss_rules, page_rules, pair_rules, recovery_rules, switch_rules
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Promise, Write
 from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, rejoined_at, target_of
 from .schedule import APPLY_FAULTS
@@ -50,7 +51,8 @@ def judge(history: History) -> Verdict:
     overrides = answer_rules.find_overrides(history) if history.machines else []
     calm = answer_rules.calm_periods(history, "shop") if history.machines else []
     if history.machines:
-        violations += [*hook_rules.tokens_grow(history), *hook_rules.hooks_have_cause(history, promotions), *answer_rules.not_sent_back(history, promotions),
+        violations += pair_rules.violations(history, promotions) if history.is_pair else hook_rules.tokens_grow(history)
+        violations += [*hook_rules.hooks_have_cause(history, promotions), *answer_rules.not_sent_back(history, promotions),
                        *answer_rules.answers_stay(history), *answer_rules.overrides_hold(history, overrides)]
     else:
         violations += _g4(history, promotions)

@@ -10,10 +10,10 @@ from typing import Any, Protocol
 
 from lab.fairwayd import SANITIZERS, ControlSocket
 
-from . import application, pager, processes
+from . import pager, processes
 from .clients import SERVICE, ZONE
 from .history import DEFAULT, Command, site_of
-from .network import NAME_SERVER, POWER_SWITCH_PORT, READER, READER_SITE, ROUTER, address
+from .network import APPLICATION_PORT, NAME_SERVER, POWER_SWITCH_PORT, READER, READER_SITE, ROUTER, address
 from .store import Store, wait_for
 
 WRAPPER = pathlib.Path(__file__).with_name("logged-hook")
@@ -81,7 +81,7 @@ class NameServer:
             "dns": {"listen": [f"{address(self.place)}:53"]}, "http": {"listen": f"{address(self.place)}:8053"}, "control": {"socket": str(self.socket)},
             "state": {"directory": str(self.state)}, "zones": {"gtm.example.com": {"nameservers": {"ns1": [address(NAME_SERVER)]}}},
             "datacenters": {site: {"region": site} for site in setup.sites}, "self_doubt": {"references": [f"tcp://{ROUTER}:{POWER_SWITCH_PORT}"]},
-            "checks": {"web": {"type": "http", "port": application.PORT}, "db": dict(self.store.check(), max_lag=f"{timing.max_lag:g}s")},
+            "checks": {"web": {"type": "http", "port": APPLICATION_PORT}, "db": dict(self.store.check(), max_lag=f"{timing.max_lag:g}s")},
             "alerts": {"alertmanager": [f"http://{ROUTER}:{pager.PORT}"]}, "services": services}
         if self.datacenter:
             configuration["node"] = {"datacenter": self.datacenter}

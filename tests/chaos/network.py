@@ -14,6 +14,7 @@ READER, READER_SITE = "reader", "west"  # the machine of a second standby, and i
 PLACES = ("east", "west", "north", NAME_SERVER, *NODES, *MEMBERS, READER)
 OFF = ("power", "cut_off", "node_power", "node_wipe", "etcd_power", "etcd_restore")  # faults during which a machine has no power
 ROUTER = "10.78.0.1"  # the test itself: the client, the power switch, Patroni's etcd
+APPLICATION_PORT = 8080
 POWER_SWITCH_PORT = 9000  # Fairway also probes it as its reference
 
 
@@ -43,6 +44,8 @@ class Network:
         """Whether this fault keeps a name server from a site's database machine."""
         if fault.kind == "partition":
             return (fault.site == site) != (fault.site == self.machines[machine])
+        if fault.kind == "private":
+            return fault.site == site != self.machines[machine]
         return (fault.kind in OFF and fault.place == site) or (fault.kind, fault.machine, fault.site) == ("blind", machine, site)
 
     def _rules(self, fault: Fault) -> list[Rule]:
@@ -58,6 +61,10 @@ class Network:
         if fault.kind == "no_references":
             servers = [machine for machine, there in self.machines.items() if machine == NAME_SERVER or there == fault.site]
             return [("prerouting", f'iifname "{machine}" ip daddr {ROUTER} tcp dport {POWER_SWITCH_PORT} drop') for machine in servers]
+        if fault.kind == "public":
+            return partition(elsewhere, site, DROP, [APPLICATION_PORT])
+        if fault.kind == "private":
+            return partition(elsewhere, site, f"tcp sport != {APPLICATION_PORT} tcp dport != {APPLICATION_PORT} {DROP}")
         if fault.kind == "firewall":
             return partition(elsewhere, self.with_reader(fault.site), DROP, self.probe_ports)
         if fault.kind in ("cut", "stall", "slow"):

@@ -31,6 +31,7 @@ class Edition:
     path: str = "/healthz"
     billing: bool = False  # a second service of the database
     renamed: frozenset[str] = frozenset()
+    linked: bool = True    # a node of a pair has the section `cluster`
 
 
 class Node(NameServer):
@@ -45,7 +46,8 @@ class Node(NameServer):
         if self.setup.old:
             self.programs, self.hooks = programs / f"{store.logs.name}-{name}", programs / OLD / hooks.relative_to(programs)
             self.programs.mkdir()
-            self.install(programs / OLD, self.hooks)
+            self.older = programs / OLD, self.hooks
+            self.install(*self.older)
         else:
             self.own_hooks.symlink_to(hooks)
 
@@ -58,16 +60,17 @@ class Node(NameServer):
 
     def install(self, programs: pathlib.Path, hooks: pathlib.Path) -> None:
         """Replaces the files at once, as a package does."""
+        self.installed = programs
         for name in ("fairwayd", "fairwayctl"):
             os.link(programs / name, self.programs / "new")
             (self.programs / "new").replace(self.programs / name)
         self.own_hooks.with_suffix(".new").symlink_to(hooks)
         self.own_hooks.with_suffix(".new").replace(self.own_hooks)
 
-    def runs_release(self) -> bool:
-        """Every daemon of this node is the program under test."""
+    def runs_installed(self) -> bool:
+        """Every daemon of this node is the program that was installed last."""
         try:
-            return {os.path.samefile(f"/proc/{pid}/exe", self.release[0] / "fairwayd") for pid in processes.find(self.place, "fairwayd")} == {True}
+            return {os.path.samefile(f"/proc/{pid}/exe", self.installed / "fairwayd") for pid in processes.find(self.place, "fairwayd")} == {True}
         except OSError:
             return False
 

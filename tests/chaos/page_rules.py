@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, Page
+from .pair_faults import episodes, without_nodes
 from .violation import NODE_DOWN, SLACK, Violation, long_stalls
 
 DEADLINE = 60.0  # of G7, and for a resolution
@@ -39,9 +40,10 @@ def shows(history: History, at: float, approval: bool) -> bool:
 
 
 def _deadline(history: History, start: float, approval: bool) -> float:
-    """The time does not run until the checks can show the failure, nor while a name server is down or the machine stalls."""
+    """The time does not run until the checks can show the failure, nor while all name servers are down or the machine stalls."""
     deadline = start + DEADLINE + (0 if approval else history.timing.detection)
     pauses = [*history.stalls, *((f.start, f.end + history.timing.detection) for f in history.faults if f.kind in NODE_DOWN and not history.machines)]
+    pauses += [(begin, end + history.timing.detection) for begin, end in without_nodes(history)]
     for begin, end in sorted(pauses):
         if begin < deadline and end > start:
             deadline += end - max(begin, start)
@@ -76,7 +78,10 @@ def _causes(history: History) -> list[float]:
     listed = [at for at, step in history.work if step.startswith("add_node reaches")][:1]
     fences = [h for h in history.hooks if h.step in ("fence", "failback")]
     freezes = [c.start for c in history.commands if c.words[0] == "freeze" and c.status != 1 and any(h.start - SLACK < c.end < h.end + LATEST for h in fences)]
-    return [*(f.start for f in history.faults), *(h.start for h in history.hooks if h.status != 0), *(r.start for r in history.requests),
+    faults = history.faults
+    if history.is_pair:  # The parts of a fault count once, and twice if they separate the nodes.
+        faults = [*(e[0] for e in episodes(history) for _ in range(1 + any(f.kind == "isolate" for f in e))), *(f for f in faults if f.kind == "cut_off")]
+    return [*(f.start for f in faults), *(h.start for h in history.hooks if h.status != 0), *(r.start for r in history.requests),
             *(start for start, _ in long_stalls(history)), *freezes, *listed]
 
 
@@ -93,10 +98,18 @@ def pages_are_few(history: History) -> Iterator[Violation]:
 
 
 def _single_faults(history: History) -> Iterator[tuple[Fault, float]]:
-    """The losses and partitions of one location that nothing else comes near, each with the time until which pages are due to it."""
+    """The losses and partitions of one location that nothing else comes near, each with the time until which pages are due to it.
+
+    Of a pair, every fault that leaves the link between its nodes intact.
+    """
     for fault in history.faults:
-        together = [f for f in history.faults if f.site == fault.site and (abs(f.start - fault.start) < 1 or f.kind == "cut_off" and fault.overlaps(f.start, f.start))]
-        if fault is not together[0] or fault.kind not in ("power", "node_power", "partition") or open_pages(history, fault.start):
+        together: list[Fault]
+        if history.is_pair:
+            together = next((e for e in episodes(history) if e[0] is fault and all(f.kind != "isolate" for f in e)), [])
+            together += [f for f in history.faults if together and f.kind == "cut_off" and max(g.end for g in together) >= f.start >= fault.start]
+        else:
+            together = [f for f in history.faults if f.site == fault.site and (abs(f.start - fault.start) < 1 or f.kind == "cut_off" and fault.overlaps(f.start, f.start))]
+        if not together or fault is not together[0] or not (history.is_pair or fault.kind in ("power", "node_power", "partition")) or open_pages(history, fault.start):
             continue
         end = max(f.end for f in together)
         others = sorted(at for at in _causes(history) if all(at != f.start for f in together))

@@ -16,6 +16,7 @@ from .store import Store, wait_for
 
 CONFIGURATION = "alertmanager.yml"
 PORT = 9093
+PROCESS = "prometheus-aler"  # its name in /proc
 WEBHOOK = "127.0.0.1", 9099  # as shipped; a schedule has a loopback interface of its own
 SEVERITIES = ("", "info", "warning", "critical")
 
@@ -32,7 +33,8 @@ def page_of(message: dict[str, Any], at: float) -> Page:
     return Page(at, message["groupKey"], severity, services, "fairwayctl approve" in critical, " | ".join(summaries), revisions)
 
 
-def start(store: Store, configuration: pathlib.Path, pages: list[Page]) -> None:
+def listen(store: Store, pages: list[Page]) -> None:
+    """On the loopback interface of the caller's machine."""
     def receive(request: Request) -> None:
         pages.append(page_of(json.loads(request.body), time.time()))
         with open(store.logs / "pages.jsonl", "ab") as log:
@@ -40,6 +42,10 @@ def start(store: Store, configuration: pathlib.Path, pages: list[Page]) -> None:
         request.reply()
 
     WebServer(*WEBHOOK, receive)
+
+
+def start(store: Store, configuration: pathlib.Path, pages: list[Page]) -> None:
+    listen(store, pages)
     processes.spawn(None, store.logs / "alertmanager.log", "prometheus-alertmanager", f"--config.file={configuration}", "--cluster.listen-address=",
                     f"--web.listen-address={ROUTER}:{PORT}", f"--storage.path={store.machines}/alertmanager")
     wait_for("Alertmanager listens (see alertmanager.log)", lambda: accepts(ROUTER, PORT), 60)

@@ -53,6 +53,13 @@ class Power:
             self._apply()
             fault.end = time.time()
 
+    def end_together(self, faults: list[Fault]) -> None:
+        """Of links, so nothing boots."""
+        with self.lock:
+            for fault in faults:
+                fault.end = time.time()
+            self._apply()
+
     def _apply(self) -> None:
         for (machine, directory), site in itertools.product(self.unreachable.items(), self.history.sites):
             if faults := [f for f in self.history.faults if f.end == math.inf and self.network.separates(f, machine, site)]:
@@ -69,6 +76,7 @@ class Power:
             with contextlib.suppress(OSError), server.accept()[0] as connection:
                 connection.settimeout(5)
                 site = site_of(connection.recv(100).decode().strip())
-                if site in self.history.sites and not (self.store.setup.hidden_switch and self.active(site, "partition")):
+                hidden = self.active(site, "no_switch") or (self.store.setup.hidden_switch and self.active(site, "partition"))
+                if site in self.history.sites and not hidden:
                     on_cut_off(self.begin("cut_off", site))
                     connection.sendall(b"off\n")

@@ -6,7 +6,7 @@ import pathlib
 import signal
 import subprocess
 import time
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from lab.network import inside, namespace
 
@@ -45,9 +45,9 @@ def send(pids: Iterable[int], number: int) -> None:
             os.kill(pid, number)
 
 
-def kill(place: str, *names: str) -> None:
+def kill(place: str, *names: str, spared: Collection[int] = ()) -> None:
     """Stops them first, so that none reacts to the death of another."""
-    while pids := find(place, *names):
+    while pids := [pid for pid in find(place, *names) if pid not in spared]:
         send(pids, signal.SIGSTOP)
         send(pids, signal.SIGKILL)
         time.sleep(0.02)

@@ -20,23 +20,27 @@ CLUSTER_FAULTS = ("node_power", "node_wipe", "stop", "kill", "etcd_cut", "isolat
 # server outside the primary's site reaches that site. replication: a stall. peers: its nodes are cut off from the rest of the cluster.
 LINKS = ("references", "probes", "replication")
 CLUSTER_LINKS = (*LINKS, "peers")
+# What fails in the event `links` of a pair (pair_links.py). public: between the name servers, and to the other site's application. private:
+# replication, and probes and ssh to the other site's database. switch: `cut_off` fails.
+PAIR_LINKS = ("public", "private", "switch", "references")
 STATES = {"postgresql": ("reader", "stop_apply", "block_apply", "full_disk", "logical_slot", "archive"),
           "mariadb": ("reader", "stop_apply", "block_apply", "break_apply", "full_disk", "restore", "restore")}
 
 
 @dataclass(frozen=True)
 class ClusterSetup:
-    """ns1 is in east, ns2 in west, and ns3 in a third datacenter that has no database."""
+    """ns1 is in east, ns2 in west, and ns3 in a third datacenter that has no database. A pair has neither ns3 nor an etcd."""
 
     witness: bool = False   # ns3 is one
     etcd_auth: bool = False
     etcd_members: int = 1   # one beside ns3, or one beside each node
     restarts: bool = False  # a rollout restarts each node instead of reloading it
     prepare: float = 0.3    # seconds that this hook takes
-    old: bool = False       # the nodes begin with an older release
+    old: bool = False       # the nodes begin with an older release; those of a pair also begin unlinked
+    pair: bool = False
 
     def __str__(self) -> str:
-        return ",".join(["3-nodes", f"{self.etcd_members}-etcd", *(name for name in ("witness", "etcd_auth", "restarts", "old") if getattr(self, name))])
+        return ",".join(["pair" if self.pair else f"3-nodes,{self.etcd_members}-etcd", *(name for name in ("witness", "etcd_auth", "restarts", "old") if getattr(self, name))])
 
 
 @dataclass(frozen=True)
@@ -65,6 +69,7 @@ class Setup:
         options = [name for name in ("cascade", "slots", "pgbouncer", "reader", "logical_slot", "archive", "deep_check", "hidden_switch", "orderly", "on_call")
                    if getattr(self, name)]
         options += [str(self.cluster)] if self.cluster else []
+        options += [f"from-{self.sites[0]}"] if self.sites[0] != "east" else []
         return ",".join([f"{len(self.sites)}-sites", "sync" if self.synchronous else "async", "automatic" if self.automatic else "approval", *options])
 
 
@@ -83,8 +88,9 @@ class Event:
     anchor: str = ""
     node: str = ""    # its name, or `hook` for the one that began the latest hook; a rollout begins with it
     until: str = ""   # an anchor that ends the event before `lasts` has passed
-    links: tuple[str, ...] = ()  # of `uplink`, in the order in which they return: the first after `lasts`, and the others `pause` seconds apart
+    links: tuple[str, ...] = ()  # in the order in which they return, `pause` seconds apart; of `site_loss`: they are down when the site boots
     pause: float = 0
+    words: tuple[str, ...] = ()  # of `command`: the arguments of fairwayctl
 
     def __str__(self) -> str:
         when = f"{self.anchor}+" if self.anchor else ""

@@ -1,4 +1,7 @@
-"""An operator who runs exactly the commands that status offers, except those with an --accept-* flag or --without-cluster."""
+"""An operator who runs exactly the commands that status offers, except those with an --accept-* flag or --without-cluster.
+
+For a pair, pair_waivers.py has the exceptions.
+"""
 
 import collections
 import math
@@ -10,6 +13,7 @@ from .anchors import needs_restore
 from .history import History, Request
 from .name_server import Fairway
 from .page_rules import awaits_page
+from .pair_waivers import is_needed
 
 # A command ends with its line or sentence, or at a comma. A period inside a word belongs to a host name.
 COMMAND = re.compile(r"fairwayctl((?: +(?:[\w=/@+-]|[.:](?=\w))+)+)")
@@ -18,15 +22,15 @@ RETRY = 4  # seconds until a command that is still offered is run again
 TRIES = 3  # after the last fault has healed
 
 
-def offers_in(value: object) -> Iterator[tuple[str, ...]]:
+def offers_in(value: object, without_cluster: bool = False) -> Iterator[tuple[str, ...]]:
     if isinstance(value, str):
         for found in COMMAND.findall(value):
             words = tuple(found.split())
-            if words[0] not in READ_ONLY and not {"--dry-run", "--without-cluster"} & set(words):
+            if words[0] not in READ_ONLY and "--dry-run" not in words and (without_cluster or "--without-cluster" not in words):
                 yield words
     elif isinstance(value, (dict, list)):
         for part in value.values() if isinstance(value, dict) else value:
-            yield from offers_in(part)
+            yield from offers_in(part, without_cluster)
 
 
 def accepts_risk(words: tuple[str, ...]) -> bool:
@@ -44,19 +48,22 @@ class Operator:
         status, now = self.server.status(), time.time()
         if not status:
             return
-        offers = set(offers_in(status))
-        self.withheld = sorted(" ".join(words) for words in offers if accepts_risk(words))
+        offers = set(offers_in(status, self.history.is_pair))
+        self.withheld = sorted(" ".join(words) for words in offers if not self._may_run(words, now))
         self._record_request(any(words[0] == "approve" for words in offers), now)
         if self.history.on_call and awaits_page(self.history, now):
             offers = set()
         if needs_restore(self.history):  # the event `restore` does that first
             offers = {words for words in offers if words[0] != "rejoin"}
-        self.due = {words: self.due.get(words, now + self.reaction) for words in offers if not accepts_risk(words) and self.tries[words] < TRIES}
+        self.due = {words: self.due.get(words, now + self.reaction) for words in offers if self._may_run(words, now) and self.tries[words] < TRIES}
         for words, due in sorted(self.due.items()):
             if due <= now and not any(c.words == words and c.status is None for c in self.server.commands):
                 self.due[words] = now + RETRY
                 self.tries[words] += healed
                 self.background(lambda offer=words: self.server.command(*offer, offered=True))
+
+    def _may_run(self, words: tuple[str, ...], now: float) -> bool:
+        return not (accepts_risk(words) or "--without-cluster" in words) or (self.history.is_pair and is_needed(self.history.snapshot(), words, now))
 
     def _record_request(self, asks: bool, now: float) -> None:
         requests = self.history.requests

@@ -96,7 +96,7 @@ class Trial:
             self.background(application.serve, site, lambda s=site: not setup.deep_check or time.time() - self.clients.responded[s] < 2,
                             history.passes[site], history.failures)
         wait_for("the primary accepts writes", lambda: history.writes)
-        pager.start(self.store, self.programs / pager.CONFIGURATION, history.pages)
+        self._start_pager()
         self.server.start()
         writers.append(self.background(self.clients.write_by_name))
         wait_for("the client writes (see fairwayd.log)", lambda: any(w.writer == CLIENT for w in history.writes), 60)
@@ -106,6 +106,9 @@ class Trial:
         usual = {"shop": setup.sites[0], "www": "+".join(setup.sites), "mail": setup.sites[0]}
         wait_for("all sites are in rotation", lambda: {(s.service, s.site) for s in self.clients.survey()} <= set(usual.items()), 60)
         return writers
+
+    def _start_pager(self) -> None:
+        pager.start(self.store, self.programs / pager.CONFIGURATION, self.history.pages)
 
     def _watch(self) -> None:
         while True:

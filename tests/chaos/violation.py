@@ -10,12 +10,12 @@ SLACK = 3.0  # for process starts and scheduling
 REPLICATION = ("cut", "stall", "slow")
 HARMLESS = ("block_archive",)  # faults that keep neither a failover nor a switchover from succeeding
 NODE_DOWN = ("node_power", "node_wipe", "stop", "kill")
-VISIBLE = (*OUTAGES, *REPLICATION, *APPLY_FAULTS, "read_only", "full_disk", "blind")  # faults that probes can find
+VISIBLE = (*OUTAGES, *REPLICATION, *APPLY_FAULTS, "read_only", "full_disk", "blind", "public")  # faults that probes can find
 
 
 @dataclass(frozen=True)
 class Violation:
-    guarantee: str  # G1 to G9, or a further rule of docs/internals/testing.md: SWITCH, END, TABLES, NOTE or PAGES
+    guarantee: str  # G1 to G9, or a further rule of docs/internals/testing.md: SWITCH, END, TABLES, NOTE, PAGES or SERVFAIL
     at: float
     text: str
 
