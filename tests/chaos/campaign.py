@@ -7,14 +7,16 @@ import shutil
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from lab import Failure
 from lab.world import ROOT
 
 from . import pager
+from .history import History
 from .isolation import Job, run_isolated
-from .judge import judge
+from .judge import Verdict, judge
 from .node import OLD
 from .report import Outcome, describe, timeline
 from .schedule import Schedule
@@ -24,7 +26,7 @@ STAGGER = 1.5  # seconds between two starts, which cost most of a schedule's CPU
 
 
 def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path, hooks: pathlib.Path, jobs: int, keep: bool = False,
-                 old: tuple[pathlib.Path, pathlib.Path] | None = None) -> list[Outcome]:
+                 old: tuple[pathlib.Path, pathlib.Path] | None = None, verdict_of: Callable[[History], Verdict] = judge) -> list[Outcome]:
     """`old`: the build and the hooks with which the nodes begin in a schedule that upgrades them."""
     store: type[Store] = getattr(importlib.import_module(f"chaos.{store_name}"), store_name.title())  # each needs another client library
     os.umask(0o022)
@@ -37,7 +39,7 @@ def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path
             time.sleep(STAGGER if schedule is not schedules[0] else 0)
         logs, begin = home / schedule.name, time.monotonic()
         history, cpu = run_isolated(Job(store, schedule, common / "template", common, common / "hooks" / store.runbook, logs))
-        outcome = Outcome(schedule, logs, history, judge(history) if history else None, time.monotonic() - begin, cpu)
+        outcome = Outcome(schedule, logs, history, verdict_of(history) if history else None, time.monotonic() - begin, cpu)
         if history and outcome.verdict:
             (logs / "timeline.txt").write_text(timeline(history, outcome.verdict) + "\n")
         print(describe(store_name, outcome) + "\n", end="", flush=True)

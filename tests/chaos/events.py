@@ -167,8 +167,11 @@ class Events:
 
     def _wait_for_page(self) -> None:
         """Otherwise hardly any outage would last long enough to test G7."""
-        while self.history.on_call and awaits_page(self.history, time.time()):
+        while self._awaits_page():
             time.sleep(0.5)
+
+    def _awaits_page(self) -> bool:
+        return self.history.on_call and awaits_page(self.history, time.time())
 
     def _replaced(self, fault: Fault) -> bool:
         """The client writes to another site, and has done so for a second."""

@@ -48,4 +48,4 @@ class LinkingEvents(PairEvents):
             wait_for("both nodes report automatic failover as ready", self.pair.promises_failover, 60)
         for node in self.pair.members():
             node.command("status")
-            self._note(f"{node.node} has the overrides: {' '.join(sorted(override['id'] for override in node.status()['overrides']))}")
+            self._note(f"{node.node} has the overrides: {', '.join(sorted(override['id'] for override in node.status()['overrides']))}")

@@ -64,7 +64,8 @@ class Network:
         if fault.kind == "public":
             return partition(elsewhere, site, DROP, [APPLICATION_PORT])
         if fault.kind == "private":
-            return partition(elsewhere, site, f"tcp sport != {APPLICATION_PORT} tcp dport != {APPLICATION_PORT} {DROP}")
+            return [("forward", f'iifname "{source}" oifname "{target}" tcp {end} != {APPLICATION_PORT} {DROP}')
+                    for node in elsewhere for source, target, end in ((node, fault.site, "dport"), (fault.site, node, "sport"))]
         if fault.kind == "firewall":
             return partition(elsewhere, self.with_reader(fault.site), DROP, self.probe_ports)
         if fault.kind in ("cut", "stall", "slow"):

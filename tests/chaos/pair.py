@@ -41,9 +41,9 @@ class PairNode(Node):
 
     def start(self) -> None:
         """After a power loss, the Alertmanager starts at the same time."""
+        super().start()
         if not processes.find(self.place, pager.PROCESS):
             self.start_alertmanager()
-        super().start()
 
     def start_alertmanager(self) -> None:
         """Stops one that runs."""
@@ -54,6 +54,7 @@ class PairNode(Node):
         processes.spawn(self.place, self.store.logs / f"{self.node}-alertmanager.log", "prometheus-alertmanager", *gossip,
                         f"--config.file={self.release[0] / pager.CONFIGURATION}", f"--web.listen-address={address(self.node)}:{pager.PORT}",
                         f"--storage.path={self.store.machines}/{self.node}-alertmanager")
+        sleep_until(lambda: processes.find(self.place, pager.PROCESS), 5)  # `start` ends a process that has not got its name yet
 
     def alertmanager_is_ready(self) -> bool:
         try:

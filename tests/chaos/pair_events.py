@@ -67,6 +67,10 @@ class PairEvents(ClusterEvents):
             self._bring_up(fault)
         self._repair(lost, event.pause, True)
 
+    def _awaits_page(self) -> bool:
+        """None can arrive while both nodes are down."""
+        return bool(self.cluster.running()) and super()._awaits_page()
+
     def _was_approved(self, since: float) -> bool:
         """docs/pair.md then tells the operator to keep the old primary off until the nodes are connected."""
         return any(c.words[0] == "approve" and c.status != 1 and c.start > since for c in self.history.commands)

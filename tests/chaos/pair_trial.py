@@ -20,5 +20,9 @@ class PairTrial(ClusterTrial):
         events = PairEvents if self.pair.is_linked() else LinkingEvents
         return self.pair, events(self.store, self.power, self.pair, self.history, self.schedule.events)
 
+    def _can_fail_over(self) -> bool:
+        """Of two unlinked nodes, that with the hooks would be lost with a primary beside it."""
+        return super()._can_fail_over() and (self.pair.is_linked() or self.history.machines[PAIR[1]] != self.history.sites[0])
+
     def _start_pager(self) -> None:
         self.pair.start_alertmanagers()

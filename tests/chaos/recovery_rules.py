@@ -31,7 +31,9 @@ def flapped(history: History) -> set[str]:
         gaps = sum(b - a > 1.5 * history.timing.interval or (b - a > 0.5 and sum(a < at < b for at in errors) >= 3)
                    for a, b in itertools.pairwise(history.passes.get(site, [])) if b > history.start)
         # A node in a partitioned site loses all other sites, and the other nodes' probes hide that gap.
-        hidden = sum((f.kind in ("power", "partition", "blind", "public") and f.site == site) or (f.kind == "partition" and bool(history.machines)) for f in history.faults)
+        # The partition of a pair includes the fault `public` of each site.
+        faults = [f for f in history.faults if not (history.is_pair and f.kind == "partition")]
+        hidden = sum((f.kind in ("power", "partition", "blind", "public") and f.site == site) or (f.kind == "partition" and bool(history.machines)) for f in faults)
         return max(gaps, hidden)
     return {site for site in history.sites if failures(site) > 1}
 

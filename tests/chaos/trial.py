@@ -101,11 +101,14 @@ class Trial:
         writers.append(self.background(self.clients.write_by_name))
         wait_for("the client writes (see fairwayd.log)", lambda: any(w.writer == CLIENT for w in history.writes), 60)
         time.sleep(2 * setup.timing.interval)
-        if setup.automatic:  # otherwise G6 would never apply
+        if self._can_fail_over():  # otherwise G6 would never apply
             wait_for("status reports automatic failover as ready", self.server.promises_failover, 60)
         usual = {"shop": setup.sites[0], "www": "+".join(setup.sites), "mail": setup.sites[0]}
         wait_for("all sites are in rotation", lambda: {(s.service, s.site) for s in self.clients.survey()} <= set(usual.items()), 60)
         return writers
+
+    def _can_fail_over(self) -> bool:
+        return self.schedule.setup.automatic
 
     def _start_pager(self) -> None:
         pager.start(self.store, self.programs / pager.CONFIGURATION, self.history.pages)
