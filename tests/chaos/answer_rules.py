@@ -108,7 +108,7 @@ def overrides_hold(history: History, overrides: list[Override]) -> Iterator[Viol
     for o in overrides:
         given = f"`{' '.join(itertools.takewhile(lambda word: not word.startswith('--'), o.command.words))}`"
         if o.command.words[0] == "drain":
-            wrong = [s for s in _informed(history, "www", o.start, o.end) if set(s.site.split("+")) & set(o.command.words)]
+            wrong = [s for s in _informed(history, "www", o.start, o.end) if concerns(o.command, "www") and set(s.site.split("+")) & set(o.command.words)]
         else:
             wrong = [s for service in SERVICES if concerns(o.command, service) for s in _thawed(history, o, service)]
         for s in _first_of_each_node(wrong):

@@ -162,6 +162,7 @@ def _(lab: Lab) -> None:
     forgotten().suffers("ns3", "node_wipe", 25, 30).is_found("G8", "a replaced node does not know it")
     forgotten().given("ns2", "freeze mail", 10.5).is_found("G8", "a freeze of another service does not contradict it")
     forgotten().given("ns2", "undrain www east", 29).is_found("", "it was ended")
+    healthy().given("ns1", "drain mail east", 10).is_found("", "the drain of another service leaves www in east")
     forgotten(status=1).is_found("", "it was refused")
     forgotten().suffers("ns1", "node_wipe", 10.2, 20).is_found("", "its node was lost at once")
     forgotten().suffers("ns3", "isolate", 5, 31).is_found("", "a node cannot know of it")
