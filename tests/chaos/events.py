@@ -167,8 +167,11 @@ class Events:
 
     def _wait_for_page(self) -> None:
         """Otherwise hardly any outage would last long enough to test G7."""
-        while self.history.on_call and awaits_page(self.history, time.time()):
+        while self._awaits_page():
             time.sleep(0.5)
+
+    def _awaits_page(self) -> bool:
+        return self.history.on_call and awaits_page(self.history, time.time())
 
     def _replaced(self, fault: Fault) -> bool:
         """The client writes to another site, and has done so for a second."""
@@ -206,4 +209,7 @@ class Events:
                 break
             time.sleep(0.2)
         sleep_until(lambda: self._replaced(cut_off), self.history.timing.ttl + 5)
+        self._switch_on(cut_off)
+
+    def _switch_on(self, cut_off: Fault) -> None:
         self.power.end(cut_off)
