@@ -1,4 +1,5 @@
 // Whether an automatic failover would complete if the followed datacenter were lost now (G6).
+#include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -46,6 +47,9 @@ NotAutomatic automatic_is_off(const ServiceState& s, const ServiceContext& c,
     if (all.empty()) all = blockers_after_loss(draft, e);
     if (!all.empty())
         return {all.front().text, all.front().id == BlockerId::switch_open ? all.front().subject : ""};
+    // A loss is detected later, when the window is open.
+    if (const auto window = hold_window(c.model.rules, c.now.wall + 1min, Held::failover))
+        return {window->text()};
     const std::string lock = held_lock(s, c);
     return {lock.empty() ? left_behind_by_another(s, c) : lock};
 }

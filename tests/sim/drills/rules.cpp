@@ -75,6 +75,14 @@ TEST_CASE(
     }
 }
 
+TEST_CASE("G6: automatic failover is not ready if a loss would be detected inside a hold window") {
+    Drill s{sites(2, {{"shop", automatic}}, window("Fri 08:30-Fri 10:00 Europe/Berlin", true))};
+    s.runs(28min);
+    CHECK(s.report("shop").automatic_off == "");
+    s.runs(110s);
+    CHECK(s.report("shop").automatic_off.find("hold window") != std::string::npos);
+}
+
 TEST_CASE("L10: switch_at_most_every delays a return, and never binds a failing active site") {
     Drill s{sites(2, {{"batch", ordered("east, west") + "failback: auto\n"}},
                   "rules: {switch_at_most_every: 30m}\n")};
