@@ -132,6 +132,9 @@ def _visibly_alive(history: History, promotions: list[Promotion], fence: HookRun
 
     if site != primary_at(history, promotions, end) or history.faults_during(start, end, ("partition",), site):
         return False
+    # The exception of G5: the standby's node of a pair reaches neither its peer nor the application.
+    if history.is_pair and history.faults_during(start, end, ("isolate",), fence.node) and history.faults_during(start, end, ("public",), site):
+        return False
     if not steady(history.passes.get(site, []), timing.interval + timing.timeout / 2):
         return False
     if not steady((w.acknowledged for w in history.writes if w.site == site), timing.timeout):

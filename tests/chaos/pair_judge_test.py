@@ -9,6 +9,7 @@ sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from chaos.anchors import HOOK_STEPS  # noqa: E402
 from chaos.case import END, Case  # noqa: E402
 from chaos.history import Fault, Page, Sample  # noqa: E402
+from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import find_emergencies, pages_are_few, single_faults_page_once  # noqa: E402
 from chaos.pair_schedule import draw_pair  # noqa: E402
 from chaos.pair_waivers import is_needed  # noqa: E402
@@ -89,6 +90,17 @@ def _(lab: Lab) -> None:
     stray = failing().fault("power", "east", 10, 20).fault("cut_off", "east", 15, 20).fails_over()
     stray.writes("east", 30, 31, "east").is_found("", "the old primary boots, and its local writer writes")
     stray.writes("east", 30, 31).is_found("G4", "the client writes there too")
+
+
+@story("G5: a live primary may be fenced only by a node that reaches neither its peer nor the application")
+def _(lab: Lab) -> None:
+    def violates(*faults: Fault) -> bool:
+        case = PairCase().writes("east", 0, 14).fails_over()
+        case.history.passes["east"] = list(map(float, range(END)))
+        case.history.faults += faults
+        return any(v.guarantee == "G5" for v in judge(case.history).violations)
+    apart, hidden = Fault("isolate", "", 5, 30, "ns2"), Fault("public", "east", 5, 30)
+    equal([violates(), violates(apart), violates(hidden), violates(apart, hidden)], [True, True, True, False], "violations of G5")
 
 
 @story("SERVFAIL: a single fault does not silence every living node")
