@@ -135,7 +135,10 @@ std::string text(const Stored& s) {
 TEST_CASE("every field that lasts is stored and read back") {
     Model m = world(3);
     serve(m, "www", in_order(3));
-    const ServiceState s = eventful(m);
+    ServiceState s = eventful(m);
+    std::string unset; // The two fields of a pair exclude each other.
+    SUBCASE("unbroken") { s.pair.basis = PairStanding::Basis::unbroken, unset = "pair_sole"; }
+    SUBCASE("sole") { s.pair.basis = PairStanding::Basis::sole, unset = "pair_unbroken"; }
     const Stored written = stored(s, m, now).fields();
     CHECK(stored(s, m, now).service == "www.test");
     CHECK(knows(written));
@@ -145,7 +148,8 @@ TEST_CASE("every field that lasts is stored and read back") {
     for (const auto& f : std::get<Stored::Fields>(written.value)) {
         CAPTURE(f.name);
         REQUIRE(fresh.find(f.name));
-        if (f.name != "service" && f.name != "layout") CHECK(text(*fresh.find(f.name)) != text(f.value));
+        if (f.name != "service" && f.name != "layout" && f.name != unset)
+            CHECK(text(*fresh.find(f.name)) != text(f.value));
     }
 }
 

@@ -76,7 +76,8 @@ TEST_CASE("redis: a master and a replica; lag is how long nothing has come") {
         info("role:master\r\nconnected_slaves:2\r\nmaster_replid:ab\r\nmaster_repl_offset:4800\r\n");
     CHECK_SEEN(m, pass, ok);
     CHECK(m.detail == "master, 2 replicas");
-    CHECK(m.facts == Facts{.role = Role::primary, .read_only = false, .position = 4800, .log = "ab"});
+    CHECK(m.facts ==
+          Facts{.role = Role::primary, .read_only = false, .position = 4800, .log = "ab", .standbys = 2});
     const Observation r = info(replica + "master_link_status:up\r\nmaster_last_io_seconds_ago:3\r\n");
     CHECK_SEEN(r, pass, ok);
     CHECK(r.detail == "replica of 10.0.0.1:6379");
@@ -162,7 +163,7 @@ TEST_CASE("redis: a master that misses its replicas refuses writes, and is still
     const std::string master = "role:master\r\nconnected_slaves:1\r\nmaster_repl_offset:7\r\n";
     const Observation alone = info(master + "min_slaves_good_slaves:0\r\n");
     CHECK_SEEN(alone, degraded, read_only);
-    CHECK(alone.facts == Facts{.role = Role::primary, .read_only = true, .position = 7});
+    CHECK(alone.facts == Facts{.role = Role::primary, .read_only = true, .position = 7, .standbys = 1});
     CHECK_SEEN(info(master + "min_slaves_good_slaves:1\r\n"), pass, ok);
 }
 
