@@ -630,7 +630,8 @@ TEST_CASE("pages: a node that abstains adds its command to the page of the lost 
     CHECK(mentions(fairway::policies::headline(c.story.report("ns1")), "ns1 abstains"));
 }
 
-TEST_CASE("L30: a site that has failed once during a partition returns to both nodes when they connect again") {
+TEST_CASE(
+    "L30: a site that has failed once during a partition returns to both nodes when they connect again") {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         ClusterStory s{sites(2, {{"www", weighted}}, with_references),
                        {{"ns1", "east"}, {"ns2", "west"}},
