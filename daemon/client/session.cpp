@@ -8,8 +8,31 @@
 #include "probes/glue/user_agent.hpp"
 
 #include <curl/curl.h>
+#include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 namespace fairway::client {
+
+namespace {
+
+/// The kernel goes on sending after close(). A request that has timed out in a network partition would arrive
+/// when that heals, possibly after later requests, so a connection with undelivered data is reset.
+int close_socket(void*, curl_socket_t fd) noexcept {
+    int unsent = 0;
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && ioctl(fd, SIOCOUTQNSD, &unsent) == 0 &&
+        (unsent > 0 || info.tcpi_retransmits > 0)) {
+        const linger discard{.l_onoff = 1, .l_linger = 0};
+        setsockopt(fd, SOL_SOCKET, SO_LINGER, &discard, sizeof discard);
+    }
+    return close(fd);
+}
+
+} // namespace
 
 using Finished = Completion<CURLcode>;
 
@@ -119,6 +142,7 @@ class Session::Transfer {
         if (request_.timeout > 0s) set(CURLOPT_TIMEOUT_MS, std::max<long>(time_left / 1ms, 1));
         set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request_.idle_timeout / 1ms));
         restart_idle_timer();
+        set(CURLOPT_CLOSESOCKETFUNCTION, &close_socket);
         // Only keepalives detect that the connection of a quiet stream is lost.
         set(CURLOPT_TCP_KEEPALIVE, 1L);
         set(CURLOPT_TCP_KEEPIDLE, 15L);

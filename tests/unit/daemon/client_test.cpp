@@ -104,6 +104,22 @@ TEST_CASE("client: after a timeout no idle connection is used again") {
     CHECK(server.accepted() == 3);
 }
 
+TEST_CASE("client: what a request has not delivered by its timeout is discarded") {
+    std::promise<void> timed_out;
+    std::promise<bool> in_order;
+    const FaultServer server([&](Peer& peer) {
+        timed_out.get_future().wait();
+        in_order.set_value(peer.ended());
+    });
+    Rig rig;
+    Request request{.url = url_of(server)};
+    request.body = std::string(900'000, 'x'); // more than the server's receive buffer
+    request.timeout = 1s;
+    CHECK(rig.send(request).problem == "Timeout was reached");
+    timed_out.set_value();
+    CHECK_FALSE(in_order.get_future().get());
+}
+
 TEST_CASE("client: a request is sent once and on a new connection unless it asks for more") {
     std::atomic<int> requests = 0;
     const FaultServer server([&](Peer& peer) {
