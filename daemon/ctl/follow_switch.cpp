@@ -18,17 +18,18 @@ using namespace std::chrono_literals;
 constexpr auto pause =
     300ms; // three looks a second: a step is shown as it happens, the daemon hardly notices
 constexpr auto longest = 15min; // without progress a person should look; the switch itself goes on
-constexpr int handover_looks = 10;
+constexpr int handover_looks = 10, probe_looks = 50;
 
 /// A failover that follows a planned switch may have its id, but has another cause.
 std::string identity(const daemon::JsonValue& one) { return one.text("id") + " " + one.text("cause"); }
 
-/// While a switch passes from one node of a cluster to another, a third one may show none for a moment.
-bool may_change_nodes(const daemon::JsonValue& report, const daemon::JsonValue& service,
-                      const std::string& own) {
+/// For how many looks a node of a cluster may lag behind the one that has the switch. It shows none while the
+/// switch passes between two other nodes, and probes the databases before it follows a finished one (L27).
+int looks_behind(const daemon::JsonValue& report, const daemon::JsonValue& service, const std::string& own) {
+    if (report.at("cluster").is_null() || own.empty() || !service.at("switch").is_null()) return 0;
     const auto last = service.at("last_switch");
-    return !report.at("cluster").is_null() && !own.empty() && service.at("switch").is_null() &&
-           (last.is_null() || identity(last) != own);
+    if (last.is_null() || identity(last) != own) return handover_looks;
+    return last.flag("done") && service.text("active") != last.text("to") ? probe_looks : 0;
 }
 
 /// `to`: as it was said, or as the switch said while it ran. `own`: the identity of the switch. Both are
@@ -84,11 +85,11 @@ int follow_switch(Context& c, const std::string& service, const std::string& to)
         const auto now = find_service(report, service);
         const auto running = now.at("switch");
         if (own.empty() && !running.is_null()) own = identity(running);
-        missed = may_change_nodes(report, now, own) ? missed + 1 : 0;
-        if (missed > 0 && missed <= handover_looks) {
+        if (missed++ < looks_behind(report, now, own)) {
             std::this_thread::sleep_for(pause);
             continue;
         }
+        missed = 0;
         if (running.is_null() || identity(running) != own) return ended(c, now, to.empty() ? seen : to, own);
         seen = running.text("to");
         for (const auto& warning : running.at("warnings").items())

@@ -86,6 +86,16 @@ TEST_CASE("in a cluster, a switch that disappears for a moment has not failed") 
     CHECK(Followed({running, gap}, "west").exit == refused);
 }
 
+TEST_CASE("in a cluster, a finished switch is awaited until this node follows it") {
+    const auto finished = [](const std::string& active) {
+        const std::string last = R"(null, "last_switch": {"id": "shop/1", "to": "west", "done": true})";
+        return report(active, last).insert(1, R"("cluster": {}, )");
+    };
+    const Followed f({report("east", step("promote", "west")), finished("east"), finished("west")}, "west");
+    CHECK(f.exit == ok);
+    CHECK(f.out == "shop.test is served from west\n");
+}
+
 TEST_CASE("a failback goes where its switch says; one that became void is no success") {
     const std::vector<std::string> away{report("west", step("failback", "east"))};
     CHECK(Followed({away[0], report("east")}, "").exit == ok);
