@@ -424,4 +424,30 @@ def _(w: World) -> None:
     w.hooks.run("rejoin", "east", "west", says="already")
 
 
+@story("with `backup` and `spare`, rejoin rebuilds a server that has errant transactions, and keeps its old data")
+def _(w: World) -> None:
+    if ORACLE:
+        return
+    east, west = w.servers["east"], w.servers["west"]
+    spare = east.home.with_name("spare room")
+    more = (f"spare[east]='{spare}' backup[east]='mariadb-backup --no-defaults'\n"
+            f"backup[west]='mariadb-backup --no-defaults --datadir={west.home} --host={west.address} --port={west.port} --user=lab --password=lab'\n")
+    w.hooks.run("preflight", "west", "east", says="could not be rebuilt. east: spare[east] must be a directory", more=more)
+    spare.mkdir()
+    shutil.chown(spare, east.home.stat().st_uid)
+    check("rebuilt" not in w.hooks.run("preflight", "west", "east", more=more), "preflight accepts the directory")
+    w.sql("east", "STOP SLAVE; INSERT INTO shop.orders VALUES (-777)")
+
+    w.hooks.run("rejoin", "east", "west", 1, "could not be copied", more=more + 'backup[west]+=wrong')
+    check(-777 in w.rows("east") and not w.accepts_write("east") and not any((spare / "incoming").iterdir()), "a failed copy changes nothing")
+    with w.writer("west") as writer:
+        w.hooks.run("rejoin", "east", "west", says=f"{spare}/diverged-", more=more)
+        writer.progress()
+    w.settle("west", "east")
+    w.has("east", writer)
+    check(-777 not in w.rows("east") and not w.accepts_write("east", "plain"), "east is a read-only copy of west")
+    saved = subprocess.run(["mariadb-binlog", "--no-defaults", "-v", *sorted(spare.glob("diverged-*/binlog.0*"))], capture_output=True, check=True)
+    check(b"-777" in saved.stdout, "the old binary log has the errant row")
+
+
 tell(World)

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034
 # Sourced by every hook: reads the configuration, and runs the functions of machine.sh on the database machines.
-declare -A host data client server start address port filters fact
+declare -A host data client server start address port filters backup spare fact
 administrators=(root mysql) replication_user='' replication_password='' replication_options=''
 configuration=${FAIRWAY_MYSQL:-/etc/fairway/mysql.conf}
 # shellcheck source=shared.sh
@@ -16,8 +16,9 @@ find_others "${!host[@]}"
 
 at() { # SITE SECONDS FUNCTION ARGUMENT...
     run_on_machine "$1" "${host[$1]}" "$2" "$(printf '%s=%q\n' site "$1" data "${data[$1]:-}" client "${client[$1]:-}" \
-        server "${server[$1]:-}" start "${start[$1]:-}" administrators "${administrators[*]} $replication_user" \
-        token "${FAIRWAY_TOKEN:-}" user "$replication_user" password "$replication_password" options "$replication_options")" "${@:3}"
+        server "${server[$1]:-}" start "${start[$1]:-}" backup "${backup[$1]:-}" spare "${spare[$1]:-}" \
+        administrators "${administrators[*]} $replication_user" token "${FAIRWAY_TOKEN:-}" \
+        user "$replication_user" password "$replication_password" options "$replication_options")" "${@:3}"
 }
 
 must() { at "$@" || fail "$said"; }

@@ -434,6 +434,48 @@ adopt_position() { # the primary's gtid_slave_pos and HISTORY
     fi
 }
 
+# Fails unless the data directory is the whole server, and can be exchanged.
+check_rebuild() {
+    local outside
+    [ -n "$mariadb" ] || fail "only MariaDB can be rebuilt: remove spare[$site]"
+    [ -n "$backup" ] || fail "spare[$site] needs backup[$site]"
+    [[ -d $spare && -w $spare && $(realpath "$spare")/ != "$(realpath "$data")"/* ]] ||
+        fail "spare[$site] must be a directory outside of $data that $(id -un) can write"
+    hash "${backup%% *}" mbstream 2>/dev/null || fail "the program ${backup%% *} or mbstream is missing"
+    outside=$(sql "SELECT GROUP_CONCAT(LOWER(VARIABLE_NAME)) FROM information_schema.GLOBAL_VARIABLES
+        WHERE VARIABLE_NAME RLIKE '^((log_bin|relay_log)_basename|innodb_(data_home|log_group_home)_dir|innodb_undo_directory|aria_log_dir_path)$'
+        AND VARIABLE_VALUE LIKE '/%' AND LOCATE(@@datadir, CONCAT(VARIABLE_VALUE, '/')) <> 1")
+    [ "$outside" = NULL ] || fail "$outside is outside of $data, so the server cannot be rebuilt: remove spare[$site]"
+}
+
+prepare_rebuild() {
+    check_rebuild
+    rm -rf "$spare/incoming"
+    mkdir -m 700 "$spare/incoming"
+}
+
+# Exchanges the server's files for the backup that has arrived, and prints where they are kept. The fence stays in place. No server starts
+# without the directory mysql, so that leaves first and arrives last.
+replace_data() {
+    local log file kept
+    log=$(eval "$backup --prepare --target-dir=\"\$spare/incoming\"" 2>&1) || fail "the backup cannot be prepared: ${log##*$'\n'}"
+    begin_change
+    [ "${state[role]}" = fenced ] || fail "the server is no longer fenced"
+    sql SHUTDOWN
+    while [ -n "$(processes)" ]; do sleep 0.2; done
+    kept=$spare/diverged-$(date -u +%Y%m%dT%H%M%SZ)
+    mkdir -m 700 "$kept"
+    mv "$data/mysql" "$kept/"
+    for file in "$data"/*; do
+        case ${file##*/} in fairway.* | *.cnf | *.pem | *.flag | lost+found) ;; *) mv "$file" "$kept/" ;; esac
+    done
+    for file in "$spare"/incoming/*; do [ "${file##*/}" = mysql ] || mv "$file" "$data/"; done
+    sync -f "$kept" "$data"
+    mv "$spare/incoming/mysql" "$data/"
+    sync -f "$data"
+    echo "$kept"
+}
+
 # For statements that the locks of a dump can block. Sessions are ended only then.
 sql_unblocked() {
     patience=3 sql "$1" || { (($? == 137)) && end_sessions && sql "$1"; }
@@ -593,6 +635,8 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
             -NBe "$statements" 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
     [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
 
-    printf '%s\n' "peer=${grants##*$'\n'}" "filters=$(filters)"
+    # A failover does not depend on it.
+    [ -z "$spare" ] || problem=$(check_rebuild) || true
+    printf '%s\n' "rebuild=$problem" "peer=${grants##*$'\n'}" "filters=$(filters)"
     [ -z "$mariadb" ] || sql "$(find_privileged) SELECT CONCAT('privileged=', IFNULL($ACCOUNTS, '')) FROM mysql.fairway_admins"
 }

@@ -1,7 +1,8 @@
 #!/bin/bash
 # Hook `rejoin`, or by hand as rejoin.sh FROM TO: makes the server of the old site a replica of the new primary.
 #
-# Transactions cannot be undone. A server that has some which the primary lacks stays fenced, and the hook fails.
+# Transactions cannot be undone. A server that has some which the primary lacks is rebuilt from a backup of the primary if the settings
+# allow that. Otherwise it stays fenced, and the hook fails.
 if [ $# -eq 2 ]; then export FAIRWAY_FROM=$1 FAIRWAY_TO=$2; fi
 set -euo pipefail
 # shellcheck source=common.sh
@@ -9,6 +10,35 @@ set -euo pipefail
 [ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
 
 unlock() { must "$from" 20 unlock_accounts; [ -z "$said" ] || echo "$said"; }
+
+start_at_position() {
+    must "$from" "$(at_most 3600 15)" start_server
+    must "$from" 20 adopt_position "${fact[$to.replicated]}" "${fact[$to.history]}"
+    [ -z "$said" ] || echo "$said"
+    look "$from" || fail "$said"
+}
+
+# The backup passes through this machine, because the database machines cannot log in to each other.
+copy_backup() {
+    local limit incoming
+    limit="timeout $(at_most 86400 60)"
+    printf -v incoming %q "${spare[$from]}/incoming"
+    "${remote[@]}" "${host[$to]}" "$limit ${backup[$to]} --backup --stream=mbstream" </dev/null |
+        "${remote[@]}" "${host[$from]}" "$limit mbstream --extract --directory=$incoming"
+}
+
+rebuild() { # PROBLEM
+    local log
+    at "$from" 60 prepare_rebuild || fail "$1. It cannot be rebuilt: $said"
+    echo "FAIRWAY_PROGRESS=$from: copying a backup of $to"
+    if ! log=$(copy_backup 2>&1 | tail -n 2); then
+        at "$from" 60 prepare_rebuild || true # frees the space
+        fail "$1. The backup could not be copied: ${log//$'\n'/ }"
+    fi
+    at "$from" "$(at_most 3600 30)" replace_data || fail "$1. It could not be rebuilt: $said"
+    echo "FAIRWAY_WARNING=$from had transactions that $to lacks, and was rebuilt. They are in the binary log of $said."
+    start_at_position
+}
 
 # Fairway retries a refusal. After a failure the old primary would stay writable.
 look "$to" || {
@@ -45,10 +75,7 @@ if is "$from" threads 'Yes Yes' && is "$from" read_only 1 && ! is "$from" role f
 fi
 
 must "$from" 45 fence ''
-must "$from" "$(at_most 3600 15)" start_server
-must "$from" 20 adopt_position "${fact[$to.replicated]}" "${fact[$to.history]}"
-[ -z "$said" ] || echo "$said"
-look "$from" || fail "$said"
+start_at_position
 if is_replica "$from"; then
     # The relay log may be the only copy of some transactions.
     at "$from" 75 drain 60 || echo "$said"
@@ -56,7 +83,10 @@ if is_replica "$from"; then
 fi
 has_all_of "$to" "$from" || {
     (($? == 3)) || fail "$said"
-    fail "$from has errant transactions that $to lacks ($said) and stays fenced: save them from its binary log, then restore it from a backup of $to"
+    errant="$from has errant transactions that $to lacks ($said) and stays fenced"
+    [[ ${spare[$from]:-} && ${backup[$to]:-} ]] || fail "$errant: save them from its binary log, then restore it from a backup of $to"
+    rebuild "$errant"
+    has_all_of "$to" "$from" || fail "$from was rebuilt, but has transactions that $to lacks: $said"
 }
 
 semi=''

@@ -68,7 +68,6 @@ class Scenario:
         self.nodes = {name: NameServer(self.world.machines[name], layout.service, self.history) for name in layout.nodes}
         self.serving = layout.sites[0]
         self.violations: list[Violation] = []
-        self.repairs: list[float] = []  # when a page made the operator restore an old primary that could not rejoin
         self.errors: list[str] = []
         self.threads: list[threading.Thread] = []
 
@@ -170,9 +169,7 @@ class Scenario:
             self.expect("G7", f"the loss of {location} reaches the pager", lambda: any(p.severity and p.at > begin for p in self.history.pages), DEADLINE)
         self._check(location)
         self.world.restore(location, faults)
-        if was_serving and self.variant.rejoin:
-            self.variant.rejoin(self, location)
-        elif was_serving and has_primary and self.layout.standby == "warm":  # Patroni runs a fenced standby while the hook copies its data
+        if was_serving and has_primary and self.layout.standby == "warm":  # Patroni runs a fenced standby while the hook copies its data
             self.expect("G9", f"the hook rejoin succeeds for {location}",
                         lambda: any(h.step == "rejoin" and h.end > begin and h.status == 0 for h in self.history.hooks), RECOVERY, needed=True)
         if location in self.layout.sites:
@@ -187,11 +184,11 @@ class Scenario:
             self._expect_unattended(location, begin)
 
     def _expect_unattended(self, location: str, since: float) -> None:
-        """Only the restore of a backup needs approval. A rejoin that fails, as for errant transactions, is a second reason to page."""
+        """Only the restore of a backup needs approval."""
         commands = [command.words[0] for command in self.history.commands if command.start > since]
         needed = ["approve"] if self.layout.standby == "backup" else []
         self.expect("G6", f"the loss of {location} needs {needed or 'no command'} (given: {commands})", lambda: commands == needed, 0)
-        on_call.expect_pages(self, f"the loss of {location}", since, 1 + sum(at > since for at in self.repairs))
+        on_call.expect_pages(self, f"the loss of {location}", since, 1)
 
     def _switch_over_and_back(self) -> None:
         begin = time.time()

@@ -9,7 +9,6 @@ from ..history import CLIENT_TIMEOUT, DEFAULT, HOOK_TIME, Timing
 from ..store import Session
 from ..violation import Violation
 from .cold import APPLICATION_PORT, VolumeSession, application_files, only_one_site_runs, take_backup
-from .errant_transactions import restore_if_errant
 
 if TYPE_CHECKING:
     from .scenario import Scenario
@@ -35,7 +34,6 @@ class Variant:
     hook_time: float = HOOK_TIME
     # Each is called with the location that is lost, once writes have resumed, and with "" whenever all is in order. See Scenario.expect.
     checks: tuple[Callable[["Scenario", str], None], ...] = ()
-    rejoin: Callable[["Scenario", str], None] | None = None  # what the operator does for the site of an old primary that has started again
     expected: tuple[ExpectedFailure, ...] = ()
     timing: Timing = DEFAULT
     files: dict[str, str] = field(default_factory=dict)  # what the operator adds to the folder besides `power-off`
@@ -76,7 +74,7 @@ VARIANTS = {
     "web-apex": Variant(),
     "postgresql": Variant(postgresql),
     "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
-    "mariadb": Variant(mariadb, rejoin=restore_if_errant),
+    "mariadb": Variant(mariadb),
     "three-locations": Variant(postgresql, checks=(secondary_validates, secondary_keeps_zone)),
     "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=10, timeout=10, max_lag=300),
                        files=application_files("volume"), start_warning="^check-volume-.* has no snapshot of the current primary"),

@@ -1,7 +1,7 @@
 # Run as root on: db1 db2
 apt install mariadb-server mariadb-backup openssh-server sudo
 systemctl stop mariadb
-install -d -m 700 -o mysql -g mysql /home/mysql /home/mysql/.ssh
+install -d -m 700 -o mysql -g mysql /home/mysql /home/mysql/.ssh /var/lib/mysql-spare
 usermod --home /home/mysql --shell /bin/bash mysql
 install -m 640 -o mysql -g mysql /dev/null /var/lib/mysql/fairway.cnf
 install -m 644 "files/$(hostname)/etc/mysql/mariadb.conf.d/90-machine.cnf" /etc/mysql/mariadb.conf.d/
