@@ -183,8 +183,15 @@ CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
     }
     result.message = as_sentence(result.message);
     if (result.accepted) std::ranges::copy(stake, std::back_inserter(result.details));
-    const auto is_unlinked = [&](ServiceIndex s) { return st.model->services[s].has_unlinked_servers; };
-    if (result.accepted && (set || end) && !of_drills && std::ranges::any_of(about, is_unlinked))
+    const bool moves = std::holds_alternative<Failover>(command.what) || std::holds_alternative<Move>(command.what) ||
+                       std::holds_alternative<Failback>(command.what);
+    // The others follow a database by their own probes, and must not run the hooks again.
+    const auto stays_here = [&](ServiceIndex s) {
+        const Service& service = st.model->services[s];
+        const bool moves_latch = moves && !asks && !service.follows_primary() && service.hooks.empty();
+        return service.has_unlinked_servers && (((set || end) && !of_drills) || moves_latch);
+    };
+    if (result.accepted && std::ranges::any_of(about, stays_here))
         result.details.emplace_back("This applies to this name server only. Give the command on the others, too.");
     for (ServiceIndex i : about)
         if (ServiceState& s = st.services[i]; s.frozen && result.accepted && command.while_frozen && !asks) {

@@ -18,6 +18,8 @@ inline constexpr std::array of_outage{
 inline constexpr std::array of_database{
     AlarmId::two_primaries, AlarmId::stale_claim, AlarmId::another_history, AlarmId::database_unreadable,
     AlarmId::diverging,     AlarmId::rejoin,      AlarmId::cannot_commit,   AlarmId::missing_primary};
+/// An operator has to confirm the primary, so the incident has the alarm's command.
+inline constexpr std::array of_unconfirmed_primary{AlarmId::abstains, AlarmId::database_unreadable};
 /// What every switchover raises until the old primary has rejoined.
 inline constexpr std::array of_switchover{AlarmId::no_primary, AlarmId::redundancy_lost, AlarmId::objectives,
                                           AlarmId::replication_relaxed, AlarmId::not_started};

@@ -87,7 +87,7 @@ void Grouping::belongs(Alarm& a, Incident& i) {
     if (!s) return;
     if (i.services.empty() || i.services.back() != a.service) i.services.push_back(a.service);
     if (a.id == AlarmId::approval && s->report->stake) next_act(i, *s->report->stake);
-    if (a.id == AlarmId::abstains && i.offers.empty()) i.offers = a.offers;
+    if (is_one_of(a, of_unconfirmed_primary) && i.offers.empty()) i.offers = a.offers;
     if (!a.next.empty()) i.next.push_back(a.next);
     weigh(*s, a);
 }

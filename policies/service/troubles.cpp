@@ -107,9 +107,13 @@ std::string two_primaries_text(const ServiceState& s, const ServiceContext& c,
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
     if (unused.size() != 1) return text + " Stop all but the intended primary.";
     const std::string& second = c.datacenter(unused.front());
-    const auto epoch = claim_of(unused.front(), c.bound[unused.front()], c.members, c.now.mono).epoch;
+    const auto epoch_of = [&](EndpointIndex e) {
+        return claim_of(e, c.bound[e], c.members, c.now.mono).epoch;
+    };
     // It may have the only copy of all writes since a failover that this name server has missed.
-    const bool promoted_later = s.followed && s.followed->epoch && epoch > s.followed->epoch;
+    const bool promoted_later =
+        s.followed && s.followed->epoch &&
+        epoch_of(unused.front()) > std::max(s.followed->epoch, epoch_of(s.followed->endpoint));
     if (!promoted_later) return text + " Stop the one in " + second + ", unless it is the intended primary.";
     add_sentence(text, "the one in " + second + " has the higher epoch, so it was promoted later");
     add_sentence(text, "if that was a failover or otherwise intended, stop the one in " +

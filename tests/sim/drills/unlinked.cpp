@@ -37,6 +37,8 @@ TEST_CASE("L19: an override says that it does not reach the other name servers o
     CHECK((outcome.find("served elsewhere") == std::string::npos) == unlinked);
     CHECK((outcome.find("on this name server") != std::string::npos) == unlinked);
     CHECK(says_only_here(s.undrain("www", "east")) == unlinked);
+    s.runs(20s);
+    CHECK(says_only_here(s.failback("www")) == unlinked);
 }
 
 TEST_CASE("L13.4: a new primary beside one that cannot be probed pages with its command") {
@@ -58,8 +60,21 @@ TEST_CASE("L13.4: a new primary beside one that cannot be probed pages with its 
     s.runs(20s);
     CHECK(s.answers("shop") == "east");
     CHECK(alarm_text(s, "database_unreadable").ends_with("--to west --accept-claim"));
+    CHECK(s.report().incidents.at(0).offers.at(0).command.ends_with("--to west --accept-claim"));
     REQUIRE(s.failover("shop", "west", true).accepted);
     s.runs(5s);
     CHECK(s.answers("shop") == "west");
     CHECK_FALSE(s.alarm("database_unreadable"));
+}
+
+TEST_CASE("L13: the advice for two primaries follows their current epochs") {
+    Drill s{sites(2, {{"shop", follow}})};
+    s.runs(1min);
+    s.world().cut("east", "west");
+    s.database("west").promote();
+    s.runs(20s);
+    CHECK(alarm_text(s, "two_primaries").find("west has the higher epoch") != std::string::npos);
+    s.database("east").promote_to(7);
+    s.runs(20s);
+    CHECK(alarm_text(s, "two_primaries").find("Stop the one in west") != std::string::npos);
 }
