@@ -85,6 +85,21 @@ std::vector<Cast> after_hold_down(std::vector<Cast> casts) {
     return casts;
 }
 
+/// Each node of a pair has timed out on targets that the other one passes, so the fault was between them. A
+/// node whose own uplink has failed reaches no reference, and does not vote on timeouts (L22).
+void note_partition(Assembly& votes, std::span<const MemberState> members) {
+    NodeSet hidden = 0;
+    for (MemberSlot slot = 0; slot < members.size(); ++slot) {
+        const MemberState& m = members[slot];
+        const auto home = m.datacenter && !m.spec.stateful ? votes.place_of[*m.datacenter] : std::nullopt;
+        Poll& poll = votes.polls[slot];
+        poll.partitioned = home ? hidden_from(poll.casts, votes.places.nodes[*home]) : 0;
+        hidden |= poll.partitioned;
+    }
+    if (std::popcount(hidden) < 2)
+        for (Poll& poll : votes.polls) poll.partitioned = 0;
+}
+
 /// What a node had that is no longer listed is left for the others to take over.
 template<class Held> Held renumbered(Held all, const Cluster& before, const Cluster& after, Now now) {
     for (auto& [service, held] : all) {
@@ -121,6 +136,7 @@ void Engine::State::convene(Now now) {
         votes.reference_answered = before.reference_answered;
         votes.majority_since = before.majority_since;
         votes.informed = before.informed;
+        votes.added_by_reload = before ? before.added_by_reload : now.mono > started;
         votes.connecting = now.mono + asks_at_start;
         votes.claims = std::move(before.claims);
         votes.switches = renumbered(std::move(before.switches), before.cluster, cluster, now);
@@ -188,7 +204,7 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     }
     if (seen.facts->role && somebody_cannot_see(poll)) out.message.votes.seen.push_back(seen);
     cast(slot, out, now);
-    if (m.health.has_returned()) recount(slot, out, now);
+    if (m.health.has_returned() || poll.partitioned != 0) recount(slot, out, now);
     if (!dates_are_doubtful(m)) return;
     for (MemberSlot other = 0; other < members.size(); ++other) // the first one was believed
         if (other != slot && dates_are_doubtful(members[other])) cast(other, out, now);
@@ -278,8 +294,14 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     MemberState& m = members[slot];
     Poll& poll = votes.polls[slot];
     const auto home = m.datacenter ? votes.place_of[*m.datacenter] : std::nullopt;
-    const NodeSet voters =
-        votes.cluster.pair ? votes.present() : votes.heard & ~outdated_voters(votes, poll.casts);
+    const bool linked = votes.cluster.pair && votes.is_present(votes.cluster.peer());
+    if (linked) {
+        const Duration connected = now.mono - votes.peers[votes.cluster.peer()].since;
+        poll.partitioned =
+            still_partitioned(poll.casts, poll.partitioned, connected >= believed_for(m.spec.check->timing));
+    }
+    const NodeSet voters = votes.cluster.pair ? votes.present() & ~(linked ? poll.partitioned : 0)
+                                              : votes.heard & ~outdated_voters(votes, poll.casts);
     const NodeSet heard = of_same_target(poll.casts, votes.self(), voters);
     const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
     const auto tally = [&](std::span<const Cast> casts, bool silence) {
@@ -386,6 +408,7 @@ void Engine::State::take_message(NodeIndex from, const NodeMessage& message, Eff
             touched.push_back(slot);
         }
     }
+    if (message.whole && votes.cluster.pair && !votes.is_present(from)) note_partition(votes, members);
     for (const Objection& o : message.votes.objections)
         if (const auto slot = slot_for(o.member); slot && o.node < votes.polls[*slot].casts.size())
             votes.polls[*slot].casts[o.node].object(from, o.row);
@@ -506,6 +529,8 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
     votes.departed = departs ? votes.departed | only(node) : votes.departed & ~only(node);
     if (present != votes.is_present(node)) peer.since = now.mono;
+    if (present) // and no longer
+        for (Poll& poll : votes.polls) poll.partitioned = 0;
     if (departs && votes.cluster.pair) // They would count again between its next hello and its new votes.
         for (Poll& poll : votes.polls) poll.casts[node] = Cast{.row = poll.casts[node].row};
     if (votes.hears_most_places()) votes.majority_since = votes.majority_since.value_or(now.mono);

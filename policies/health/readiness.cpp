@@ -45,7 +45,11 @@ Readiness verdict_of(const MemberState& m, Measure measure) {
     if (measure == Measure::whole && h.verdict() == Readiness::ready && h.wholeness() == Readiness::unready)
         return Readiness::unready;
     if (measure == Measure::passing && h.works.passes > 0) return Readiness::ready;
-    if (measure == Measure::recovering && h.recovers()) return Readiness::ready;
+    // Another node may have seen it return in the wrong role before this one has had a response.
+    const auto& wanted = m.spec.check->requirements.role;
+    const bool wrong_role =
+        wanted && h.claim.role && h.claim.role != wanted && h.verdict() != Readiness::ready;
+    if (measure == Measure::recovering && h.recovers() && !wrong_role) return Readiness::ready;
     unsigned rise = m.spec.check->timing.rise;
     auto up = [&](const Run& run) { return run.verdict == Readiness::ready || run.passes >= rise; };
     // In a cluster the verdict may be ahead of this node's own, which is about to fall.

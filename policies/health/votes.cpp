@@ -170,6 +170,23 @@ Tally with_home_pass(Tally t, std::span<const Cast> casts, NodeSet home) {
     return t;
 }
 
+NodeSet hidden_from(std::span<const Cast> casts, NodeSet home) {
+    NodeSet silent = 0, passing = 0;
+    for (NodeIndex n = 0; n < casts.size(); ++n) {
+        if (casts[n].vote == Vote::silent) silent |= only(n);
+        if (casts[n].vote == Vote::pass && !casts[n].failing) passing |= only(n);
+    }
+    return (passing & home) != 0 ? silent : 0;
+}
+
+NodeSet still_partitioned(std::span<const Cast> casts, NodeSet nodes, bool settled) {
+    NodeSet still = 0;
+    each_node(nodes, [&](NodeIndex n) {
+        if (casts[n].vote == Vote::silent && !(settled && casts[n].failing)) still |= only(n);
+    });
+    return still;
+}
+
 NodeSet of_same_target(std::span<const Cast> casts, NodeIndex self, NodeSet heard) {
     const std::uint32_t own = casts[self].addresses;
     NodeSet same = heard;

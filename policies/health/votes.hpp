@@ -51,6 +51,7 @@ struct Poll {
     std::vector<Cast> casts; ///< by node
     NodeSet hints = 0;       ///< they find it failing, and we have not passed it since we heard of that
     Instant hinted{};        ///< when the last of these came
+    NodeSet partitioned = 0; ///< their timeouts are from a partition of the pair, and do not count (L30)
     std::optional<Instant>
         split; ///< since when it is up although some node does not see it so, or the reverse
 };
@@ -78,6 +79,12 @@ Tally count(std::span<const Cast> casts, NodeSet heard, const Places& places, st
 
 /// In a pair, a database is healthy while the node beside it passes it (L30). `home`: that node, if it votes.
 Tally with_home_pass(Tally t, std::span<const Cast> casts, NodeSet home);
+
+/// In a pair, the node that has timed out on a target which the node in `home` passes; or none.
+NodeSet hidden_from(std::span<const Cast> casts, NodeSet home);
+
+/// Those of `nodes` whose vote still rests on the timeouts of a partition. `settled`: all have probed since.
+NodeSet still_partitioned(std::span<const Cast> casts, NodeSet nodes, bool settled);
 
 /// Those of `heard` that looked at one of the addresses that `self` looked at: a name may stand for another
 /// machine elsewhere (L22).
@@ -147,6 +154,8 @@ struct Assembly {
     std::optional<Instant> connecting{};
     /// Another node or the etcd has answered since the start.
     bool informed = false;
+    /// A reload has added the cluster, so a node that has never connected may still run as a lone server.
+    bool added_by_reload = false;
     bool was_away = false; ///< long enough before this start to have missed a move or a drain
 
     /// This node has just started, and not every other node and the etcd have told their records yet.

@@ -263,6 +263,11 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
         s.database = &open(IncidentKind::database, (known.empty() ? r.name : known) + "-" + a.id, text,
                            a.since, a.datacenter);
         if (a.id == AlarmId::database_unreadable) unreadable_.try_emplace(a.datacenter, s.database);
+        const auto is_standby = [&](const MemberReport* m) {
+            return m->stateful && m->datacenter != a.datacenter;
+        };
+        if (a.id == AlarmId::cannot_commit && std::ranges::any_of(s.failing, is_standby))
+            s.database->follows = Incident::Follows::service;
         // The page for the loss of its site is still open.
         if (a.id == AlarmId::stale_claim) s.database->quiet = dead_.contains(a.datacenter);
         return of_kind(*s.database, a);

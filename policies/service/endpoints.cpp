@@ -256,10 +256,12 @@ bool awaits_votes(const Turn& t, EndpointIndex e) {
     return t.c.votes && t.s.endpoints[e].out_since && (t.c.votes->connecting || t.c.any_needed_member(e, is_unprobed));
 }
 
-/// This node's probes pass, and the vote of a peer that has just connected may date from the partition (L30).
-bool fails_by_outdated_vote(const ServiceContext& c, const MemberState& m) {
-    if (!c.votes || !c.votes->cluster.pair || m.health.works.verdict != Readiness::ready) return false;
-    return c.now.mono - c.votes->peers[c.votes->cluster.peer()].since < believed_for(m.spec.check->timing);
+/// A partition of the pair has kept it out, and no failure of its own (L30).
+bool was_partitioned(const ServiceContext& c, EndpointIndex e) {
+    const auto is_excused = [&](const MemberState& m) {
+        return c.votes->polls[static_cast<std::size_t>(&m - c.members.data())].partitioned != 0;
+    };
+    return c.votes && c.any_needed_member(e, is_excused);
 }
 
 /// Only the hold-down of other nodes keeps it out, after a failure that this node's checks have not seen. If a
@@ -269,7 +271,7 @@ bool inherits_hold_down(const ServiceContext& c, EndpointIndex e) {
     const auto has_failed = [&](const MemberState& m) {
         const MemberHealth& h = m.health;
         const bool is_held_down = h.shared && h.shared->recovers && h.recent_failures->back().empty();
-        return is_down(m) && !is_held_down && !fails_by_outdated_vote(c, m);
+        return is_down(m) && !is_held_down;
     };
     return c.any_needed_member(e, is_down) && !c.any_needed_member(e, has_failed);
 }
@@ -317,6 +319,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     if (o) t.due(t.c.now.at(o->expires));
 
     state.presumed &= state.readiness == Readiness::undecided;
+    state.planned |= state.out_since && was_partitioned(t.c, e);
     bool drained = state.share == 0;
     bool fit = (state.readiness == Readiness::ready || state.presumed) && !state.excluded && !drained &&
                (forced || (!awaits_votes(t, e) && !catches_up(t.s, t.c, e) && !damped(t, e, state)));

@@ -378,8 +378,11 @@ const Service& ClusterStory::service(const std::string& label) const {
 Moment ClusterStory::kill(const std::string& site) {
     world_->site(site).alive = false;
     world_->settle();
-    for (auto& n : nodes_)
-        if (n->eye.home->name == site) end_process(*n);
+    for (auto& n : nodes_) {
+        if (n->eye.home->name != site) continue;
+        if (n->model->cluster.pair) n->uptime = 20s;
+        end_process(*n);
+    }
     return now();
 }
 

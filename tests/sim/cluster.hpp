@@ -62,6 +62,7 @@ class ClusterStory {
     void allow_outages() { invariants_->judges_outages = false; }
     /// Takes `cluster:` out of the configurations before the nodes start. A benchmark compares with that.
     void without_cluster();
+    void with_cluster() { clustered_ = true; } ///< again, from a node's next reload on
     Moment now() const { return time_.now(); }
     /// As with the real daemon. Otherwise a hook outlives a process that is stopped or killed.
     bool hooks_end_with_process = false;

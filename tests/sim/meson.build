@@ -43,7 +43,8 @@ scenarios = files(
   'drills/l01a_standing_error.cpp', 'drills/l16_unobserved.cpp', 'drills/l17_guards.cpp', 'drills/unlinked.cpp', 'drills/l16a_cold_standby.cpp', 'drills/l18a_unhealthy_target.cpp',
   'drills/recovery_pages.cpp', 'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
-  'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/pair.cpp', 'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
+  'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/pair.cpp', 'cluster/pair_pages.cpp',
+  'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)

@@ -95,7 +95,7 @@ void Gate::check_readiness() {
     check_rejoining();
     check_sites();
     add_if(outage_unproved, asks, cannot_prove_loss(c_, *from_));
-    if (c_.votes) add_if(no_runner, asks, runs_hooks_after_loss(s_, c_, w_.from, w_.to).why);
+    if (c_.votes && to_) add_if(no_runner, asks, runs_hooks_after_loss(s_, c_, w_.from, w_.to).why);
     check_promotable();
     const std::size_t before = all_.size();
     if (to_) check_data();

@@ -378,7 +378,9 @@ std::string may_run_elsewhere(const ServiceContext& c, std::string_view to) {
         return votes.records_answer
                    ? ""
                    : "etcd does not respond, so another name server may run the same hooks" + unheard;
-    const bool has_rival = votes.is_pair() && c.service.has_data_hooks() && !is_bound_to_target(c);
+    const bool may_be_unlinked = votes.added_by_reload && !votes.informed;
+    const bool has_rival =
+        votes.is_pair() && c.service.has_data_hooks() && (!is_bound_to_target(c) || may_be_unlinked);
     if ((has_runbook(votes.self(), to, c) && !has_rival) || away == 0 || other_sole_runner(c, to)) return {};
     return (votes.is_pair() ? "the other name server of the pair" : "the name server with the runbook") +
            (" may run the same hooks" + unheard);

@@ -152,7 +152,7 @@ class Stage {
             d_.running && !d_.hook_running && !d_.running->requested() && !d_.running->fence.begun();
         if (replaceable && orphaned_switchover(s_, c_) && left->is.instance != d_.running->instance)
             end_waiting("switch " + left->is.id + " has fenced the primary, and is still open");
-        if (d_.running) return;
+        if (d_.running || (c_.service.follows_primary() && switching_database(s_, c_))) return;
         d_.running = left->is;
         Switch& w = *d_.running;
         w.waivers.erase({BlockerId::without_cluster});

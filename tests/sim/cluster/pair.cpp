@@ -1,111 +1,9 @@
 // A pair of name servers (L30). Each scenario runs with the primary in east, and with the primary in west.
-#include "policies/incidents/incidents.hpp"
-#include "tests/sim/cluster/pager.hpp"
-
-#include <algorithm>
+#include "tests/sim/cluster/pair_story.hpp"
 
 using namespace fairway::sim;
 using fairway::Duration;
 using namespace std::chrono_literals;
-
-namespace {
-
-const std::string pair_service =
-    follow + "failover: automatic\n" +
-    "hooks: {fence: {exec: [/srv/fence], timeout: 10s}, promote: {exec: [/srv/promote], timeout: 30s}, "
-    "unfence: {exec: [/srv/unfence]}, rejoin: {exec: [/srv/rejoin], timeout: 2m}}\n";
-
-struct PairSide {
-    std::string site, node;
-};
-
-/// A pair that is ready. `home` has the primary, and `away` the standby.
-class PairStory : public ClusterStory {
-  public:
-    explicit PairStory(bool reversed,
-                       const std::string& yaml = sites(2, {{"shop", pair_service}}, with_references))
-        : ClusterStory(yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair) {
-        allow_outages();
-        compare_answers(false);
-        hooks_end_with_process = runbook().verifies = true;
-        runbook().power_switch = true;
-        runs(1min);
-        if (reversed) {
-            REQUIRE(command("ns1", fairway::policies::Move{shop, "west"}).accepted);
-            std::swap(home, away);
-            runs(3min);
-        }
-        began_ = now();
-        REQUIRE(both_answer(home.site));
-        REQUIRE(not_ready(home) + not_ready(away) == "");
-    }
-
-    PairSide home{"east", "ns1"}, away{"west", "ns2"};
-    const std::string shop = "shop.gtm.example.com";
-
-    Database& database(const PairSide& side) { return world().database(side.site); }
-    std::string answer(const PairSide& side) const { return answers(side.node, "shop"); }
-    bool both_answer(const std::string& site) const { return answer(home) == site && answer(away) == site; }
-    std::string not_ready(const PairSide& side) const {
-        return report(side.node).services.back().automatic_off;
-    }
-    std::string hooks_run() { return runbook().text(began_); }
-    std::string failover_hooks() const { return "fence " + home.site + ", promote " + away.site; }
-    bool all_hooks_ran_on(const PairSide& side) {
-        return std::ranges::all_of(runbook().runs(),
-                                   [&](const Run& r) { return r.begun < began_ || r.node == side.node; });
-    }
-    void links(bool public_link, bool private_link) {
-        world().public_link = public_link;
-        world().private_link = private_link;
-        world().settle();
-    }
-    void lose_power(const PairSide& side) {
-        power_off(side.node);
-        kill(side.site);
-    }
-    /// Everything boots, also a database that a fence has switched off.
-    void regain_power(const PairSide& side) {
-        revive(side.site);
-        database(side).recover();
-        start_node(side.node);
-    }
-    void reboot(const PairSide& side) {
-        power_off(side.node);
-        runs(30s);
-        start_node(side.node);
-        runs(30s);
-    }
-    void run_until_hook(fairway::Hook::Step step) {
-        const auto has_begun = [&](const Run& r) { return r.begun >= began_ && r.step == step; };
-        for (int n = 0; n < 3000 && std::ranges::none_of(runbook().runs(), has_begun); ++n) runs(100ms);
-        REQUIRE(std::ranges::any_of(runbook().runs(), has_begun));
-    }
-    bool accept_claim(const PairSide& side) {
-        return command(side.node, fairway::policies::Failover{shop, side.site, true}).accepted;
-    }
-    std::string waiting_switch(const PairSide& side) const {
-        const auto running = report(side.node).services.back().running;
-        return running && running->waits() ? running->id : "";
-    }
-
-  private:
-    Moment began_{};
-};
-
-template<class F> void in_both_directions(F scenario) {
-    for (const bool reversed : {false, true}) {
-        CAPTURE(reversed);
-        PairStory s(reversed);
-        scenario(s);
-    }
-}
-
-bool mentions(const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
-}
-
-} // namespace
 
 TEST_CASE("L30: a pair fails over when the primary's site loses power, and back when the other one does") {
     in_both_directions([](PairStory& s) {
@@ -551,85 +449,6 @@ TEST_CASE("L30: without a required fence a pair is never ready, and a partition 
     CHECK(s.runbook().text() == "");
 }
 
-namespace {
-
-struct OnCallPair {
-    ClusterStory story{
-        sites(2, {{"shop", pair_service}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
-    Pager pager{story};
-
-    OnCallPair() {
-        story.without_invariants();
-        story.runbook().verifies = true;
-        story.runbook().power_switch = true;
-        pager.runs(1min);
-    }
-    /// How many notifications there have been since the last call, without those of resolutions.
-    std::size_t pages() {
-        const std::string text = pager.take();
-        std::size_t n = 0;
-        for (const std::string severity : {"critical", "warning"})
-            for (std::size_t at = 0; (at = text.find(severity, at)) != std::string::npos; ++at) ++n;
-        return n;
-    }
-};
-
-} // namespace
-
-TEST_CASE("pages: each site of a pair pages once, although its old primary returns and rejoins slowly") {
-    OnCallPair c;
-    c.story.runbook().programs[fairway::Hook::Step::rejoin].takes = 55s;
-    for (const std::string site : {"east", "west"}) {
-        c.story.kill(site);
-        c.pager.runs(1min);
-        c.story.revive(site);
-        c.story.world().database(site).recover();
-        c.pager.runs(3min);
-        INFO(c.pager.log());
-        CHECK(c.story.runbook().runs().back().ok);
-        CHECK(c.pages() == 1);
-    }
-}
-
-TEST_CASE("pages: a pair warns of a dead node, and not of a switchover") {
-    OnCallPair c;
-    c.story.runbook().programs[fairway::Hook::Step::promote].takes = 14s;
-    REQUIRE(c.story.command("ns1", fairway::policies::Move{"shop.gtm.example.com", "west"}).accepted);
-    c.pager.runs(3min);
-    CHECK(c.pager.take() == "");
-    c.story.power_off("ns1");
-    c.pager.runs(1min);
-    CHECK(c.pager.take().starts_with("warning"));
-    CHECK(mentions(c.pager.last_description(), "ns1"));
-}
-
-TEST_CASE("pages: the loss of a pair's private link is one warning") {
-    OnCallPair c;
-    c.story.world().private_link = false;
-    c.story.world().settle();
-    c.pager.runs(5min);
-    c.story.world().private_link = true;
-    c.story.world().settle();
-    c.pager.runs(3min);
-    INFO(c.pager.log());
-    CHECK_FALSE(mentions(c.pager.log(), "critical"));
-    CHECK(c.pages() == 1);
-}
-
-TEST_CASE("pages: a node that abstains adds its command to the page of the lost site") {
-    OnCallPair c;
-    c.story.kill("west");
-    c.pager.runs(1min);
-    c.story.power_off("ns1");
-    c.pager.runs(30s);
-    c.story.start_node("ns1");
-    c.pager.runs(1min);
-    INFO(c.pager.log());
-    CHECK(mentions(c.pager.take(), "critical"));
-    CHECK(mentions(c.pager.last_description(), "--to east --accept-claim"));
-    CHECK(mentions(fairway::policies::headline(c.story.report("ns1")), "ns1 abstains"));
-}
-
 TEST_CASE(
     "L30: a site that has failed once during a partition returns to both nodes when they connect again") {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
@@ -650,4 +469,84 @@ TEST_CASE(
         CHECK(mentions(s.answers("ns2", "www"), "east"));
         CHECK(s.equal("www"));
     }
+}
+
+TEST_CASE("L30: a partition and one failure of a site are no flapping") {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ClusterStory s{sites(2, {{"www", weighted}}, with_references),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair,
+                       seed};
+        s.compare_answers(false);
+        s.runs(1min);
+        s.world().public_link = false;
+        s.runs(1min + 700ms * seed);
+        s.world().public_link = true;
+        s.runs(2min);
+        for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) {
+            s.target(target, saying::refused());
+            s.runs(10s);
+            s.target_works(target);
+            s.runs(1min);
+        }
+        for (const char* node : {"ns1", "ns2"}) CHECK(s.count(node, Change::endpoint_suppressed) == 0);
+    }
+}
+
+TEST_CASE("L30: the timeouts of a partition take no site out when the nodes connect again") {
+    ClusterStory s{sites(3, {{"www", ordered("east, west, eu")}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
+    s.compare_answers(false);
+    s.runs(1min);
+    s.cut("east", "west");
+    s.runs(1min);
+    s.answered = [](const std::string&, const std::string&, const std::string& answer) {
+        CHECK_FALSE(mentions(answer, "eu"));
+    };
+    s.mend("east", "west");
+    s.runs(5s);
+    CHECK(s.equal("www"));
+    for (const char* node : {"ns1", "ns2"})
+        for (const auto& endpoint : s.report(node).services.back().endpoints) CHECK(endpoint.fit);
+}
+
+TEST_CASE("L30: a site whose uplink fails twice is flapping") {
+    ClusterStory s{
+        sites(2, {{"www", weighted}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.compare_answers(false);
+    for (int n = 0; n < 2; ++n) {
+        s.runs(2min);
+        s.isolate("west");
+        s.runs(30s);
+        s.heal("west");
+    }
+    s.runs(2min);
+    CHECK(s.answers("ns1", "www") == "east");
+    CHECK(s.answers("ns2", "www") == "east");
+}
+
+TEST_CASE("L30: if the standby is down, that is the reason why failover is not ready") {
+    in_both_directions([](PairStory& s) {
+        s.database(s.away).crash();
+        s.runs(20s);
+        for (const PairSide& side : {s.home, s.away}) CHECK(s.not_ready(side) == "no standby can take over");
+    });
+}
+
+TEST_CASE("L30: the first node to be linked runs no hooks beside a peer that is still a lone server") {
+    const std::string yaml = sites(2, {{"shop", pair_service}}, with_references);
+    ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.without_invariants();
+    s.without_cluster();
+    s.runs(1min);
+    s.power_off("ns1");
+    s.with_cluster();
+    s.reload("ns2", yaml);
+    s.runs(1min);
+    s.world().database("east").crash();
+    s.runs(2min);
+    const auto waiting = s.report("ns2").services.back().running;
+    REQUIRE(waiting);
+    CHECK_FALSE(s.approve("ns2", waiting->id).accepted);
 }

@@ -180,7 +180,9 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
     const bool seen =
         t.witnessed.held_for(now, known) || (t.healthy.held_for(now, known) && !stage_.votes_failed);
     const bool cut_from_peer =
-        stage_.setup.pair && !stage_.story.linked("ns1", "ns2") && !sees_application(stage_, server, s, from);
+        stage_.setup.pair &&
+        ((!stage_.story.linked("ns1", "ns2") && !sees_application(stage_, server, s, from)) ||
+         stage_.public_link_faults.within(now, known) || stage_.public_uplink_faults.within(now, known));
     const bool acts_alone =
         (stage_.setup.acts_without_quorum && server.blind.within(now, known)) || cut_from_peer;
     const bool sighted = stage_.setup.cluster ? !acts_alone : stage_.sees_clearly(server, known);

@@ -18,6 +18,7 @@ void cut_public_uplink(Happening& h) {
     Site& site = stage.story.world().site(h.site_name());
     if (!std::exchange(site.uplink, false)) return;
     stage.hold(stage.network, h.event.lasts);
+    stage.hold(stage.public_uplink_faults, h.event.lasts);
     for (auto& [name, s] : stage.servers)
         if (stage.story.eye(name).home == &site) stage.impair(s, h.event.lasts, true);
     h.fault(site.name + " loses its public uplink", [&site] { site.uplink = true; });

@@ -42,13 +42,13 @@ void PairJudge::track(Knowledge& k, const Server& server, const DrawnService& s)
     const Server& peer = peer_of(stage_, server);
     const bool awake = is_awake(stage_, server);
     const bool linked = awake && is_awake(stage_, peer) && stage_.story.linked(server.name, peer.name);
-    bool standby = false, other_primary = false, sign = linked, serves = false;
+    bool standby = true, other_primary = false, sign = linked, serves = false;
     for (const Database& d : stage_.database_of(s)->servers()) {
         if (d.site() == home) {
             serves |= d.takes_writes() && is_readable(stage_, server, d);
             continue;
         }
-        standby |= d.role() == Role::standby && is_readable(stage_, server, d);
+        standby &= d.role() == Role::standby && is_readable(stage_, server, d);
         other_primary |= d.role() == Role::primary;
         sign |= d.state() != Database::State::stopped && stage_.story.world().connected(home, d.site());
     }

@@ -1,0 +1,96 @@
+// What the pager hears from a pair of name servers (L30).
+#include "policies/incidents/incidents.hpp"
+#include "tests/sim/cluster/pager.hpp"
+#include "tests/sim/cluster/pair_story.hpp"
+
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct OnCallPair {
+    ClusterStory story{
+        sites(2, {{"shop", pair_service}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    Pager pager{story};
+
+    OnCallPair() {
+        story.without_invariants();
+        story.runbook().verifies = true;
+        story.runbook().power_switch = true;
+        pager.runs(1min);
+    }
+    /// How many notifications there have been since the last call, without those of resolutions.
+    std::size_t pages() {
+        const std::string text = pager.take();
+        std::size_t n = 0;
+        for (const std::string severity : {"critical", "warning"})
+            for (std::size_t at = 0; (at = text.find(severity, at)) != std::string::npos; ++at) ++n;
+        return n;
+    }
+};
+
+} // namespace
+
+TEST_CASE("pages: each site of a pair pages once, although its old primary returns and rejoins slowly") {
+    OnCallPair c;
+    c.story.runbook().programs[fairway::Hook::Step::rejoin].takes = 55s;
+    for (const std::string site : {"east", "west"}) {
+        c.story.kill(site);
+        c.pager.runs(1min);
+        c.story.revive(site);
+        c.story.world().database(site).recover();
+        c.pager.runs(3min);
+        INFO(c.pager.log());
+        CHECK(c.story.runbook().runs().back().ok);
+        CHECK(c.pages() == 1);
+    }
+}
+
+TEST_CASE("pages: a pair warns of a dead node, and not of a switchover") {
+    OnCallPair c;
+    c.story.runbook().programs[fairway::Hook::Step::promote].takes = 14s;
+    REQUIRE(c.story.command("ns1", fairway::policies::Move{"shop.gtm.example.com", "west"}).accepted);
+    c.pager.runs(3min);
+    CHECK(c.pager.take() == "");
+    c.story.power_off("ns1");
+    c.pager.runs(1min);
+    CHECK(c.pager.take().starts_with("warning"));
+    CHECK(mentions(c.pager.last_description(), "ns1"));
+}
+
+TEST_CASE("pages: the loss of a pair's private link is one warning") {
+    OnCallPair c;
+    c.story.world().private_link = false;
+    c.story.world().settle();
+    c.pager.runs(5min);
+    c.story.world().private_link = true;
+    c.story.world().settle();
+    c.pager.runs(3min);
+    INFO(c.pager.log());
+    CHECK_FALSE(mentions(c.pager.log(), "critical"));
+    CHECK(c.pages() == 1);
+}
+
+TEST_CASE("pages: a node that abstains adds its command to the page of the lost site") {
+    OnCallPair c;
+    c.story.kill("west");
+    c.pager.runs(1min);
+    c.story.power_off("ns1");
+    c.pager.runs(30s);
+    c.story.start_node("ns1");
+    c.pager.runs(1min);
+    INFO(c.pager.log());
+    CHECK(mentions(c.pager.take(), "critical"));
+    CHECK(mentions(c.pager.last_description(), "--to east --accept-claim"));
+    CHECK(mentions(fairway::policies::headline(c.story.report("ns1")), "ns1 abstains"));
+}
+
+TEST_CASE("pages: commits that fail without the standby belong to the incident of its site") {
+    OnCallPair c;
+    c.story.kill("west");
+    c.pager.runs(1min);
+    c.story.world().database("east").read_only = true;
+    c.pager.runs(1min);
+    INFO(c.pager.log());
+    CHECK(c.pager.take() == "warning site-west, critical site-west");
+}
