@@ -550,3 +550,66 @@ TEST_CASE("L30: the first node to be linked runs no hooks beside a peer that is 
     REQUIRE(waiting);
     CHECK_FALSE(s.approve("ns2", waiting->id).accepted);
 }
+
+TEST_CASE("L30: a pair fails over no later than a lone name server beside the standby") {
+    constexpr int losses = 12;
+    for (const std::string timing : {"interval: 2s, timeout: 2s", "interval: 10s, timeout: 10s"}) {
+        const auto mean_outage = [&](bool linked) {
+            Duration sum{};
+            for (int n = 0; n < losses; ++n) {
+                const std::string more = with_references + "defaults: {check: {" + timing + "}}\n";
+                std::string yaml = sites(2, {{"shop", pair_service}}, more);
+                yaml.replace(yaml.find("max_lag: 10s"), 12, "max_lag: 5m");
+                ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+                if (linked) s.without_invariants();
+                else s.without_cluster();
+                s.runbook().power_switch = true;
+                s.runs(2min + 833ms * n);
+                const Moment lost = s.kill("east");
+                while (s.answers("ns2", "shop") != "west" && s.now() - lost < 2min) s.runs(50ms);
+                REQUIRE(s.answers("ns2", "shop") == "west");
+                sum += s.now() - lost;
+            }
+            return sum / losses;
+        };
+        CAPTURE(timing);
+        const Duration lone = mean_outage(false), pair = mean_outage(true);
+        CHECK(pair <= lone + 100ms);
+    }
+}
+
+TEST_CASE("L30: a standby beside a database that is not seen ends no abstention") {
+    const std::string endpoints = "east: {addresses: [10.1.0.1], stateful: [10.1.100.1]}\n"
+                                  "west: {addresses: [10.2.0.1], stateful: [10.2.100.1, 10.2.100.2]}\n";
+    PairStory s(false, sites_with(2, {"shop", pair_service}, endpoints, with_references));
+    s.lose_power(s.home);
+    s.runs(30s);
+    s.target_for(s.home.node, s.database(s.away).cluster().primary()->address, saying::nothing());
+    s.links(false, true);
+    s.power_off(s.away.node);
+    s.regain_power(s.home);
+    s.runs(1min);
+    CHECK(s.answer(s.home) == "SERVFAIL");
+}
+
+TEST_CASE("L30: a node takes over no switch beside its own for the same database") {
+    std::string approved = pair_service;
+    approved.replace(approved.find("automatic"), 9, "approval");
+    PairStory s(false, sites(2, {{"api", approved}, {"shop", pair_service}}, with_references));
+    s.runbook().programs[fairway::Hook::Step::fence].takes = 5s;
+    s.lose_power(s.home);
+    s.run_until_hook(fairway::Hook::Step::fence);
+    s.stop_node(s.away.node);
+    s.regain_power(s.home);
+    s.runs(30s);
+    REQUIRE(s.command(s.home.node, fairway::policies::Move{"api.gtm.example.com", s.away.site}).accepted);
+    s.runs(1min);
+    s.start_node(s.away.node);
+    s.runs(2min);
+    Moment free{};
+    for (const Run& run : s.runbook().runs()) {
+        CHECK_MESSAGE(run.begun >= free, s.hooks_run());
+        free = run.ended.value_or(s.now());
+    }
+    CHECK(s.equal("shop"));
+}
