@@ -264,6 +264,12 @@ bool was_partitioned(const ServiceContext& c, EndpointIndex e) {
     return c.votes && c.any_needed_member(e, is_excused);
 }
 
+/// This node's probes pass, and the peer has just connected with a vote from their time apart (L30).
+bool fails_by_outdated_vote(const ServiceContext& c, const MemberState& m) {
+    if (!c.votes || !c.votes->cluster.pair || m.health.works.verdict != Readiness::ready) return false;
+    return c.now.mono - c.votes->peers[c.votes->cluster.peer()].since < believed_for(m.spec.check->timing);
+}
+
 /// Only the hold-down of other nodes keeps it out, after a failure that this node's checks have not seen. If a
 /// reload has brought those checks, the earlier ones have counted that failure already.
 bool inherits_hold_down(const ServiceContext& c, EndpointIndex e) {
@@ -271,7 +277,7 @@ bool inherits_hold_down(const ServiceContext& c, EndpointIndex e) {
     const auto has_failed = [&](const MemberState& m) {
         const MemberHealth& h = m.health;
         const bool is_held_down = h.shared && h.shared->recovers && h.recent_failures->back().empty();
-        return is_down(m) && !is_held_down;
+        return is_down(m) && !is_held_down && !fails_by_outdated_vote(c, m);
     };
     return c.any_needed_member(e, is_down) && !c.any_needed_member(e, has_failed);
 }

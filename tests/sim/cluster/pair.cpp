@@ -449,8 +449,7 @@ TEST_CASE("L30: without a required fence a pair is never ready, and a partition 
     CHECK(s.runbook().text() == "");
 }
 
-TEST_CASE(
-    "L30: a site that has failed once during a partition returns to both nodes when they connect again") {
+TEST_CASE("L30: a site that has failed once while its uplink was down returns when the nodes connect again") {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         ClusterStory s{sites(2, {{"www", weighted}}, with_references),
                        {{"ns1", "east"}, {"ns2", "west"}},
@@ -458,12 +457,12 @@ TEST_CASE(
                        seed};
         s.compare_answers(false);
         s.runs(1min);
-        s.world().public_link = false;
+        s.world().site("east").uplink = false;
         s.target("10.1.0.1:8080", saying::refused());
         s.runs(10s);
         s.target_works("10.1.0.1:8080");
         s.runs(1min + 700ms * seed);
-        s.world().public_link = true;
+        s.world().site("east").uplink = true;
         s.runs(2min);
         CHECK(s.count("ns1", Change::endpoint_suppressed) == 0);
         CHECK(mentions(s.answers("ns2", "www"), "east"));
