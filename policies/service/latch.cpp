@@ -50,8 +50,8 @@ std::string keeps_from_returning(const ServiceState& s, const ServiceContext& c,
 void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceContext& c,
                        EndpointIndex better) {
     using Mode = Service::Failback;
-    if (s.provisional && s.provisional->agreed == better && c.service.failback == Mode::manual && c.votes &&
-        c.votes->hears_most_places())
+    if (s.provisional && !d.confirmed && s.provisional->agreed == better &&
+        c.service.failback == Mode::manual && c.votes && c.votes->hears_most_places())
         return; // the other nodes are about to confirm or refute the move
     const std::string& dc = c.datacenter(better);
     const std::string ruled = keeps_from_returning(s, c, d.notes.due);

@@ -612,3 +612,19 @@ TEST_CASE("L30: a node takes over no switch beside its own for the same database
     }
     CHECK(s.equal("shop"));
 }
+
+TEST_CASE("L27: a node that confirms its peer's move at its start offers the failback") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: manual\n"}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
+    s.runs(1min);
+    s.power_off("ns1");
+    s.runs(20s);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(10s);
+    s.target_works("10.1.0.1:8080");
+    s.runs(2min);
+    s.start_node("ns1");
+    s.runs(1min);
+    for (const char* node : {"ns1", "ns2"}) CHECK(s.alarm(node, "awaiting_failback") != "");
+}
