@@ -192,6 +192,7 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     }
     const SiteClaim& site = t.claims[old];
     const bool may_write = t.c.any_member(old, [](const MemberState& m) {
+        if (m.health.last.reason == Reason::refused) return false; // as after its fence
         return m.health.claim.known == Role::primary || (m.spec.stateful && !m.health.claim.known);
     });
     return unfenced || (may_write && !site.ended() && !site.read_only) ? std::nullopt : std::optional(old);

@@ -63,7 +63,7 @@ bool is_broken(const SiteClaim& site, const ServiceContext& c) {
 /// Probes show that no database there has been promoted. That of a cold standby may be stopped.
 bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const ServiceContext& c) {
     if (!site.ended()) return false;
-    if (!site.copies.empty()) return site.copies.size() == site.databases;
+    if (!site.copies.empty() && site.copies.size() == site.databases) return true;
     bool responds = c.service.has_cold_standbys() && has_standby(s, c, site.endpoint);
     c.each_stateful(site.endpoint, [&](const MemberState& m) { responds &= m.health.last.answered(); });
     return responds;
