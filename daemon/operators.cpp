@@ -51,7 +51,8 @@ CommandResult Operators::ordered(const Command& c) {
     CommandResult r = to_.controller.command(c);
     to_.reports.changed();
     to_.recorder.command({c.operator_name, "another name server"}, command_entry(c), r);
-    r.message.insert(r.message.size() - r.message.ends_with(':'), " (on " + engine.model().node.name + ")");
+    const bool has_mark = r.message.ends_with(':') || r.message.ends_with('.');
+    r.message.insert(r.message.size() - (has_mark ? 1 : 0), " (on " + engine.model().node.name + ")");
     return r;
 }
 

@@ -175,6 +175,8 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
                c.service.title() + " --to " + dc;
     bool follow = c.service.follows_primary();
     const auto seat = policies::seat(s, c);
+    if (seat == to && s.pair.abstains_since)
+        return c.model.node.name + " abstains. To confirm the primary in " + dc + ", add --accept-claim";
     if (seat == to) return c.service.title() + " is in " + dc + " already";
     if (s.endpoints[to].excluded) return dc + " is out of rotation: " + unfit_reason(s, c, to);
     if (s.endpoints[to].group_verdict != Readiness::ready && !(follow && group_fails(s.endpoints[to])))

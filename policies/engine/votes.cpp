@@ -286,7 +286,10 @@ void Engine::State::hear_witnesses(Effects& out, Now now) {
     };
     std::vector<MemberSlot> waited = std::exchange(votes.unwitnessed, {}), ready;
     for (const MemberSlot slot : waited) (heard(slot) ? ready : votes.unwitnessed).push_back(slot);
-    for (const MemberSlot slot : ready) cast(slot, out, now);
+    for (const MemberSlot slot : ready) {
+        cast(slot, out, now);
+        if (!played_lost(members[slot])) recount(slot, out, now);
+    }
 }
 
 /// Brings what counts of a member up to date with the votes.
@@ -311,7 +314,11 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     if (t.rests_on_silence && !votes.acts()) {
         const Instant since = m.health.silent_since ? std::max(m.health.last.begun, now.mono - vote_lasts(m))
                                                     : now.mono - fresh_answer;
-        if (!votes.reaches_most(since, votes.place_of)) t = tally(poll.casts, false);
+        if (!votes.reaches_most(since, votes.place_of)) {
+            t = tally(poll.casts, false);
+            // This node's vote may never change again, and nothing else would count it.
+            if (poll.casts[votes.self()].vote == Vote::silent && !witnessed(m)) await_witness(slot, out);
+        }
     }
     Shared next = m.health.shared.value_or(Shared{});
     const Shared before = next;

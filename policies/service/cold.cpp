@@ -179,8 +179,11 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     if (!is_starting(t.s, t.c) || t.s.last_good.size() != 1) return std::nullopt;
     const EndpointIndex old = t.s.last_good.front();
     if (old == t.s.followed->endpoint || t.s.endpoints[old].excluded) return std::nullopt;
-    if (!t.s.plan.undecided &&
-        std::ranges::count(t.s.plan.choices, t.s.followed->endpoint, &Choice::endpoint) > 0)
+    const auto is_answered = [&](EndpointIndex e) {
+        return std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0;
+    };
+    // An answer that has left does not return.
+    if (!t.s.plan.undecided && (is_answered(t.s.followed->endpoint) || (!is_answered(old) && !t.s.all_down)))
         return std::nullopt;
     // No client stays with a replaced primary that may accept writes (G4).
     const Switch* w = switch_of_database(t.s, t.c);

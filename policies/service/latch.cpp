@@ -110,11 +110,12 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
     if (const Instant when = s.active_since + judged_after;
         unjudged && c.votes && c.now.mono < when && c.service.endpoints[*s.active].alias)
         return d.notes.due.push_back(when);
-    // Another node has counted `rise` there sooner than this one, and has moved the group.
+    // Another node has counted `rise` there sooner than this one, and has moved the group. Or the peer of a
+    // pair has moved it in a partition, whose timeouts are about to be discarded (L30).
+    const bool trusts_move = c.votes && (other.serves_group || c.votes->cluster.pair);
     const auto is_failing = [](const MemberState& m) { return m.health.failing(); };
-    if (const Instant when = s.active_since + agreed_within; c.votes && other.serves_group &&
-                                                             !active.excluded && c.now.mono < when &&
-                                                             !c.any_needed_member(*s.active, is_failing))
+    if (const Instant when = s.active_since + agreed_within;
+        trusts_move && !active.excluded && c.now.mono < when && !c.any_needed_member(*s.active, is_failing))
         return d.notes.due.push_back(when);
     if (!active.excluded && !unjudged && awaits_recovery(c, *s.active, best, d.notes)) return;
     if (fails && outage_of_active(c, *s.active, active.since).kind != Outage::Kind::none)

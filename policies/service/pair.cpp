@@ -22,8 +22,8 @@ constexpr Duration permission_lasts = 3min;
 constexpr Duration sole_after = 5min;
 /// By then the peer has seen the connection too, and has stored that it is not sole.
 constexpr Duration contact_settles = 2s;
-/// No datacenter is fenced, replaced and started again within this time.
-constexpr Duration longest_restart = 10s;
+/// The peer needs longer to notice a loss, so no primary is fenced and started again within this time.
+constexpr Duration longest_restart = 3s;
 /// A machine that has been up for less may have a clock that has not counted its downtime.
 constexpr Duration shortest_uptime = 2min;
 constexpr Duration review_every = 10s, longest_pause = 30s;
@@ -119,12 +119,21 @@ bool has_current_standby(const ServiceState& s, const ServiceContext& c, Endpoin
 
 bool has_permission(const PairStanding& standing, Instant now) { return standing.may_fail_over_until > now; }
 
+/// The peer's hook still works on this node's standby, and would go on beside a failover (G3).
+bool is_being_rejoined(const ServiceState& s, const ServiceContext& c) {
+    return std::ranges::any_of(c.votes->rejoins, [&](const auto& entry) {
+        const auto index = c.model.find_titled(entry.first);
+        return index && entry.second.is.failure.empty() &&
+               (*index == s.index || share_database(s, c, c.all[*index]));
+    });
+}
+
 /// Contact with the peer grants the permission to fail over, and responses of the primary extend it.
 std::optional<Instant> permission_until(const ServiceState& s, const ServiceContext& c, PairSites sites) {
     const Instant now = c.now.mono;
     if (seat(s, c) != sites.other || !c.votes->is_pair()) return std::nullopt;
     const auto held = has_permission(s.pair, now) ? s.pair.may_fail_over_until : std::nullopt;
-    if (!has_current_standby(s, c, sites.own)) return held;
+    if (!has_current_standby(s, c, sites.own) || is_being_rejoined(s, c)) return held;
     const Assembly::Peer& peer = c.votes->peers[c.model.cluster.peer()];
     if (is_in_contact(s, c) && now - peer.since >= contact_settles) return now + permission_lasts;
     Instant response{};

@@ -53,6 +53,17 @@ std::vector<Candidate> not_excluded(const ServiceState& s, const ServiceContext&
     return without_drained_addresses(with_all_addresses(s, c), s);
 }
 
+/// `on_all_down` sends no client to a replaced primary, which may boot and accept writes (G4).
+std::vector<Candidate> without_replaced(std::vector<Candidate> list, const Turn& t) {
+    for (Candidate& k : list) {
+        if (!t.s.followed || k.endpoint == t.s.followed->endpoint || !t.s.endpoints[k.endpoint].superseded)
+            continue;
+        k.usable = false;
+        k.excluded = true;
+    }
+    return list;
+}
+
 /// What a plan can rest on. A half whose family no endpoint has is NODATA, whatever else there is.
 enum class Footing { no_address, excluded, unjudged, nothing_fit, followed, group, policy };
 
@@ -228,8 +239,8 @@ AnswerPlan plan_on(Footing g, Turn& t, std::vector<Candidate> list) {
     case Footing::excluded: return {};
     case Footing::unjudged: return unjudged_plan(t);
     case Footing::nothing_fit:
-        return all_down(t.c.model, t.c.service, not_excluded(t.s, t.c), good_before(t), t.s.active,
-                        t.c.plans);
+        return all_down(t.c.model, t.c.service, without_replaced(not_excluded(t.s, t.c), t), good_before(t),
+                        t.s.active, t.c.plans);
     case Footing::followed: return followed_plan(t, list);
     case Footing::group: return group_plan(t, std::move(list));
     case Footing::policy: break;

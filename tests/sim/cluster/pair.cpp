@@ -312,6 +312,8 @@ TEST_CASE("L30: a rejoin from before a start waits for the peer, and never stops
         s.runs(1min);
         s.lose_power(s.away);
         s.runs(30s);
+        REQUIRE(s.approve(s.home.node, s.waiting_switch(s.home)).accepted); // The hook may still run.
+        s.runs(30s);
         REQUIRE(s.answer(s.home) == s.home.site);
         const Moment returned = s.now();
         s.links(false, true);
@@ -389,7 +391,7 @@ TEST_CASE("L30: a short restart is no break, and a long pause of the process is 
     in_both_directions([](PairStory& s) {
         s.lose_power(s.away);
         s.runs(30s);
-        s.kill_node(s.home.node);
+        s.stop_node(s.home.node);
         s.runs(1s);
         s.start_node(s.home.node);
         s.runs(20s);
@@ -627,4 +629,48 @@ TEST_CASE("L27: a node that confirms its peer's move at its start offers the fai
     s.start_node("ns1");
     s.runs(1min);
     for (const char* node : {"ns1", "ns2"}) CHECK(s.alarm(node, "awaiting_failback") != "");
+}
+
+TEST_CASE("L30: a node that returns with its old primary right after a failover abstains") {
+    PairStory s(false);
+    s.runs(5min);
+    s.links(false, false);
+    s.runs(2s);
+    s.kill_node(s.home.node);
+    s.run_until_hook(fairway::Hook::Step::promote);
+    s.database(s.home).recover();
+    s.start_node(s.home.node);
+    s.runs(20s);
+    CHECK(s.answer(s.home) == "SERVFAIL");
+}
+
+TEST_CASE("G4: on_all_down sends no client to a replaced primary") {
+    std::string service = pair_service + "on_no_primary: on_all_down\n";
+    service.replace(service.find("rejoin"), 6, "prepare");
+    PairStory s(false, sites(2, {{"shop", service}}, with_references));
+    s.lose_power(s.home);
+    s.runs(1min);
+    s.regain_power(s.home);
+    s.runs(1min);
+    s.lose_power(s.away);
+    s.runs(5min);
+    CHECK(s.answer(s.home) == s.away.site);
+}
+
+TEST_CASE("L25: a node that restarts just after the loss of the other site takes that site out") {
+    for (int delay = 0; delay < 24; ++delay) {
+        ClusterStory s{sites(2, {{"www", weighted}},
+                             with_references + "defaults: {check: {timeout: 1s, fall: 2, retest: 500ms}}\n"),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair};
+        s.runs(1min);
+        s.kill("east");
+        s.runs(500ms + 100ms * delay);
+        s.stop_node("ns2");
+        s.runs(1s);
+        s.start_node("ns2");
+        s.runs(15s);
+        CAPTURE(delay);
+        CHECK(s.answers("ns2", "www") == "west");
+    }
 }
