@@ -182,9 +182,11 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     const auto is_answered = [&](EndpointIndex e) {
         return std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0;
     };
-    // An answer that has left does not return.
-    if (!t.s.plan.undecided && (is_answered(t.s.followed->endpoint) || (!is_answered(old) && !t.s.all_down)))
-        return std::nullopt;
+    const Endpoint& target = t.c.service.endpoints[t.s.followed->endpoint];
+    const bool lacks_address = target.addresses.empty() && !target.cname;
+    const bool has_left =
+        is_answered(t.s.followed->endpoint) || (lacks_address && !is_answered(old) && !t.s.all_down);
+    if (!t.s.plan.undecided && has_left) return std::nullopt;
     // No client stays with a replaced primary that may accept writes (G4).
     const Switch* w = switch_of_database(t.s, t.c);
     const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed());

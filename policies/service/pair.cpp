@@ -123,7 +123,7 @@ bool has_permission(const PairStanding& standing, Instant now) { return standing
 bool is_being_rejoined(const ServiceState& s, const ServiceContext& c) {
     return std::ranges::any_of(c.votes->rejoins, [&](const auto& entry) {
         const auto index = c.model.find_titled(entry.first);
-        return index && entry.second.is.failure.empty() &&
+        return index && !entry.second.forgotten && entry.second.is.failure.empty() &&
                (*index == s.index || share_database(s, c, c.all[*index]));
     });
 }

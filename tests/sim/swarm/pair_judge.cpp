@@ -33,7 +33,13 @@ bool is_readable(Stage& stage, const Server& server, const Database& d) {
 
 void PairJudge::promoted(const Promotion& p) {
     replaced_.erase(p.promoted);
-    if (p.old_primary) replaced_.insert(p.old_primary);
+    // G4's exception: an operator has approved it while the old primary's node may be a survivor.
+    const Fact& linked = stage_.pair_linked;
+    const DrawnService* s = stage_.setup.find(p.run.service);
+    const bool may_be_sole =
+        !linked.holds && (stage_.now() - linked.changed >= 5min - news_arrive ||
+                          stage_.servers.at(p.run.node).said_goodbye >= linked.changed - 2s);
+    if (p.old_primary && !(may_be_sole && s && stage_.history(*s).commanded)) replaced_.insert(p.old_primary);
 }
 
 void PairJudge::track(Knowledge& k, const Server& server, const DrawnService& s) {
@@ -48,9 +54,12 @@ void PairJudge::track(Knowledge& k, const Server& server, const DrawnService& s)
             serves |= d.takes_writes() && is_readable(stage_, server, d);
             continue;
         }
-        standby &= d.role() == Role::standby && is_readable(stage_, server, d);
         other_primary |= d.role() == Role::primary;
         sign |= d.state() != Database::State::stopped && stage_.story.world().connected(home, d.site());
+    }
+    for (const std::string& address : s.places[1 - stage_.site_of(home)].servers) {
+        const Database& d = *stage_.target(address).database;
+        standby &= d.role() == Role::standby && is_readable(stage_, server, d);
     }
     k.informed.set(linked || (awake && standby && !other_primary), now);
     if (sign || server.blind.within(now) || stage_.doubts.within(now, 10s) || stage_.drills.within(now) ||
@@ -115,6 +124,7 @@ void PairJudge::judge_abstention(Knowledge& k, const Subject& s) {
 }
 
 void PairJudge::look() {
+    if (stage_.setup.pair) stage_.pair_linked.set(stage_.story.linked("ns1", "ns2"), stage_.now());
     if (!stage_.setup.pair || stage_.setup.sites != 2) return;
     std::erase_if(replaced_, [](const Database* d) { return d->role() == Role::standby && !d->fenced(); });
     for (const auto& [name, server] : stage_.servers)

@@ -86,6 +86,7 @@ void Stage::take_down(Server& s, bool orderly, bool power) {
     ++s.held_down, ++s.impaired.open;
     const Disk& disk = story.disk(s.name);
     state_lost |= disk.hangs || !disk.failure.empty() || disk.behind;
+    if (orderly) s.said_goodbye = now();
     if (orderly) story.stop_node(s.name);
     else power ? story.power_off(s.name) : story.kill_node(s.name);
 }

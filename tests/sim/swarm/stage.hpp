@@ -62,6 +62,7 @@ struct Server {
     Period impaired; ///< it is down, stalled or cut off, or its disk fails
     Period blind;    ///< it sees the world differently from the others
     Moment started{}, reloaded = long_ago, stalled_until = long_ago;
+    Moment said_goodbye = long_ago;
     bool has_objects = false;               ///< this process knows the Kubernetes objects
     std::map<std::string, Served> served{}; ///< by this process, by title
     std::optional<Teams> teams{};
@@ -120,6 +121,7 @@ class Stage {
     Period network;      ///< a fault between sites or nodes
     Period rollout;      ///< the nodes have different checks or lists of nodes
     Period probe_errors; ///< a database tells Fairway less than the truth
+    Fact pair_linked;
     Period public_link_faults, public_uplink_faults, private_link_faults, power_switch_faults;
     Period hook_faults, etcd_faults, isolations, drills, freezes, doubts, name_changes;
     Moment disturbed = long_ago;   ///< the latest start or end of what G6 counts as a second fault
