@@ -50,13 +50,16 @@ install_subdir('examples', install_dir: doc)
 install_subdir('recipes', install_dir: doc)
 install_subdir('../docs', install_dir: doc)
 
+shared_hooks = ['shared.sh', 'cut_off.sh', 'on_machine.sh', 'remote_call.sh']
 # The hooks are programs. The examples have them too, with the settings, as whole files: older instructions copy such a folder to /etc.
 foreach product : ['postgresql', 'patroni', 'mysql']
   programs = prefix / 'libexec' / 'fairway' / product # fairwayd looks here, whatever libexecdir is
   example = doc / 'examples' / 'runbook' / product
   foreach place : [programs, example]
-    install_subdir('runbooks' / product, strip_directory: true, exclude_files: ['shared.sh', 'sites.conf'], install_dir: place)
-    install_data('runbooks/shared.sh', install_dir: place)
+    install_subdir('runbooks' / product, strip_directory: true, exclude_files: shared_hooks + ['sites.conf'], install_dir: place)
+    foreach file : shared_hooks
+      install_data('runbooks' / file, install_dir: place)
+    endforeach
   endforeach
   install_data('runbooks' / product / 'sites.conf', install_dir: example)
 endforeach
@@ -65,11 +68,13 @@ endforeach
 foreach product : ['rbd', 'postgresql-backup']
   programs = prefix / 'libexec' / 'fairway' / product
   install_subdir('runbooks/cold', strip_directory: true, install_dir: programs)
-  foreach file : ['shared.sh', product / 'common.sh', product / 'machine.sh', product / 'rejoin.sh']
+  foreach file : shared_hooks + [product / 'common.sh', product / 'machine.sh', product / 'rejoin.sh']
     install_data('runbooks' / file, install_dir: programs)
   endforeach
   install_data('runbooks' / product / 'sites.conf', install_dir: doc / 'examples' / 'runbook' / product)
 endforeach
+
+install_data('runbooks/postgresql-backup/proof.sh', install_dir: prefix / 'libexec' / 'fairway' / 'postgresql-backup')
 
 install_subdir('deployments', exclude_files: ['.shellcheckrc'], install_dir: doc / 'packaging')
 

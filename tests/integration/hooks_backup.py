@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pathlib
 import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from world import ROOT, Failure, Lab, check, equal, story, tell, wait_until
@@ -270,6 +271,70 @@ def _(world: World) -> None:
     equal(sorted(west.sql("SELECT name || '=' || setting FROM pg_file_settings WHERE sourcefile ~ 'auto.conf$'")),
           ["max_connections=120", "max_locks_per_transaction=70", "max_prepared_transactions=3", "recovery_target_time=2020-01-01 00:00:00+00"],
           "the settings that stay")
+
+
+@story("preflight starts a copy of a backup, and again only with other settings or after a failure", stop=True)
+def _(world: World) -> None:
+    east, west = world.east, world.west
+    west.sql("ALTER SYSTEM RESET recovery_target_time")
+    world.hooks.run("rejoin", "east", "west")
+    world.hooks.run("preflight", "west", "east")
+    proved = east.home.with_suffix(".proved")
+    first = proved.stat().st_mtime_ns
+    world.hooks.run("preflight", "west", "east")
+    equal(proved.stat().st_mtime_ns, first, "the time of the proof")
+    west.sql("ALTER SYSTEM SET shared_preload_libraries = absent")
+    world.take_backup("east")
+    world.hooks.run("preflight", "west", "east", 1, 'could not access file "absent"')
+    west.sql("ALTER SYSTEM RESET shared_preload_libraries")
+    world.take_backup("east")
+    world.hooks.run("preflight", "west", "east")
+
+
+@story("a failover takes a final backup if the fence has reached the database, and the restored one commits", stop=True)
+def _(world: World) -> None:
+    east, west = world.east, world.west
+    check(west.accepts(8), "a write")
+    west.sql("ALTER SYSTEM SET synchronous_standby_names = lost")
+    world.hooks.run("fence", "west", "east")
+    output = world.hooks.run("promote", "west", "east", says="synchronous_standby_names is empty instead of lost")
+    check("Nobody takes backups of east" in output and 8 in east.rows() and east.accepts(9), output)
+    world.hooks.run("rejoin", "west", "east")
+
+
+@story("without a final backup a failover restores the approved one, and refuses one that is much older", stop=True)
+def _(world: World) -> None:
+    west = world.west
+    for backup in sorted(west.backups.glob("*Z"))[:-1]:
+        shutil.rmtree(backup)
+    west.newest().rename(west.backups / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - 7200)))
+    world.hooks.run("fence", "east", "west")
+    broken = "backup_command[west]='echo no route; false'"
+    world.hooks.run("promote", "east", "west", 113, "15 minutes were approved", more=broken, lag_ms=900_000)
+    output = world.hooks.run("promote", "east", "west", says="no route", more=broken, lag_ms=7_200_000)
+    check(f"restored {west.newest()}" in output and west.accepts(10), output)
+    world.hooks.run("rejoin", "east", "west")
+
+
+@story("take-backup keeps one backup for each day, and the last one of an earlier history")
+def _(world: World) -> None:
+    east, west = world.east, world.west
+    for backup in sorted(east.backups.glob("*Z"))[:-1]:
+        shutil.rmtree(backup)
+    days = [time.strftime("%Y%m%dT", time.gmtime(time.time() - n * 86400)) for n in (9, 3, 2)]
+    for name in (days[0] + "010000Z", days[1] + "010000Z", days[1] + "020000Z", days[2] + "010000Z"):
+        run("cp", "-al", east.newest(), east.backups / name)
+    for _ in range(2):
+        world.take_backup("east")
+    equal(sorted(backup.name for backup in east.backups.glob("*Z"))[:-3], [days[1] + "010000Z", days[2] + "010000Z"], "the older backups")
+    last = east.newest().name
+    run("sh", "-c", f"{west.stop}; rm -r {west.home}", user=USER)
+    initialize(west.home, "CREATE TABLE orders (id int)\n", "-U", "postgres")
+    run("sh", "-c", west.start, user=USER)
+    for _ in range(4):
+        world.take_backup("east")
+    equal([backup.name for backup in east.backups.glob("earlier-*")], [f"earlier-{last}"], "the backups of the earlier history")
+    world.hooks.run("preflight", "west", "east", 1, f"earlier-{last} is the last backup of its earlier history")
 
 
 @story("the fence of rbd, which shares the lock, cuts off a machine that cannot write its lock file")

@@ -340,15 +340,12 @@ def _(w: World) -> None:
 
 @story("promote warns against a restart if the relay log is not applied", stop=True)
 def _(w: World) -> None:
-    def delay(seconds: int) -> None:
-        change = "REPLICATION SOURCE" if ORACLE else "MASTER"
-        w.sql("west", f"STOP {REPLICA}; CHANGE {change} TO {SOURCE}_delay = {seconds}; START {REPLICA}")
-
-    delay(3600)
+    w.sql("west", f"SET sql_log_bin = 0; SET GLOBAL {'super_' * ORACLE}read_only = OFF; INSERT INTO shop.orders VALUES (-555)")
+    w.sql("east", "INSERT INTO shop.orders VALUES (-555)")
     w.settle("east", "north")
-    wait_until("the applier waits", lambda: "_DELAY seconds" in str(w.sql("west", f"SHOW {REPLICA} STATUS")), 20, every=0.3)
+    wait_until("the applier fails", lambda: "Duplicate" in str(w.sql("west", f"SHOW {REPLICA} STATUS")) or ORACLE, 20, every=0.3)
     w.hooks.run("promote", "east", "west", 113, "a restart may discard the relay log", seconds_left=35)
-    delay(0)
+    w.sql("west", f"SET sql_log_bin = 0; DELETE FROM shop.orders WHERE id = -555; SET GLOBAL {'super_' * ORACLE}read_only = ON; START {REPLICA}")
     w.settle("east", "west", "north")
 
 
@@ -448,6 +445,30 @@ def _(w: World) -> None:
     check(-777 not in w.rows("east") and not w.accepts_write("east", "plain"), "east is a read-only copy of west")
     saved = subprocess.run(["mariadb-binlog", "--no-defaults", "-v", *sorted(spare.glob("diverged-*/binlog.0*"))], capture_output=True, check=True)
     check(b"-777" in saved.stdout, "the old binary log has the errant row")
+
+
+@story("options that the server rejects fail preflight, and no output has the password")
+def _(w: World) -> None:
+    wrong = "replication_password='hidden word' replication_options=NO_SUCH_OPTION=5"
+    w.hooks.run("preflight", "west", "north", 1, "rejects replication_options", more="replication_options=NO_SUCH_OPTION=5")
+    w.sql("north", f"STOP {REPLICA}")
+    output = w.hooks.run("rejoin", "north", "west", 1, "NO_SUCH_OPTION", more=wrong)
+    check("hidden" not in output, output)
+    w.hooks.run("rejoin", "north", "west")
+
+
+@story("a delayed replica of MariaDB is promoted with its whole relay log, and one of MySQL is not ready")
+def _(w: World) -> None:
+    w.sql("north", f"STOP {REPLICA}; CHANGE {'REPLICATION SOURCE' if ORACLE else 'MASTER'} TO {SOURCE}_delay = 3600; START {REPLICA}")
+    if ORACLE:
+        w.hooks.run("preflight", "west", "north", 1, "remove SOURCE_DELAY")
+        return
+    w.sql("west", "INSERT INTO shop.orders VALUES (-888)")
+    wait_until("the applier waits", lambda: "_DELAY seconds" in str(w.sql("north", "SHOW SLAVE STATUS")), 20, every=0.3)
+    w.crash("west")
+    w.hooks.ssh_fails("east", DEAD)
+    w.hooks.run("promote", "west", "north")
+    check(-888 in w.rows("north") and w.accepts_write("north"), "north has the delayed row, and accepts writes")
 
 
 tell(World)

@@ -1,5 +1,16 @@
 #!/bin/bash
-# check.sh [SETTINGS]: the role of FAIRWAY_DATACENTER and the age of its copy, as JSON for a check of type exec. Changes nothing.
+# check.sh [--unless-port PORT] [SETTINGS]: the role of FAIRWAY_DATACENTER and the age of its copy, as JSON for a check of type exec.
+# Changes nothing.
+
+# A database that listens has a check of its own, so the primary's health does not depend on a login to its machine.
+if [[ ${1:-} == --unless-port ]]; then
+    # shellcheck disable=SC2016 # the inner shell expands them
+    if timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "${FAIRWAY_ADDRESS:-}" "${2:-}" 2>/dev/null; then
+        echo '{"outcome": "pass", "detail": "the database runs here"}'
+        exit 0
+    fi
+    set -- "${@:3}"
+fi
 
 quoted() { printf '"%s"' "$(printf %s "${1:0:300}" | tr -d '"\134' | tr '\000-\037' ' ')"; }
 

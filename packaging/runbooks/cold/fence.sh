@@ -5,6 +5,7 @@ set -euo pipefail
 # shellcheck source=../rbd/common.sh
 . "$(dirname "$0")/common.sh"
 [[ $from ]] || { echo "there is no old primary: nothing to fence"; exit 0; }
+prepare_cut_off
 
 # A third of the time is reserved for cut_off.
 # shellcheck disable=SC2317 # retry_while_closed calls it

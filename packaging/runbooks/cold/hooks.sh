@@ -13,25 +13,15 @@ for site in ${from:+"$from"} "$to"; do
     done
 done
 
-# Runs a function of machine.sh on a site's machine, for at most $limit seconds (default: the time that is left). Its output is printed
-# as it arrives. On failure $problem and $outcome are those of remote_call, or `refused` if the function declined.
+# Runs a function of machine.sh on a site's machine, for at most $limit seconds (default: the time that is left).
 at() { # SITE FUNCTION [ARGUMENT...]
-    local site=$1 seconds name entry
-    seconds=$(at_most "${limit:-$(left)}" 2)
-    remote_call "$site" "${host[$site]}" "$seconds" "timeout -k 1 $seconds bash -s" < <(
-        exec 2>/dev/null
-        printf '{\necho "@reached 1"\nsite=%q seconds=%q token=%q bin=%q\n' "$site" "$seconds" "${FAIRWAY_TOKEN:-}" "${bin:-}"
-        for name in "${site_settings[@]%\?}"; do
-            entry="${name}[$site]"
-            printf '%s=%q\n' "$name" "${!entry:-}"
-        done
-        cat "$hooks_directory/host.sh" "$hooks_directory/machine.sh"
-        printf '%q ' "${@:2}"
-        printf '\necho "@done 1"\n} </dev/null\n'
-    ) && [[ ${fact[done]:-} ]] && return
-    [[ ${fact[status]:-} != 0 ]] || outcome=failed problem="remote in $configuration does not pass its standard input to $site."
-    [[ ! ${fact[error]:-} ]] || outcome=${fact[outcome]} problem="$site: ${fact[error]}"
-    return 1
+    local name entry settings
+    printf -v settings 'bin=%q lag_ms=%q\n' "${bin:-}" "${FAIRWAY_LAG_MS:-}"
+    for name in "${site_settings[@]%\?}"; do
+        entry="${name}[$1]"
+        settings+=$(printf '%s=%q' "$name" "${!entry:-}")$'\n'
+    done
+    run_on_machine "$1" "${host[$1]}" "$(at_most "${limit:-$(left)}" 2)" "host.sh machine.sh ${machine_parts:-}" "$settings" "${@:2}"
 }
 
 # For rejoin. Refuses while a machine is off or booting, or the new primary does not run.

@@ -12,12 +12,8 @@
 #                                   empty. Reports @restored if the site is still a standby, which `stop_database` then makes cold again.
 #   confirm_fence                   fences an old primary that has booted, or refuses. Reports @writable if it accepts writes.
 #   start_site                      completes the promotion, and starts the application
-set -euo pipefail
 export LC_ALL=C TZ=UTC
 
-stop_with() { printf '@outcome %s\n@error %s\n' "$1" "${2//$'\n'/ }"; exit 1; }
-fail() { stop_with failed "$*"; }
-refuse() { stop_with refused "$*"; }
 progress() { echo "FAIRWAY_PROGRESS=$site: $*"; }
 seconds_left() { echo $((seconds - SECONDS)); }
 
@@ -53,7 +49,7 @@ lock() {
     flock -w $((seconds / 2)) 9 || fail "Another hook is changing this machine. Run the step again."
     [[ $token ]] || return 0
     highest=$(tail -n 1 "$lock_file") || stop_with "${unwritable:-failed}" "$problem"
-    ((${highest:-0} <= token)) || fail "Hook number $highest has changed this machine, so number $token does nothing (see $lock_file)."
+    check_token "$highest" "$lock_file"
     { echo "$token" >&9 && sync "$lock_file"; } || stop_with "${unwritable:-failed}" "$problem"
 }
 

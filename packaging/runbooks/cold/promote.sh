@@ -34,10 +34,10 @@ require_fence() {
     fence_holds || fail "The old primary may accept writes: ${problem%.}. Fence it or switch it off, and run promote again."
 }
 
-if [[ $from ]] && ((patience)); then
+if [[ $from ]]; then
     read_final_state
     # An old primary that is back already can still pass its writes on.
-    if [[ ! $final && ! $no_loss && ($outcome == failed || $outcome == closed) ]]; then
+    if [[ ${fences_after_boot:-} && ! $final && ! $no_loss && ($outcome == failed || $outcome == closed) ]]; then
         require_fence
         read_final_state
     fi
@@ -55,3 +55,6 @@ elif [[ ! $final ]]; then
     require_fence
 fi
 in_target start_site
+warning=${fact[warning]:-}
+[[ $no_loss || ! ${failover_warning:-} ]] || warning+=${warning:+ }$failover_warning
+[[ ! $warning ]] || echo "FAIRWAY_WARNING=$warning"

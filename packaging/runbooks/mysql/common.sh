@@ -14,11 +14,13 @@ for site in $from "$to"; do
 done
 find_others "${!host[@]}"
 
+# Leaves the output of a function of machine.sh in $said.
 at() { # SITE SECONDS FUNCTION ARGUMENT...
-    run_on_machine "$1" "${host[$1]}" "$2" "$(printf '%s=%q\n' site "$1" data "${data[$1]:-}" client "${client[$1]:-}" \
+    local -A fact
+    run_on_machine "$1" "${host[$1]}" "$2" machine.sh "$(printf '%s=%q\n' data "${data[$1]:-}" client "${client[$1]:-}" \
         server "${server[$1]:-}" start "${start[$1]:-}" backup "${backup[$1]:-}" spare "${spare[$1]:-}" \
-        administrators "${administrators[*]} $replication_user" token "${FAIRWAY_TOKEN:-}" \
-        user "$replication_user" password "$replication_password" options "$replication_options")" "${@:3}"
+        administrators "${administrators[*]} $replication_user" user "$replication_user" password "$replication_password" \
+        options "$replication_options")" "${@:3}" >/dev/null
 }
 
 must() { at "$@" || fail "$said"; }

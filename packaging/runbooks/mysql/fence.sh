@@ -8,6 +8,7 @@ set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 [ -n "$from" ] || { echo "no site is left: nothing to fence"; exit 0; }
+prepare_cut_off
 
 # shellcheck disable=SC2317 # retry_while_closed calls it
 fence() { at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss"; }

@@ -1,10 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # The part of the hooks that runs on a database machine. `at` in common.sh sends it, after the site's settings.
-set -euo pipefail
 export LC_ALL=C
-
-fail() { echo "$site: $*"; exit 1; }
-hung() { echo "$site: $*"; exit 70; }
 
 run_client() { # STATEMENTS OPTION...
     local statements=$1
@@ -38,6 +34,9 @@ else
 fi
 
 # ---- SQL
+
+# An expression that is 1 or 0. Since MariaDB 12.0, read_only is a word such as OFF or NO_LOCK.
+is_on() { echo "(CONCAT(@@$1) NOT IN ('0', 'OFF'))"; } # VARIABLE
 
 sql() { run_client "$1" --skip-column-names 2> >(grep -v -i 'warning' >&2); }
 
@@ -165,7 +164,7 @@ begin_change() {
     flock -w 15 9 || fail "another hook is changing this server: run the step again"
     load
     [ -n "$token" ] || return 0
-    ((${state[token]:-0} <= token)) || fail "hook number ${state[token]} has changed this server, so number $token does nothing (see $data/fairway.cnf)"
+    check_token "${state[token]}" "$data/fairway.cnf"
     state[token]=$token
 }
 
@@ -235,7 +234,7 @@ stop_writes() {
     [ -n "$mariadb" ] || sql 'RESET PERSIST IF EXISTS read_only; RESET PERSIST IF EXISTS super_read_only' || return
     end_sessions || return
     for round in {1..15}; do
-        [ "$(sql "SELECT @@$READ_ONLY + 0, COUNT(*) $CLIENTS AND ID IN (0${sessions:+, ${sessions//$'\n'/,}})")" != $'1\t0' ] || return 0
+        [ "$(sql "SELECT $(is_on "$READ_ONLY"), COUNT(*) $CLIENTS AND ID IN (0${sessions:+, ${sessions//$'\n'/,}})")" != $'1\t0' ] || return 0
         sleep 0.2
     done
     return 1
@@ -269,14 +268,14 @@ facts() {
     else
         values="@@server_uuid, REPLACE(@@gtid_executed, '\\n', ''), REPLACE(@@gtid_executed, '\\n', '')"
     fi
-    output=$(sql "SELECT CONCAT_WS('|', @@read_only + 0, $values)")
+    output=$(sql "SELECT CONCAT_WS('|', $(is_on read_only), $values)")
     IFS='|' read -r -a values < <(echo "$output")
     read_replica
     printf '%s\n' running=yes "read_only=${values[0]}" "id=${values[1]}" "history=${values[2]:-}" "position=${values[3]:-}" \
         "source=${replica[Source_Host]:+${replica[Source_Host]}:${replica[Source_Port]}}" \
         "threads=${replica[Replica_IO_Running]:-} ${replica[Replica_SQL_Running]:-}" \
         "error=${replica[Last_IO_Error]:-}${replica[Last_SQL_Error]:-}" "semi=$(semi_variable "$SOURCE_SIDE" | cut -f 2)" \
-        "applier_error=${replica[Last_SQL_Error]:-}" "replicated=${values[4]:-}"
+        "applier_error=${replica[Last_SQL_Error]:-}" "delay=${replica[SQL_Delay]:-0}" "replicated=${values[4]:-}"
 }
 
 fence() { # PLANNED
@@ -383,6 +382,17 @@ apply_received() { # SECONDS
         ((SECONDS < deadline)) || fail "the relay log was not applied up to $received within $1 s"
         unblock_applier
     done
+}
+
+# For the target of a promotion. MariaDB keeps its relay log only with an explicit position, and MySQL only while it receives.
+end_delay() {
+    read_replica
+    [ "${replica[SQL_Delay]:-0}" != 0 ] || return 0
+    [ -n "$mariadb" ] || fail "it applies transactions with a delay of ${replica[SQL_Delay]} s: remove SOURCE_DELAY"
+    sql_unblocked 'STOP SLAVE'
+    read_replica
+    sql "CHANGE MASTER TO MASTER_DELAY = 0, MASTER_USE_GTID = no, RELAY_LOG_FILE = '${replica[Relay_Log_File]}',
+        RELAY_LOG_POS = ${replica[Relay_Log_Pos]}; START SLAVE SQL_THREAD"
 }
 
 # Stops receiving and applies what has arrived. If that fails, the server continues to replicate.
@@ -572,7 +582,7 @@ become_primary() {
     begin_change
     before=${state[role]} state[role]=primary
     # The read lock of a dump would block these statements, and then the application. A repeated call leaves the application's sessions.
-    [ "$(sql 'SELECT @@read_only + 0')" = 0 ] || end_sessions
+    [ "$(sql "SELECT $(is_on read_only)")" = 0 ] || end_sessions
     if [ -n "$mariadb" ]; then
         unlock_privileged
     else
@@ -604,6 +614,15 @@ filters() {
     } | awk '{ n = split($2, values, ","); for (i = 1; i <= n; i++) print $1 "=" values[i] }' | sort -u | paste -sd ' '
 }
 
+# PREPARE parses the statement, and does not run it. 1064 is a syntax error.
+check_options() {
+    local statement="CHANGE MASTER TO MASTER_PORT = 3306" output
+    [ -n "$options" ] || return 0
+    [ -n "$mariadb" ] || statement="CHANGE REPLICATION SOURCE TO SOURCE_PORT = 3306"
+    output=$(run_client "PREPARE options FROM $(quote "$statement, $options")" 2>&1) || true
+    [[ $output != *'ERROR 1064'* ]] || fail "the server rejects replication_options ${output##*syntax to use }"
+}
+
 # Prints the facts `filters`, `peer` (the identifier of the server at the other address) and `privileged`.
 preflight() { # OTHER-ADDRESS OTHER-PORT
     local name grants problem program statements
@@ -620,6 +639,8 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
     [ -z "$problem" ] || fail "enable $problem"
     read_replica
     [[ ${replica[Using_Gtid]:-} != No && ${replica[Auto_Position]:-} != 0 ]] || fail "replication does not use GTIDs: enable MASTER_USE_GTID or SOURCE_AUTO_POSITION"
+    [[ -n $mariadb || ${replica[SQL_Delay]:-0} == 0 ]] || fail "a delayed replica of MySQL cannot be promoted: remove SOURCE_DELAY"
+    check_options
     grants=$(sql 'SHOW GRANTS' | grep -F ' ON *.* ') || true
     [[ $grants == *'ALL PRIVILEGES'* || ($grants == *SUPER* && $grants == *RELOAD* && $grants == *PROCESS* && $grants == *DROP*) ]] ||
         fail "the account of client[$site] needs all privileges"
@@ -635,8 +656,9 @@ preflight() { # OTHER-ADDRESS OTHER-PORT
             -NBe "$statements" 2>&1) || fail "$user cannot log in to $1:$2: ${grants##*$'\n'}"
     [[ $grants =~ (REPLICATION\ (SLAVE|REPLICA)|ALL\ PRIVILEGES)[^$'\n']*\ ON\ \*\.\* ]] || fail "$user lacks REPLICATION SLAVE on $1:$2"
 
+    inspect_volume "$data"
     # A failover does not depend on it.
     [ -z "$spare" ] || problem=$(check_rebuild) || true
-    printf '%s\n' "rebuild=$problem" "peer=${grants##*$'\n'}" "filters=$(filters)"
+    printf '%s\n' "rebuild=${problem##*@error }" "peer=${grants##*$'\n'}" "filters=$(filters)"
     [ -z "$mariadb" ] || sql "$(find_privileged) SELECT CONCAT('privileged=', IFNULL($ACCOUNTS, '')) FROM mysql.fairway_admins"
 }

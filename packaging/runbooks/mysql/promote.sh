@@ -19,13 +19,13 @@ if [ -n "$no_loss" ]; then
     [ -n "$old" ] || give_up "the final position of $from cannot be read, so $to was not promoted: check the server of $from"
     { is "$from" read_only 1 && { is "$from" role fenced || is "$from" role replica; }; } || give_up "$from is not fenced: run fence.sh first"
     has_all_of "$to" "$from" "$(at_most 30 30)" || give_up "$to lacks transactions of $from ($said) and was not promoted: repair its replication"
-elif [[ -n $old && -z $begun ]] && is "$from" read_only 1 && is "$to" threads 'Yes Yes'; then
+elif [[ -n $old && -z $begun ]] && is "$from" read_only 1 && is "$to" threads 'Yes Yes' && is "$to" delay 0; then
     has_all_of "$to" "$from" 10 || true
 fi
 
 if [ -z "$begun" ] && is_replica "$to"; then
     seconds=$(at_most 600 30)
-    at "$to" $((seconds + 15)) drain "$seconds" ||
+    { { is "$to" delay 0 || at "$to" 30 end_delay; } && at "$to" $((seconds + 15)) drain "$seconds"; } ||
         refuse "$said; $to was not promoted. Do not restart its server: a restart may discard the relay log."
 fi
 

@@ -1,9 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # The part of the hooks that runs on a member's machine. `at` in common.sh sends it, after the machine's settings.
-set -euo pipefail
 export LC_ALL=C PGCONNECT_TIMEOUT=5
-
-fail() { echo "$machine: $*"; exit 1; }
 
 data=${data%/}
 control=$data/global/pg_control copy=$data.fairway-copy
@@ -32,8 +29,7 @@ has_other_data() {
 if [[ ! -e $copy.complete ]] && ! { [[ -O $data/PG_VERSION ]] && read -r _ <"$data/PG_VERSION"; } 2>/dev/null; then
     if has_other_data || is_serving; then fail "$data is not a data directory of $(id -un): correct data"; fi
     # The volume is lost, and may return with a primary that has no fence.
-    echo "$machine: no database answers, and $data is not a data directory of $(id -un): check its volume, and data"
-    exit 70
+    hung "no database answers, and $data is not a data directory of $(id -un): check its volume, and data"
 fi
 
 control_value() { "$bin/pg_controldata" -D "$data" | sed -n "s/^$1: *//p"; }
@@ -56,8 +52,7 @@ kill_server() {
         kill -KILL $running 2>/dev/null || true
         sleep 0.2
     done
-    echo "$machine: PostgreSQL cannot be killed"
-    exit 70
+    hung "PostgreSQL cannot be killed"
 }
 
 stop_server() { "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true; }
@@ -65,8 +60,7 @@ stop_server() { "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 ||
 stored() { # COMMAND...
     if "$@" && sync "$data" "$data/global"; then return 0; fi
     kill_server
-    echo "$machine: cannot store the fence in $data"
-    exit 70
+    hung "cannot store the fence in $data"
 }
 
 # ---- What the hooks call
@@ -158,7 +152,7 @@ save_wal() { # HOST PORT FENCED
 # copy is kept.
 make_writable() {
     local file saved=$data.read-only
-    cd "$data"
+    cd "$data" || fail "cannot enter $data"
     while IFS= read -r -d '' file; do
         { install -d -m 700 "$saved" && cp --parents --backup=numbered "$file" "$saved" &&
             install -m 600 "$file" "$file.fairway" && mv -f "$file.fairway" "$file"; } ||
@@ -209,6 +203,7 @@ swap_copy() {
 preflight() { # OTHER-HOST OTHER-PORT
     local output
     [[ -w $data && -w ${data%/*} ]] || fail "$data and its parent must be writable, for the fence and for divergent WAL"
+    inspect_volume "$data"
     output=$(psql -d "$conninfo" -c 'SHOW data_directory' 2>&1) || fail "conninfo does not work: $output"
     [[ $output -ef $data ]] || fail "conninfo reaches the server of $output, not that of $data"
     output=$(walsender "$1" "$2" IDENTIFY_SYSTEM 2>&1) || fail "cannot connect to $1 with \"$replication\": $output"

@@ -15,6 +15,7 @@ for site in "$from" "$to"; do
     if has_shell "$site"; then
         other=$([ "$site" = "$from" ] && echo "$to" || echo "$from")
         at_all "$site" 20 preflight "${stream_host[$other]}" "$stream_port" || fail "$said"
+        echo "$said" | grep '^FAIRWAY_WARNING=' || true
     else
         echo "FAIRWAY_WARNING=$configuration has no host[$site]: after a failover with lost writes, $site has to be rejoined by hand"
     fi

@@ -17,7 +17,10 @@ for site in "${others[@]}"; do
     if patience=2 look "$site" && { ! is_standby "$site" || has_writable_member "$site"; }; then fail "$site is a primary, so $from stays fenced"; fi
 done
 
-await 10 look "$from" || fail "Patroni of $from does not answer ($said): start it, and run the step again"
+service=${FAIRWAY_SERVICE:-SERVICE}
+way_out="If it is lost, promote $to instead, which loses the writes that have not arrived there:"
+way_out+=" fairwayctl switch $service --abort --force, and then fairwayctl failover $service --to $to"
+await 10 look "$from" || fail "Patroni of $from does not answer ($said): start it, and run the step again. $way_out"
 ! is_standby "$from" || is_fenced "$from" || fail "$from is a standby cluster, not a fenced primary: use promote.sh"
 [ -z "$slot" ] || configure "$to" "\"standby_cluster\": {\"primary_slot_name\": \"$slot\"}, \"fairway_slot\": null" || fail "$said"
 ! has_shell "$from" || at_all "$from" 15 enable || (($? == SILENT)) || fail "$said"
@@ -34,7 +37,7 @@ leader_has_everything() {
 
 if is_fenced "$from"; then
     await "$(at_most 45 20)" leader_has_everything ||
-        fail "the leader of $from may lack writes of $(setting "$from" fairway_primary): start that member, and switch over to it with patronictl"
+        fail "the leader of $from may lack writes of $(setting "$from" fairway_primary): start that member, and switch over to it with patronictl. $way_out"
     configure "$from" '"standby_cluster": null, "fairway_primary": null, "fairway_address": null' || fail "cannot change the configuration of $from: $said"
 fi
 accepts_writes() { look "$from" && is_primary "$from" && { ! needs_confirmation "$from" || is_confirmed "$from"; } && commits "$from"; }

@@ -3,6 +3,9 @@
 configuration=${settings_file:-${FAIRWAY_POSTGRESQL_BACKUP:-/etc/fairway/postgresql-backup.conf}}
 site_settings=(data backups backup_command start_command stop_command)
 bin=''
-final_state_in_failover=0 # a failover restores the backup whose age was approved
+machine_parts=proof.sh
+# A failover gives the fenced primary so many seconds to start for a final backup.
+final_state_in_failover=120
+failover_warning="Nobody takes backups of ${FAIRWAY_TO:-} now."
 # shellcheck source=../cold/hooks.sh
 . "${BASH_SOURCE[0]%/*}/hooks.sh"

@@ -3,7 +3,7 @@
 #
 # The file DATA.state has the site's part. Without it the site is cold.
 #   primary   the database has to run here
-#   fenced    a failover has fenced it, so its data may have writes that the new primary lacks
+#   fenced    a failover has fenced it, so its data may have writes that the new primary lacks. It starts only as a standby.
 #   switched  a switchover has fenced it, and it runs as a standby without a source until the final backup is taken
 data=${data%/}
 lock_file=$data.lock
@@ -62,13 +62,14 @@ describe() {
 has_room_for() { (($(df -m --output=avail "${data%/*}" | tail -n 1) > $(megabytes "$1"))); }
 
 inspect() { # ROLE
-    local program backup
+    local program backup earlier
     for program in pg_ctl pg_controldata pg_verifybackup psql flock; do
         type -P "$program" >/dev/null || fail "$program is not in bin or in the PATH."
     done
     inspect_settings start_application stop_application start_command stop_command backup_command
     [[ -w ${data%/*} && -w $backups ]] || fail "${data%/*} and $backups must be writable directories."
     if [[ -L $data ]] || mountpoint -q "$data"; then fail "$data is a link or a mount point, so a restore cannot rename it."; fi
+    inspect_volume "${data%/*}"
     if [[ $1 == primary ]]; then
         [[ $(state) == primary ]] || fail "$data.state does not contain the word primary."
         [[ $(sql 'SELECT pg_is_in_recovery()' 2>&1) == f ]] || fail "PostgreSQL is not a primary, or rejects the local login."
@@ -79,7 +80,12 @@ inspect() { # ROLE
         [[ $(state) == cold ]] || fail "This site has not rejoined."
         [[ $backup ]] || fail "$backups has no complete backup."
         (($(age_of "$backup") >= -60)) || fail "$backup is dated in the future. Check the clock, and take a backup."
-        has_room_for "$backup" || fail "${data%/*} has no room to restore $backup."
+        is_being_proved || has_room_for "$backup" || fail "${data%/*} has no room to restore $backup."
+        for earlier in "$backups"/earlier-*; do
+            [[ ! -d $earlier ]] ||
+                fail "The primary was replaced or set back. $earlier is the last backup of its earlier history: restore it, or move it away."
+        done
+        require_proof "$backup"
         echo "@system $(control "$backup" 'Database system identifier')"
     fi
 }
@@ -202,10 +208,29 @@ promote_database() {
     done
 }
 
+# A transactional message changes no data, but its commit waits for synchronous standbys like any other.
+commits() { # SECONDS
+    local lines
+    mapfile -t lines <"$data/postmaster.pid"
+    said=$(timeout "$1" psql -XAtqw -h "${lines[4]:-}" -p "${lines[3]:-}" -d postgres -c "SELECT pg_logical_emit_message(true, 'fairway', '')" 2>&1)
+}
+
+# A backup names the synchronous standbys of the old primary, which do not follow a restored database.
+require_commit() {
+    local said names
+    names=$(sql 'SHOW synchronous_standby_names' 2>&1) || names=''
+    if [[ $names ]] && ! commits 5; then
+        sql "ALTER SYSTEM SET synchronous_standby_names = ''" && sql 'SELECT pg_reload_conf()' >/dev/null
+        report warning "No standby confirms commits in $site, so synchronous_standby_names is empty instead of $names."
+    fi
+    commits 20 || fail "PostgreSQL is the primary, but does not commit. $said"
+}
+
 open_for_writes() {
     set_state primary
     start_database
     promote_database
+    require_commit
     release_limits
     sed -i "/$OVERRIDDEN\$/d" "$data/postgresql.auto.conf"
     progress "starting the application"
@@ -265,7 +290,11 @@ unfence() {
 
 final_state() {
     local position
-    [[ $(state) == switched ]] || fail "PostgreSQL is not fenced for a switchover."
+    case $(state) in
+    switched) ;;
+    fenced) lock && start_database ;;
+    *) refuse "PostgreSQL is not fenced." ;;
+    esac
     position=$(sql 'SELECT pg_last_wal_replay_lsn()' 2>&1) || true
     [[ $position =~ ^[0-9A-F]+/[0-9A-F]+$ ]] || fail "PostgreSQL does not run as a standby. $position"
     echo "@final $(control "$data" 'Database system identifier') $position"
@@ -297,6 +326,7 @@ take_backup() { # TITLE FINAL
 # Nothing in the data directory changes before the copy is verified, and then the directory is only renamed.
 restore() { # BACKUP
     local copy total said aside end
+    end_proof
     rm -rf "$data.restoring"
     has_room_for "$1" || refuse "${data%/*} has no room to restore $1."
     total=$(megabytes "$1")
@@ -327,26 +357,78 @@ restore() { # BACKUP
     set_state cold
 }
 
+# The operator has approved the age that the check had reported, and a backup may have been removed since. Once the check has had time to
+# report this one, a further approval counts: a check of the user's own may measure something else, such as an archive.
+require_approved_age() { # BACKUP
+    local approved=$((${lag_ms%.*} / 1000)) age refused=$data.refused-${1##*/}
+    age=$(age_of "$1")
+    ((age > approved * 11 / 10 + 600)) || return 0
+    [[ -e $refused ]] || touch "$refused"
+    ((EPOCHSECONDS - $(stat -c %Y "$refused") >= 30)) ||
+        refuse "The newest backup, ${1##*/}, is $((age / 60)) minutes old, but $((approved / 60)) minutes were approved. Read fairwayctl status in 30 s, and approve again."
+}
+
+# Whether the fenced primary continues the history of this backup.
+continues() { # FINAL BACKUP
+    local start now=${1#* }
+    start=$(sed -n 's/^START WAL LOCATION: \([^ ]*\).*/\1/p' "$2/backup_label")
+    [[ $(control "$2" 'Database system identifier') == "${1% *}" ]] &&
+        (((16#${now%/*} << 32 | 16#${now#*/}) >= (16#${start%/*} << 32 | 16#${start#*/})))
+}
+
+restore_and_start() { # BACKUP [FINAL]
+    local said
+    restore "$1"
+    progress "replaying the WAL of backup ${1##*/}"
+    said=$(start_database) || refuse "${said##*@error }"
+    if [[ ${2:-} ]] && ! has_reached "$2"; then
+        stop_database
+        refuse "The restored backup $1 lacks the final position ${2#* } of the old primary."
+    fi
+    printf '%s: restored %s\n@restored 1\n' "$site" "$1"
+}
+
+restore_final_backup() { # FINAL
+    local said
+    take_backup "the final backup" 1 || refuse "The final backup failed: $said"
+    [[ $(newest_backup) ]] || refuse "$backups has no complete backup."
+    restore_and_start "$(newest_backup)" "$1"
+}
+
+# For a failover, in which the approved backup remains if this fails. As the condition of an `if` it would run without `set -e`.
+try_final_backup() { # FINAL
+    local line
+    while IFS= read -r line; do
+        case $line in
+        '@outcome '*) ;;
+        '@error '*) echo "$site: ${line#@error }" ;;
+        '@restored 1') echo "$line" && has_final=1 ;;
+        *) echo "$line" ;;
+        esac
+    done < <(restore_final_backup "$1")
+}
+
 prepare_copy() { # NO_LOSS FINAL OBSTACLE
-    local backup said
+    local approved has_final=''
     lock
     # The data of a site that is primary already are newer than its backups.
-    if [[ $(state) != primary ]]; then
-        if [[ $1 ]]; then
-            [[ $2 ]] || refuse "The final position is unknown. $3"
-            take_backup "the final backup" 1 || refuse "The final backup failed: $said"
-        fi
-        backup=$(newest_backup)
-        [[ $backup ]] || refuse "$backups has no complete backup."
-        restore "$backup"
-        progress "replaying the WAL of backup ${backup##*/}"
-        said=$(start_database) || refuse "${said##*@error }"
-        if [[ $1 ]] && ! has_reached "$2"; then
-            stop_database
-            refuse "The restored backup $backup lacks the final position ${2#* } of the old primary."
-        fi
-        printf '%s: restored %s\n@restored 1\n' "$site" "$backup"
+    [[ $(state) != primary ]] || return 0
+    if [[ $1 ]]; then
+        [[ $2 ]] || refuse "The final position is unknown. $3"
+        restore_final_backup "$2"
+        return
     fi
+    approved=$(newest_backup)
+    if [[ $2 && $approved ]] && ! continues "$2" "$approved"; then
+        echo "$site: the old primary has another history than the backup, so no final backup is taken"
+    elif [[ $2 ]]; then
+        try_final_backup "$2"
+    fi
+    [[ ! $has_final ]] || return 0
+    [[ $approved ]] || refuse "$backups has no complete backup."
+    [[ ! $lag_ms ]] || require_approved_age "$approved"
+    restore_and_start "$approved"
+    rm -f "$data".refused-*
 }
 
 confirm_fence() {

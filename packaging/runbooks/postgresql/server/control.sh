@@ -1,19 +1,11 @@
 # shellcheck shell=bash disable=SC2154,SC2034
-# Runs on the database machine: inspects, stops and starts the server. `at` in ../common.sh sends it with each call, and passes the
-# site's entries of sites.conf in the environment.
-
-# The name server may be gone, and a step must not stop halfway for that reason.
-say() { echo "$*" 2>/dev/null || true; }
-report() { say "@$1 ${2//$'\n'/ }"; }
-fail() { report outcome "${2:-failed}"; report error "$1"; exit 1; } # MESSAGE [OUTCOME]
+# Runs on the database machine: inspects, stops and starts the server. `at` in ../common.sh sends it with each call, after the site's
+# entries of sites.conf.
 
 main() {
-    set -euo pipefail
     shopt -s nullglob
     trap '' HUP PIPE
-    export -n site data bin settings conninfo admin start_command saved_wal token seconds
     export PGCONNECT_TIMEOUT=5
-    report reached 1
     cd /
     data=${data%/} saved_wal=${saved_wal:-$data.diverged} login='' log=${data%/}/startup.log step=$1
     [[ -x $bin/pg_ctl ]] || fail "$bin/pg_ctl does not exist. Check bin in the configuration."
@@ -21,7 +13,6 @@ main() {
         unreadable "$data is not a data directory of the user $(id -un). Check its volume, and data and host in the configuration."
     [[ -e /proc/self/cwd ]] || fail "the hooks need the /proc file system of Linux."
     "$@"
-    report 'done' 1
 }
 
 # Does a server with intact files run at this site's conninfo? It may reject this login.
@@ -36,7 +27,7 @@ unreadable() { # MESSAGE
     local own=''
     [[ ! $settings ]] || own=$("$bin/postgres" -C data_directory -D "${settings%/*}" -c config_file="$settings" 2>/dev/null) || true
     [[ ! -O $own/PG_VERSION || $own -ef $data ]] || fail "$1 According to $settings it is $own."
-    if [[ $step == fence ]] && ! is_serving; then fail "no database answers, and the fence cannot be stored: $1" hung; fi
+    if [[ $step == fence ]] && ! is_serving; then hung "no database answers, and the fence cannot be stored: $1"; fi
     fail "$1"
 }
 
@@ -49,7 +40,7 @@ begin_change() {
     if [[ $token ]]; then
         local newest=0 file=$data.fairway-token
         [[ ! -s $file ]] || read -r newest <"$file" || unreadable "$file cannot be read. Check its volume."
-        ((newest <= token)) || fail "a later step than number $token has changed this database, so this one does nothing."
+        check_token "$newest" "$file"
         if ((newest < token)); then
             # A full or read-only disk must not prevent a fence.
             { echo "$token" >"$file.new" && mv -f "$file.new" "$file"; } || [[ $step == fence || -w ${file%/*} ]] ||
@@ -126,7 +117,7 @@ stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint]
     stopped && return
     say "the database of $site did not shut down in time: ending its processes"
     signal_all QUIT
-    within 1 stopped || within 5 killed || fail "processes of the database survive SIGKILL (${processes[*]})." hung
+    within 1 stopped || within 5 killed || hung "processes of the database survive SIGKILL (${processes[*]})."
 }
 
 pg_ctl_start() { # OPTIONS for postgres, which pg_ctl passes to a shell
@@ -306,6 +297,6 @@ fence_server() { # [SECONDS for the standbys]
     fi
     stop_server "$@"
     # A promotion that was under way has removed the file.
-    [[ $stored && -e $data/standby.signal ]] || store_fence || fail "the database is stopped, but the fence cannot be stored in $data." hung
+    [[ $stored && -e $data/standby.signal ]] || store_fence || hung "the database is stopped, but the fence cannot be stored in $data."
     inspect
 }

@@ -47,7 +47,7 @@ final_position() {
 
 confirm_standby() {
     begin_change
-    [[ $role == standby ]] || fail "the database is a primary, or is being promoted." refused
+    [[ $role == standby ]] || refuse "the database is a primary, or is being promoted."
     report timeline "$timeline"
 }
 

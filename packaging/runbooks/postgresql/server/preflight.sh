@@ -47,6 +47,7 @@ check_peer() { # SITE CONNINFO
 
 check_site() { # OTHER_SITE ITS_CONNINFO
     check_files
+    inspect_volume "$data"
     inspect
     check_server
     check_peer "$@"

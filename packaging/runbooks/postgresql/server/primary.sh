@@ -6,7 +6,7 @@ describe_primary() { # [OUTCOME if it cannot be queried]
     local position slot standby_names
     sql "SELECT pg_current_wal_flush_lsn(), current_setting('primary_slot_name', true), current_setting('synchronous_standby_names')" ||
         sql "SELECT pg_current_wal_flush_lsn(), '', current_setting('synchronous_standby_names')" ||
-        fail "cannot query the primary: $result" "${1:-}"
+        stop_with "${1:-failed}" "cannot query the primary: $result"
     IFS='|' read -r position slot standby_names <<<"${result##*$'\n'}"
     if get fairway.standby_names; then standby_names=$value; fi
     report system "$system"
@@ -26,14 +26,14 @@ first_checkpoint() {
 # also if replay is paused or delayed. Only a recovery target would end it earlier.
 prove_caught_up() { # FROM FINAL OBSTACLE
     local its_system its_timeline its_last
-    [[ ! $3 ]] || fail "not promoted, because the final position of the old primary is unknown. $3" refused
-    [[ $2 != standby ]] || fail "not promoted, because $1 is a standby and not a fenced primary. Check FAIRWAY_FROM." refused
+    [[ ! $3 ]] || refuse "not promoted, because the final position of the old primary is unknown. $3"
+    [[ $2 != standby ]] || refuse "not promoted, because $1 is a standby and not a fenced primary. Check FAIRWAY_FROM."
     read -r its_system its_timeline its_last <<<"$2"
-    [[ $its_system == "$system" && $its_timeline -ge $timeline ]] || fail "not promoted, because it is no standby of $1." refused
+    [[ $its_system == "$system" && $its_timeline -ge $timeline ]] || refuse "not promoted, because it is no standby of $1."
     sql_true "SELECT count(*) = 0 FROM pg_settings WHERE name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' AND setting <> ''" ||
-        fail "not promoted, because a recovery target is set. Remove it." refused
+        refuse "not promoted, because a recovery target is set. Remove it."
     within $((seconds < 30 ? seconds / 6 : 5)) has_record "$its_timeline" "$its_last" ||
-        fail "not promoted, because it lacks WAL of $1, whose last record is at $(lsn "$its_last"). Unfence $1 and fix replication." refused
+        refuse "not promoted, because it lacks WAL of $1, whose last record is at $(lsn "$its_last"). Unfence $1 and fix replication."
 }
 
 # The same proof afterwards, from the new timeline's history.
@@ -63,11 +63,11 @@ promote() { # FROM FINAL OBSTACLE KEEP_WAL_MB OTHER_SITES; the second and third 
     local refusal=failed
     begin_change
     [[ $role != standby ]] || refusal=refused
-    [[ $postmaster ]] || fail "the database does not run. Start it." "$refusal"
+    [[ $postmaster ]] || stop_with "$refusal" "the database does not run. Start it."
     if [[ $role == standby ]]; then
-        within 5 sql 'SELECT 1' || fail "not promoted, because the hook cannot log in: $result" refused
+        within 5 sql 'SELECT 1' || refuse "not promoted, because the hook cannot log in: $result"
         # Replay has paused for these settings, and a promotion would shut the server down.
-        ! limits_differ '<' "$limits" || fail "not promoted, because $result. Raise that, and restart it." refused
+        ! limits_differ '<' "$limits" || refuse "not promoted, because $result. Raise that, and restart it."
         [[ ! $2$3 ]] || prove_caught_up "$1" "$2" "$3"
         # The old primary and the other standbys will need the WAL from the last common checkpoint on.
         if ((version >= 13)) && sql_true "SELECT setting::bigint < $4 FROM pg_settings WHERE name = 'wal_keep_size'"; then
@@ -76,7 +76,7 @@ promote() { # FROM FINAL OBSTACLE KEEP_WAL_MB OTHER_SITES; the second and third 
         put fairway.replaced "$1"
         put fairway.proven "${2:+$1}"
         put fairway.promoting "$postmaster ${pid_file[2]}"
-        store_settings || fail "not promoted, because postgresql.auto.conf cannot be written. Check the disk." refused
+        store_settings || refuse "not promoted, because postgresql.auto.conf cannot be written. Check the disk."
         reload
     fi
     if [[ $role == primary ]]; then
@@ -158,7 +158,7 @@ ensure_commits() {
 prepare_rejoin() {
     begin_change
     [[ $role == primary && ! -e $data/standby.signal ]] || fail "the database is not a running primary. Check the order: rejoin.sh FROM TO."
-    [[ $postmaster ]] || fail "the database does not run." refused
+    [[ $postmaster ]] || refuse "the database does not run."
     first_checkpoint
     describe_primary refused
 }
