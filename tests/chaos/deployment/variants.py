@@ -36,7 +36,7 @@ class Variant:
     checks: tuple[Callable[["Scenario", str], None], ...] = ()
     expected: tuple[ExpectedFailure, ...] = ()
     timing: Timing = DEFAULT
-    files: dict[str, str] = field(default_factory=dict)  # what the operator adds to the folder besides `power-off`
+    files: dict[str, str] = field(default_factory=dict)  # what the operator adds to the folder
     start_warning: str = ""  # matches the page about a copy that the store itself reports as unusable for a while after its start
     refresh: Callable[["Scenario", str], None] | None = None  # updates the copy in a cold site, if its schedule is too slow for a test
 

@@ -21,14 +21,12 @@ from ..history import Fault, History
 from ..pager import page_of
 from .layout import Host, Layout
 from .machine import Image, Machine
+from .power_switches import PowerSwitches
 
 TEST = "203.0.113.1"
 REFERENCES = ("203.0.113.8", "203.0.113.9")
 PAGER_PORT, SWITCH_PORT = 9099, 9000
 PLACEHOLDER = re.compile(r"\b[A-Z][A-Z_]*_(?:PASSWORD|SECRET)\b")
-POWER_OFF = f"""#!/bin/bash
-exec 8<>/dev/tcp/{TEST}/{SWITCH_PORT} && printf 'POST /%s HTTP/1.0\\r\\n\\r\\n' "$1" >&8 && read -r _ status _ <&8 && [ "$status" = 200 ]
-"""
 STAGGER = 3.0  # machines that get power together begin to boot within so many seconds
 
 
@@ -51,15 +49,16 @@ class World:
         for address in REFERENCES:
             run("ip", "address", "add", address, "dev", "lo")
             WebServer(address, 53)
-        WebServer(TEST, SWITCH_PORT, self._cut_off)
+        self.power_switches = PowerSwitches(folder, self.directory / "bmc", TEST, SWITCH_PORT)
+        WebServer(TEST, SWITCH_PORT, self._switch)
         WebServer(TEST, PAGER_PORT, self._page)
 
     def _copy_folder(self, files: dict[str, str]) -> pathlib.Path:
-        """The operator's copy: the secrets are filled in and `power-off` and `files` are added."""
+        """The operator's copy: the secrets are filled in and `files` are added."""
         folder = shutil.copytree(self.layout.folder, self.directory / "folder")
         for file in filter(pathlib.Path.is_file, folder.rglob("*")):
-            file.write_text(PLACEHOLDER.sub(lambda name: self.secrets.setdefault(name[0], secrets.token_hex(16)), file.read_text()))
-        for name, text in {"power-off": POWER_OFF, **files}.items():
+            file.write_text(PLACEHOLDER.sub(lambda name: self.secrets.setdefault(name[0], secrets.token_hex(8)), file.read_text()))
+        for name, text in files.items():
             (folder / name).write_text(text)
         return folder
 
@@ -118,10 +117,12 @@ class World:
         faults += [Fault("node_power", location, now, machine=name) for name, there in self.history.machines.items() if there == location]
         self.history.faults.extend(faults)
         self.stop(self._hosts_in(location))
+        self.power_switches.set_site(location, False)
         return faults
 
     def restore(self, location: str, faults: list[Fault]) -> None:
         """All its machines boot, also an old primary that the power switch has cut off."""
+        self.power_switches.set_site(location, True)
         self.start(self._hosts_in(location))
         for fault in (*faults, *self._cut_offs(location)):
             fault.end = time.time()
@@ -132,10 +133,11 @@ class World:
     def _cut_offs(self, site: str) -> list[Fault]:
         return [f for f in self.history.faults if (f.kind, f.site, f.end) == ("cut_off", site, math.inf)]
 
-    def _cut_off(self, request: Request) -> None:
-        site = request.path.lstrip("/")
-        if not self.layout.databases.get(site):
-            return request.reply(404)
+    def _switch(self, request: Request) -> None:
+        """As in a cloud, a machine counts as on until it is switched off."""
+        _, action, site = request.path.split("/")
+        if action == "status":
+            return request.reply(404 if self._cut_offs(site) else 200)
         self.history.faults.append(Fault("cut_off", site, time.time()))
         self.stop([host.name for host in self.layout.databases[site]])
         request.reply()

@@ -30,9 +30,14 @@ checks:
   web:
     type: https
     path: /healthz
-  backup:
+  db:    # the role
+    type: postgres
+    user: fairway
+    password_file: db.password
+    dbname: postgres
+  backup:    # the age of the newest backup, where no database runs
     type: exec
-    command: [/usr/libexec/fairway/postgresql-backup/check.sh]
+    command: [/usr/libexec/fairway/postgresql-backup/check.sh, --unless-port, "5432"]
     interval: 5s
     timeout: 5s
     max_lag: 1h
@@ -49,7 +54,8 @@ services:
       rejoin:    # a backup
         timeout: 2h
     application: web
-    stateful: backup
+    stateful:
+      all: [db, backup]
     endpoints:
       east:
         addresses: [192.0.2.20]
