@@ -91,10 +91,12 @@ bool is_promotion_in_doubt(const ServiceState& s, const ServiceContext& c,
                            std::span<const SiteClaim> claims) {
     const auto to = promoted_after_fence(s, c);
     if (!to || is_seen_as_standby(claims[*to], s, c)) return false;
-    const Instant fenced = c.now.at(replacing_switch(s, c)->fence.ended);
+    const Switch& w = *replacing_switch(s, c);
+    const Instant fenced = c.now.at(w.fence.ended);
+    const bool is_lost_from_sight = w.waits() && !claims[*to].answers;
     const SiteClaim& old = claims[s.followed->endpoint];
     return (old.fresh && old.latest_begun >= fenced) ||
-           (to == sites_of(c)->own && fenced < s.pair.interrupted);
+           (to == sites_of(c)->own && (fenced < s.pair.interrupted || is_lost_from_sight));
 }
 
 /// The other database replies, or the primary has more standbys than its own datacenter.
@@ -194,6 +196,10 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
         !site.informed && !site.broken && !c.doubt && !c.drill && !has_sign_of_standby(c, sites);
     next.alone_since = alone ? std::optional(next.alone_since.value_or(now)) : std::nullopt;
     site.alone_for_long = alone && now - *next.alone_since >= sole_after;
+    const SiteClaim& other = claims[sites.other];
+    const bool finds_promotion = !s.start.served() && s.followed && other.fresh && !other.superseded &&
+                                 other.epoch > s.followed->epoch;
+    if (finds_promotion && s.pair.basis == Basis::sole) next.basis = Basis::none;
     const bool is_new = !s.start.ever_served() && next.reviewed == Instant{} && !site.informed;
     next.basis = basis_of(is_new ? inherited_basis(s, c) : next.basis, site);
     next.promoted_here = (next.promoted_here || site.just_promoted) && !site.broken;

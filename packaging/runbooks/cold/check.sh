@@ -2,8 +2,10 @@
 # check.sh [--unless-port PORT] [SETTINGS]: the role of FAIRWAY_DATACENTER and the age of its copy, as JSON for a check of type exec.
 # Changes nothing.
 
-# A database that listens has a check of its own, so the primary's health does not depend on a login to its machine.
+# With that option another check reports the role, and the primary's health does not depend on a login to its machine.
+reports_role=1
 if [[ ${1:-} == --unless-port ]]; then
+    reports_role=''
     # shellcheck disable=SC2016 # the inner shell expands them
     if timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "${FAIRWAY_ADDRESS:-}" "${2:-}" 2>/dev/null; then
         echo '{"outcome": "pass", "detail": "the database runs here"}'
@@ -34,7 +36,7 @@ probe() {
         fact[unhealthy]="the copy is dated ${fact[lag]#-} s in the future (${fact[detail]:-}). Check the clocks" fact[lag]=''
     fi
     local fields=''
-    [[ ${fact[role]} == none ]] || fields+=", \"role\": \"${fact[role]}\""
+    [[ ${fact[role]} == none || ! $reports_role ]] || fields+=", \"role\": \"${fact[role]}\""
     [[ ! ${fact[lag]:-} ]] || fields+=", \"lag\": $((fact[lag] > 0 ? fact[lag] : 0))"
     [[ ! ${fact[system]:-} ]] || fields+=", \"system\": $(quoted "${fact[system]}")"
     if [[ ${fact[unhealthy]:-} ]]; then

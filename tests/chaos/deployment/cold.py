@@ -72,7 +72,7 @@ def take_backup(scenario: "Scenario", site: str) -> None:
 def expect_standby(scenario: "Scenario", rule: str, site: str, nodes: list[NameServer]) -> None:
     def is_standby(node: NameServer) -> bool:
         endpoint = node.endpoint(site)
-        return endpoint.get("stateful") == "ready" and endpoint.get("role") == "standby" and endpoint.get("lag_ms") is not None
+        return endpoint.get("stateful") == "ready" and endpoint.get("role") != "primary" and endpoint.get("lag_ms") is not None
     scenario.expect(rule, f"status shows {site} as a ready standby with a known lag", lambda: all(map(is_standby, nodes)), COPY, needed=True)
 
 

@@ -674,3 +674,18 @@ TEST_CASE("L25: a node that restarts just after the loss of the other site takes
         CHECK(s.answers("ns2", "www") == "west");
     }
 }
+
+TEST_CASE("L30: a survivor that starts and finds the other database promoted abstains") {
+    PairStory s(false);
+    s.stop_node(s.away.node);
+    s.runs(5s);
+    s.lose_power(s.home);
+    s.database(s.away).promote();
+    s.runs(30s);
+    s.regain_power(s.home);
+    s.runs(1min);
+    CHECK(s.answer(s.home) == "SERVFAIL");
+    REQUIRE(s.accept_claim(s.home));
+    s.runs(1min);
+    CHECK(s.answer(s.home) == s.home.site);
+}
