@@ -221,7 +221,7 @@ class Scenario:
         previous, self.serving = self.serving, site
         self._expect_served("SWITCH")
         self._expect_healthy("G9", previous)
-        if self.variant.login and self.layout.standby == "warm":  # A fenced Patroni standby passes its checks before it has rejoined.
+        if self.variant.login and self.layout.standby != "cold":  # A fenced database that runs passes its checks before it has rejoined.
             self.expect("G9", f"{previous} could take over again",
                         lambda: all(node.service_status().get("survives") for node in self.nodes.values()), RECOVERY)
 
