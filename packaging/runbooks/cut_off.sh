@@ -14,8 +14,8 @@ fence_agent() { # SITE MACHINE AGENT OPTIONS_FILE [outside]
 # Print one on each line.
 machines_with_agents() { # SITE
     local i
-    local -A seen
-    for i in $(agents_of "$1"); do [[ ${seen[${agent_machine[i]}]:-} ]] || { seen[${agent_machine[i]}]=1 && echo "${agent_machine[i]}"; }; done
+    local -A printed
+    for i in $(agents_of "$1"); do [[ ${printed[${agent_machine[i]}]:-} ]] || { printed[${agent_machine[i]}]=1 && echo "${agent_machine[i]}"; }; done
 }
 agents_of() { # SITE [MACHINE]
     local i
