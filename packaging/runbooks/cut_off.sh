@@ -187,6 +187,6 @@ report_cut_off() {
     if [[ $(agents_of "$from") ]]; then
         inspect_agents "$from" || (cut_off_is_usable) || echo "FAIRWAY_CANNOT_FENCE=$lack"
     else
-        cut_off_is_usable || echo "FAIRWAY_CANNOT_FENCE=$lack"
+        cut_off_is_usable || echo "FAIRWAY_CANNOT_FENCE=$lack, and there is no fence_agent for $from"
     fi
 }

@@ -409,7 +409,7 @@ try_final_backup() { # FINAL
 }
 
 prepare_copy() { # NO_LOSS FINAL OBSTACLE
-    local approved has_final=''
+    local approved earlier has_final=''
     lock
     # The data of a site that is primary already are newer than its backups.
     [[ $(state) != primary ]] || return 0
@@ -418,6 +418,9 @@ prepare_copy() { # NO_LOSS FINAL OBSTACLE
         restore_final_backup "$2"
         return
     fi
+    for earlier in "$backups"/earlier-*; do
+        [[ ! -d $earlier ]] || echo "FAIRWAY_WARNING=The primary had been replaced or set back. Its earlier data are only in $earlier."
+    done
     approved=$(newest_backup)
     if [[ $2 && $approved ]] && ! continues "$2" "$approved"; then
         echo "$site: the old primary has another history than the backup, so no final backup is taken"
