@@ -10,6 +10,8 @@ One that raises Skip is skipped, and a Skip in the setup skips all. The last lin
 `[stories] N passed, N failed, N skipped`.
 """
 
+import atexit
+import os
 import sys
 import time
 import traceback
@@ -104,7 +106,15 @@ def tell(setup=None):
     for text in skipped:
         print(f"[skipped] {text}")
     print(f"[stories] {passed} passed, {len(failed)} failed, {len(skipped)} skipped", flush=True)
-    sys.exit(1 if failed else 0)
+    _exit(1 if failed else 0)
+
+
+def _exit(status):
+    """Skips the exit handlers of C libraries. OpenSSL's frees memory that the threads of a mock server may still use."""
+    atexit._run_exitfuncs()
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os._exit(status)
 
 
 def _report(lab, name, problem, seconds):

@@ -44,7 +44,7 @@ class Child:
         return self._process.returncode is not None
 
     def _starved(self) -> float:
-        """Seconds for which the process has waited for a core. At low priority that can be most of the time."""
+        """Seconds for which the process has waited for a core."""
         with contextlib.suppress(OSError, IndexError):
             return int(pathlib.Path(f"/proc/{self._process.pid}/schedstat").read_text().split()[1]) / 1e9
         return 0

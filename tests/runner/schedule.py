@@ -85,9 +85,14 @@ class Schedule:
                 self.results.append(Result(program, failed=1, why=f"not run, because `{min(broken)}` failed"))
             elif needs_of(program) <= self._done and self._has_room(program):
                 self._programs.remove(program)
-                wrappers = (LOW_PRIORITY if "cpu" in program.flags else []) + (OWN_NETWORK if self._isolated and "online" not in program.flags else [])
-                limit = (100 + 3 * program.seconds) * PATIENCE
-                self._running[Child(program.label, wrappers + command_of(program), limit, environment_of(program))] = program
+                self._running[self._start(program)] = program
+
+    def _start(self, program: Program) -> Child:
+        limit = (100 + 3 * program.seconds) * PATIENCE
+        command = (OWN_NETWORK if self._isolated and "online" not in program.flags else []) + command_of(program)
+        if "cpu" in program.flags:  # its wall time depends on what runs beside it, so the limit applies to the CPU time of each process
+            return Child(program.label, [*LOW_PRIORITY, "prlimit", f"--cpu={limit:.0f}", *command], STEP_LIMIT, environment_of(program))
+        return Child(program.label, command, limit, environment_of(program))
 
     def _has_room(self, program: Program) -> bool:
         others = [job for job in self._running.values() if isinstance(job, Program)]
