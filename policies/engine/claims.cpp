@@ -58,6 +58,7 @@ void RecordSync::take_claim(SharedClaim claim) {
     if (ServiceState& s = engine_.services[*index]; s.followed) {
         const SharedClaim own = shared_claim_of(s, model_);
         const bool same = own.datacenter == claim.datacenter && is_same_reign(own, claim);
+        if (own.datacenter == claim.datacenter) s.pair.confirmed = now_.mono;
         if (same && take_supersessions(s, context(*index), claim)) engine_.update(s, out_, now_);
         if (supersedes(own, claim)) outgoing_.claims.push_back(own); // The other node was away.
         if (!supersedes(claim, own)) return;

@@ -307,7 +307,8 @@ AnswerPlan followers_plan(const Turn& t) {
 std::optional<Candidate> seat_in_group(const Turn& t) {
     if (!t.led || !t.s.active || t.s.endpoints[*t.s.active].excluded) return std::nullopt;
     Candidate seat = candidates(t.s, t.c)[*t.s.active];
-    return seat.answers() || t.s.start.keeps_plan() ? std::optional(std::move(seat)) : std::nullopt;
+    const bool stays = seat.answers() || t.s.start.keeps_plan() || t.led_by_role;
+    return stays ? std::optional(std::move(seat)) : std::nullopt;
 }
 
 // ---- what people are told

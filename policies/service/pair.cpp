@@ -60,6 +60,11 @@ bool is_broken(const SiteClaim& site, const ServiceContext& c) {
     return site.ended() || (!site.fresh && c.any_member(site.endpoint, has_failed));
 }
 
+/// It claims the role with a higher epoch than the followed primary.
+bool is_promoted(const SiteClaim& site, const ServiceState& s) {
+    return s.followed && site.fresh && !site.superseded && site.epoch > s.followed->epoch;
+}
+
 /// Probes show that no database there has been promoted. That of a cold standby may be stopped.
 bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const ServiceContext& c) {
     if (!site.ended()) return false;
@@ -196,9 +201,7 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
         !site.informed && !site.broken && !c.doubt && !c.drill && !has_sign_of_standby(c, sites);
     next.alone_since = alone ? std::optional(next.alone_since.value_or(now)) : std::nullopt;
     site.alone_for_long = alone && now - *next.alone_since >= sole_after;
-    const SiteClaim& other = claims[sites.other];
-    const bool finds_promotion = !s.start.served() && s.followed && other.fresh && !other.superseded &&
-                                 other.epoch > s.followed->epoch;
+    const bool finds_promotion = !s.start.served() && is_promoted(claims[sites.other], s);
     if (finds_promotion && s.pair.basis == Basis::sole) next.basis = Basis::none;
     const bool is_new = !s.start.ever_served() && next.reviewed == Instant{} && !site.informed;
     next.basis = basis_of(is_new ? inherited_basis(s, c) : next.basis, site);
@@ -305,6 +308,14 @@ bool is_in_contact(const ServiceState& s, const ServiceContext& c) {
 std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c) {
     const Switch* w = c.votes && has_pair_database(c) ? replacing_switch(s, c) : nullptr;
     return w && w->fence.done() && w->promotion_begun ? c.endpoint_in(w->to) : std::nullopt;
+}
+
+std::optional<EndpointIndex> promoted_without_record(const ServiceState& s, const ServiceContext& c,
+                                                     std::span<const SiteClaim> claims) {
+    if (!s.pair.abstains_since || !may_be_replaced(s, c) || !is_connected(s, c)) return std::nullopt;
+    if (s.pair.confirmed >= c.votes->peers[c.model.cluster.peer()].since) return std::nullopt;
+    const SiteClaim& other = claims[sites_of(c)->other];
+    return is_promoted(other, s) ? std::optional(other.endpoint) : std::nullopt;
 }
 
 bool has_pair_database(const ServiceContext& c) { return sites_of(c).has_value(); }

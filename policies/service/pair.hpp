@@ -27,6 +27,9 @@ bool has_pair_database(const ServiceContext& c);
 /// The target of a switch that has fenced the followed primary, and has begun its promotion. In a pair it is
 /// followed even if the old primary has started again, because no node has named that since.
 std::optional<EndpointIndex> promoted_after_fence(const ServiceState& s, const ServiceContext& c);
+/// The peer's datacenter, if its database was promoted after a break here, and the peer has lost its records.
+std::optional<EndpointIndex> promoted_without_record(const ServiceState& s, const ServiceContext& c,
+                                                     std::span<const SiteClaim> claims);
 /// The followed primary is in this node's datacenter, and the peer may have replaced it.
 bool may_be_replaced(const ServiceState& s, const ServiceContext& c);
 /// This node would fail over automatically if the peer were lost with the primary.

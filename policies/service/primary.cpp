@@ -115,8 +115,9 @@ FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<c
     const bool goes_on = s.running && !s.running->rollback;
     if (goes_on && s.running->accepts_two_primaries() && s.running->step >= SwitchStep::promote)
         terms.accepted = c.endpoint_in(s.running->to);
-    if (!terms.accepted && c.votes && !c.votes->claims.contains(c.service.title()))
-        terms.accepted = promoted_after_fence(s, c);
+    const bool has_records = c.votes && !c.votes->claims.contains(c.service.title());
+    if (!terms.accepted && has_records) terms.accepted = promoted_after_fence(s, c);
+    if (!terms.accepted && has_records) terms.accepted = promoted_without_record(s, c, claims);
     if (goes_on && s.running->accepts_unknown() && s.running->step >= SwitchStep::await_role)
         terms.unseen = c.endpoint_in(s.running->to);
     if (s.followed && claims[s.followed->endpoint].unconfirmed) terms.shared = followed_by_another(s, c);

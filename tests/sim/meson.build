@@ -44,6 +44,7 @@ scenarios = files(
   'drills/recovery_pages.cpp', 'drills/weak_targets.cpp', 'drills/why.cpp', 'drills/wrong_places.cpp',
   'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/pair.cpp', 'cluster/pair_pages.cpp',
+  'cluster/pair_abstention.cpp', 'cluster/pair_stateless.cpp',
   'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'

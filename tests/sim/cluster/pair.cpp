@@ -1,4 +1,4 @@
-// A pair of name servers (L30). Each scenario runs with the primary in east, and with the primary in west.
+// The switches of a pair of name servers (L30). Most scenarios run with the primary in east, and in west.
 #include "tests/sim/cluster/pair_story.hpp"
 
 using namespace fairway::sim;
@@ -69,18 +69,6 @@ TEST_CASE("L30: a standby's site that was isolated for minutes needs approval, w
     }
 }
 
-TEST_CASE("L30: the node of an isolated primary abstains after the fence, although it doubts itself") {
-    in_both_directions([](PairStory& s) {
-        s.isolate(s.home.site);
-        s.runs(1min);
-        CHECK(s.hooks_run() == s.failover_hooks());
-        CHECK(s.answer(s.home) == "SERVFAIL");
-        s.heal(s.home.site);
-        s.runs(10s);
-        CHECK(s.both_answer(s.away.site));
-    });
-}
-
 TEST_CASE("L30: the loss of the private link moves nothing, and a later loss of the primary needs approval") {
     in_both_directions([](PairStory& s) {
         s.links(true, false);
@@ -112,92 +100,6 @@ TEST_CASE("L30: if the primary's site loses its public uplink, the fence runs ov
     });
 }
 
-TEST_CASE("L30: a site that boots before its links never names its replaced primary") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.home);
-        s.runs(20s);
-        s.links(false, false);
-        s.answered = [&](const std::string& node, const std::string&, const std::string& answer) {
-            if (node == s.home.node) CHECK_FALSE(mentions(answer, s.home.site));
-        };
-        s.regain_power(s.home);
-        s.runs(1min);
-        CHECK(s.answer(s.home) == "SERVFAIL");
-        s.links(true, true);
-        s.runs(30s);
-        CHECK(s.hooks_run() == s.failover_hooks() + ", rejoin " + s.home.site);
-        CHECK(s.both_answer(s.away.site));
-    });
-}
-
-TEST_CASE("L30: a site that boots alone abstains without a limit, and pages with the command") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.home);
-        s.runs(1min);
-        s.lose_power(s.away);
-        s.regain_power(s.home);
-        s.runs(1h);
-        CHECK(s.answer(s.home) == "SERVFAIL");
-        CHECK(mentions(s.alarm(s.home.node, "abstains"), "--to " + s.home.site + " --accept-claim"));
-        REQUIRE(s.accept_claim(s.home));
-        s.runs(1s);
-        CHECK(s.answer(s.home) == s.home.site);
-        s.reboot(s.home);
-        CHECK(s.answer(s.home) == s.home.site);
-    });
-}
-
-TEST_CASE("L30: after the loss of both sites, neither acts alone") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.home);
-        s.lose_power(s.away);
-        s.runs(1min);
-        s.regain_power(s.away);
-        s.runs(10min);
-        CHECK(s.answer(s.away) == s.home.site);
-        s.lose_power(s.away);
-        s.regain_power(s.home);
-        s.runs(10min);
-        CHECK(s.answer(s.home) == "SERVFAIL");
-        s.regain_power(s.away);
-        s.runs(1min);
-        CHECK(s.both_answer(s.home.site));
-        CHECK(s.hooks_run() == "");
-        CHECK(s.waiting_switch(s.away) == "");
-    });
-}
-
-TEST_CASE("L30: a survivor may restart its node and its database after five minutes, and not before") {
-    for (const Duration alone : {Duration(4min), Duration(6min)})
-        in_both_directions([&](PairStory& s) {
-            s.lose_power(s.away);
-            s.runs(alone);
-            CHECK(s.answer(s.home) == s.home.site);
-            s.reboot(s.home);
-            s.database(s.home).crash();
-            s.runs(20s);
-            CHECK(s.answer(s.home) == "SERVFAIL");
-            s.database(s.home).recover();
-            s.runs(10s);
-            CHECK(s.answer(s.home) == (alone > 5min ? s.home.site : "SERVFAIL"));
-        });
-}
-
-TEST_CASE("L30: an outdated mark of a sole node causes no automatic failover") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.away);
-        s.runs(10min);
-        s.stop_node(s.home.node);
-        s.regain_power(s.away);
-        s.runs(2min);
-        CHECK(mentions(s.not_ready(s.away), "first has to see the other name server"));
-        s.kill(s.home.site);
-        s.runs(2min);
-        CHECK(s.hooks_run() == "");
-        CHECK(s.waiting_switch(s.away) != "");
-    });
-}
-
 TEST_CASE("L30: a switch from before a start waits for the peer, whose record voids it") {
     in_both_directions([](PairStory& s) {
         s.runbook().programs[fairway::Hook::Step::promote].hangs = true;
@@ -218,42 +120,6 @@ TEST_CASE("L30: a switch from before a start waits for the peer, whose record vo
         CHECK(s.both_answer(s.home.site));
         CHECK(s.waiting_switch(s.away) == "");
         CHECK_FALSE(s.database(s.away).takes_writes());
-    });
-}
-
-TEST_CASE("L30: no node names the old primary after a promotion whose result was lost with its site") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.home);
-        s.run_until_hook(fairway::Hook::Step::promote);
-        s.runbook().interrupt(s.away.node, true);
-        s.lose_power(s.away);
-        s.runs(1min);
-        s.regain_power(s.home);
-        s.regain_power(s.away);
-        s.database(s.away).starts_up();
-        s.runs(1min);
-        CHECK(s.both_answer("SERVFAIL"));
-        s.database(s.away).recover();
-        s.runs(1min);
-        CHECK(s.both_answer(s.away.site));
-        CHECK_FALSE(s.database(s.home).takes_writes());
-    });
-}
-
-TEST_CASE("L30: an old primary that restarts on a new timeline does not outrank the promoted standby") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.home);
-        s.runs(30s);
-        s.links(false, false);
-        s.regain_power(s.home);
-        s.database(s.home).promote_to(s.database(s.away).timeline());
-        s.runs(1min);
-        s.links(true, false);
-        for (int n = 0; n < 100; ++n) {
-            s.runs(100ms);
-            REQUIRE(s.answer(s.home) != s.home.site);
-        }
-        CHECK(s.both_answer(s.away.site));
     });
 }
 
@@ -362,46 +228,6 @@ TEST_CASE("L30: a failover stays automatic while the primary's node is down for 
     });
 }
 
-TEST_CASE("L30: a node whose peer has said goodbye may restart at once") {
-    in_both_directions([](PairStory& s) {
-        s.stop_node(s.away.node);
-        s.kill(s.away.site);
-        s.runs(5s);
-        s.reboot(s.home);
-        CHECK(s.answer(s.home) == s.home.site);
-    });
-}
-
-TEST_CASE("L30: a node that sees nothing of a site whose standby is connected does not become sole") {
-    in_both_directions([](PairStory& s) {
-        s.cut_streams();
-        for (const Target* t : s.world().targets(s.away.site))
-            s.target_for(s.home.node, t->name, saying::nothing());
-        s.runs(20min);
-        CHECK(s.both_answer(s.home.site));
-        s.lose_power(s.home);
-        s.runs(1min);
-        s.regain_power(s.home);
-        s.runs(3s);
-        CHECK(s.answer(s.home) == "SERVFAIL");
-    });
-}
-
-TEST_CASE("L30: a short restart is no break, and a long pause of the process is one") {
-    in_both_directions([](PairStory& s) {
-        s.lose_power(s.away);
-        s.runs(30s);
-        s.stop_node(s.home.node);
-        s.runs(1s);
-        s.start_node(s.home.node);
-        s.runs(20s);
-        CHECK(s.answer(s.home) == s.home.site);
-        s.stall_node(s.home.node, 1min);
-        s.runs(70s);
-        CHECK(s.answer(s.home) == "SERVFAIL");
-    });
-}
-
 TEST_CASE("L30: a switchover without the peer needs approval, or continues when the peer returns") {
     in_both_directions([](PairStory& s) {
         s.power_off(s.home.node);
@@ -416,29 +242,6 @@ TEST_CASE("L30: a switchover without the peer needs approval, or continues when 
     });
 }
 
-TEST_CASE("L30: the other services of the database and of the group abstain too") {
-    const std::string group = "groups: {one: {services: [shop.gtm.example.com, cdn.gtm.example.com]}}\n";
-    ClusterStory s{
-        sites(
-            2,
-            {{"shop", pair_service}, {"cdn", ordered("east, west")}, {"reports", follow}, {"www", weighted}},
-            with_references + group),
-        {{"ns1", "east"}, {"ns2", "west"}},
-        as_pair};
-    s.allow_outages();
-    s.runs(1min);
-    s.kill("west");
-    s.power_off("ns1");
-    s.runs(20s);
-    s.start_node("ns1");
-    s.runs(1min);
-    for (const char* label : {"shop", "cdn", "reports"}) CHECK(s.answers("ns1", label) == "SERVFAIL");
-    CHECK(s.answers("ns1", "www") == "east");
-    REQUIRE(s.command("ns1", fairway::policies::Failover{"shop.gtm.example.com", "east", true}).accepted);
-    s.runs(1s);
-    for (const char* label : {"shop", "cdn", "reports"}) CHECK(s.answers("ns1", label) == "east");
-}
-
 TEST_CASE("L30: without a required fence a pair is never ready, and a partition promotes nothing") {
     std::string service = pair_service;
     service.replace(service.find("timeout: 10s"), 12, "required: false");
@@ -449,82 +252,6 @@ TEST_CASE("L30: without a required fence a pair is never ready, and a partition 
     s.cut("east", "west");
     s.runs(2min);
     CHECK(s.runbook().text() == "");
-}
-
-TEST_CASE("L30: a site that has failed once while its uplink was down returns when the nodes connect again") {
-    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-        ClusterStory s{sites(2, {{"www", weighted}}, with_references),
-                       {{"ns1", "east"}, {"ns2", "west"}},
-                       as_pair,
-                       seed};
-        s.compare_answers(false);
-        s.runs(1min);
-        s.world().site("east").uplink = false;
-        s.target("10.1.0.1:8080", saying::refused());
-        s.runs(10s);
-        s.target_works("10.1.0.1:8080");
-        s.runs(1min + 700ms * seed);
-        s.world().site("east").uplink = true;
-        s.runs(2min);
-        CHECK(s.count("ns1", Change::endpoint_suppressed) == 0);
-        CHECK(mentions(s.answers("ns2", "www"), "east"));
-        CHECK(s.equal("www"));
-    }
-}
-
-TEST_CASE("L30: a partition and one failure of a site are no flapping") {
-    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-        ClusterStory s{sites(2, {{"www", weighted}}, with_references),
-                       {{"ns1", "east"}, {"ns2", "west"}},
-                       as_pair,
-                       seed};
-        s.compare_answers(false);
-        s.runs(1min);
-        s.world().public_link = false;
-        s.runs(1min + 700ms * seed);
-        s.world().public_link = true;
-        s.runs(2min);
-        for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) {
-            s.target(target, saying::refused());
-            s.runs(10s);
-            s.target_works(target);
-            s.runs(1min);
-        }
-        for (const char* node : {"ns1", "ns2"}) CHECK(s.count(node, Change::endpoint_suppressed) == 0);
-    }
-}
-
-TEST_CASE("L30: the timeouts of a partition take no site out when the nodes connect again") {
-    ClusterStory s{sites(3, {{"www", ordered("east, west, eu")}}, with_references),
-                   {{"ns1", "east"}, {"ns2", "west"}},
-                   as_pair};
-    s.compare_answers(false);
-    s.runs(1min);
-    s.cut("east", "west");
-    s.runs(1min);
-    s.answered = [](const std::string&, const std::string&, const std::string& answer) {
-        CHECK_FALSE(mentions(answer, "eu"));
-    };
-    s.mend("east", "west");
-    s.runs(5s);
-    CHECK(s.equal("www"));
-    for (const char* node : {"ns1", "ns2"})
-        for (const auto& endpoint : s.report(node).services.back().endpoints) CHECK(endpoint.fit);
-}
-
-TEST_CASE("L30: a site whose uplink fails twice is flapping") {
-    ClusterStory s{
-        sites(2, {{"www", weighted}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
-    s.compare_answers(false);
-    for (int n = 0; n < 2; ++n) {
-        s.runs(2min);
-        s.isolate("west");
-        s.runs(30s);
-        s.heal("west");
-    }
-    s.runs(2min);
-    CHECK(s.answers("ns1", "www") == "east");
-    CHECK(s.answers("ns2", "www") == "east");
 }
 
 TEST_CASE("L30: if the standby is down, that is the reason why failover is not ready") {
@@ -613,79 +340,4 @@ TEST_CASE("L30: a node takes over no switch beside its own for the same database
         free = run.ended.value_or(s.now());
     }
     CHECK(s.equal("shop"));
-}
-
-TEST_CASE("L27: a node that confirms its peer's move at its start offers the failback") {
-    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: manual\n"}}, with_references),
-                   {{"ns1", "east"}, {"ns2", "west"}},
-                   as_pair};
-    s.runs(1min);
-    s.power_off("ns1");
-    s.runs(20s);
-    s.target("10.1.0.1:8080", saying::refused());
-    s.runs(10s);
-    s.target_works("10.1.0.1:8080");
-    s.runs(2min);
-    s.start_node("ns1");
-    s.runs(1min);
-    for (const char* node : {"ns1", "ns2"}) CHECK(s.alarm(node, "awaiting_failback") != "");
-}
-
-TEST_CASE("L30: a node that returns with its old primary right after a failover abstains") {
-    PairStory s(false);
-    s.runs(5min);
-    s.links(false, false);
-    s.runs(2s);
-    s.kill_node(s.home.node);
-    s.run_until_hook(fairway::Hook::Step::promote);
-    s.database(s.home).recover();
-    s.start_node(s.home.node);
-    s.runs(20s);
-    CHECK(s.answer(s.home) == "SERVFAIL");
-}
-
-TEST_CASE("G4: on_all_down sends no client to a replaced primary") {
-    std::string service = pair_service + "on_no_primary: on_all_down\n";
-    service.replace(service.find("rejoin"), 6, "prepare");
-    PairStory s(false, sites(2, {{"shop", service}}, with_references));
-    s.lose_power(s.home);
-    s.runs(1min);
-    s.regain_power(s.home);
-    s.runs(1min);
-    s.lose_power(s.away);
-    s.runs(5min);
-    CHECK(s.answer(s.home) == s.away.site);
-}
-
-TEST_CASE("L25: a node that restarts just after the loss of the other site takes that site out") {
-    for (int delay = 0; delay < 24; ++delay) {
-        ClusterStory s{sites(2, {{"www", weighted}},
-                             with_references + "defaults: {check: {timeout: 1s, fall: 2, retest: 500ms}}\n"),
-                       {{"ns1", "east"}, {"ns2", "west"}},
-                       as_pair};
-        s.runs(1min);
-        s.kill("east");
-        s.runs(500ms + 100ms * delay);
-        s.stop_node("ns2");
-        s.runs(1s);
-        s.start_node("ns2");
-        s.runs(15s);
-        CAPTURE(delay);
-        CHECK(s.answers("ns2", "www") == "west");
-    }
-}
-
-TEST_CASE("L30: a survivor that starts and finds the other database promoted abstains") {
-    PairStory s(false);
-    s.stop_node(s.away.node);
-    s.runs(5s);
-    s.lose_power(s.home);
-    s.database(s.away).promote();
-    s.runs(30s);
-    s.regain_power(s.home);
-    s.runs(1min);
-    CHECK(s.answer(s.home) == "SERVFAIL");
-    REQUIRE(s.accept_claim(s.home));
-    s.runs(1min);
-    CHECK(s.answer(s.home) == s.home.site);
 }

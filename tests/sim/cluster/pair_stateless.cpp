@@ -1,0 +1,115 @@
+// Services without a database on a pair of name servers (L30, rules 2 and 6).
+#include "tests/sim/cluster/pair_story.hpp"
+
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+TEST_CASE("L30: a site that has failed once while its uplink was down returns when the nodes connect again") {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ClusterStory s{sites(2, {{"www", weighted}}, with_references),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair,
+                       seed};
+        s.compare_answers(false);
+        s.runs(1min);
+        s.world().site("east").uplink = false;
+        s.target("10.1.0.1:8080", saying::refused());
+        s.runs(10s);
+        s.target_works("10.1.0.1:8080");
+        s.runs(1min + 700ms * seed);
+        s.world().site("east").uplink = true;
+        s.runs(2min);
+        CHECK(s.count("ns1", Change::endpoint_suppressed) == 0);
+        CHECK(mentions(s.answers("ns2", "www"), "east"));
+        CHECK(s.equal("www"));
+    }
+}
+
+TEST_CASE("L30: a partition and one failure of a site are no flapping") {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ClusterStory s{sites(2, {{"www", weighted}}, with_references),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair,
+                       seed};
+        s.compare_answers(false);
+        s.runs(1min);
+        s.world().public_link = false;
+        s.runs(1min + 700ms * seed);
+        s.world().public_link = true;
+        s.runs(2min);
+        for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) {
+            s.target(target, saying::refused());
+            s.runs(10s);
+            s.target_works(target);
+            s.runs(1min);
+        }
+        for (const char* node : {"ns1", "ns2"}) CHECK(s.count(node, Change::endpoint_suppressed) == 0);
+    }
+}
+
+TEST_CASE("L30: the timeouts of a partition take no site out when the nodes connect again") {
+    ClusterStory s{sites(3, {{"www", ordered("east, west, eu")}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
+    s.compare_answers(false);
+    s.runs(1min);
+    s.cut("east", "west");
+    s.runs(1min);
+    s.answered = [](const std::string&, const std::string&, const std::string& answer) {
+        CHECK_FALSE(mentions(answer, "eu"));
+    };
+    s.mend("east", "west");
+    s.runs(5s);
+    CHECK(s.equal("www"));
+    for (const char* node : {"ns1", "ns2"})
+        for (const auto& endpoint : s.report(node).services.back().endpoints) CHECK(endpoint.fit);
+}
+
+TEST_CASE("L30: a site whose uplink fails twice is flapping") {
+    ClusterStory s{
+        sites(2, {{"www", weighted}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.compare_answers(false);
+    for (int n = 0; n < 2; ++n) {
+        s.runs(2min);
+        s.isolate("west");
+        s.runs(30s);
+        s.heal("west");
+    }
+    s.runs(2min);
+    CHECK(s.answers("ns1", "www") == "east");
+    CHECK(s.answers("ns2", "www") == "east");
+}
+
+TEST_CASE("L27: a node that confirms its peer's move at its start offers the failback") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: manual\n"}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
+    s.runs(1min);
+    s.power_off("ns1");
+    s.runs(20s);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(10s);
+    s.target_works("10.1.0.1:8080");
+    s.runs(2min);
+    s.start_node("ns1");
+    s.runs(1min);
+    for (const char* node : {"ns1", "ns2"}) CHECK(s.alarm(node, "awaiting_failback") != "");
+}
+
+TEST_CASE("L25: a node that restarts just after the loss of the other site takes that site out") {
+    for (int delay = 0; delay < 24; ++delay) {
+        ClusterStory s{sites(2, {{"www", weighted}},
+                             with_references + "defaults: {check: {timeout: 1s, fall: 2, retest: 500ms}}\n"),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair};
+        s.runs(1min);
+        s.kill("east");
+        s.runs(500ms + 100ms * delay);
+        s.stop_node("ns2");
+        s.runs(1s);
+        s.start_node("ns2");
+        s.runs(15s);
+        CAPTURE(delay);
+        CHECK(s.answers("ns2", "www") == "west");
+    }
+}
