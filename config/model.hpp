@@ -253,6 +253,7 @@ struct Endpoint {
     std::map<IpAddress, unsigned> address_weights{}; ///< 1 for an address that is not here
     bool vacant = false;       ///< it names a database, and no object has joined to supply addresses
     bool recreated = false;    ///< `object` is back after a deletion, and has not yet proved to work
+    std::string host{};        ///< that its HTTP, gRPC and TLS checks ask for, whatever they say
     std::string routed_host{}; ///< that checks ask for; empty: the name of the service
 
     std::optional<std::uint16_t> networks_of(const IpAddress& a) const { ///< unset: all clients

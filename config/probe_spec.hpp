@@ -14,4 +14,7 @@ std::vector<ProbeSpec> probe_specs(const Model& model, const Service& service, c
 /// Whether the endpoint is looked at at all.
 bool is_checked(const Service& service, const Endpoint& endpoint);
 
+/// Whether an endpoint's `host` applies to this type of check.
+bool sends_host_name(const CheckKind& kind);
+
 } // namespace fairway

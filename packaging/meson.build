@@ -74,7 +74,9 @@ foreach product : ['rbd', 'postgresql-backup']
   install_data('runbooks' / product / 'sites.conf', install_dir: doc / 'examples' / 'runbook' / product)
 endforeach
 
-install_data('runbooks/postgresql-backup/proof.sh', install_dir: prefix / 'libexec' / 'fairway' / 'postgresql-backup')
+foreach file : ['start.sh', 'restore.sh', 'proof.sh']
+  install_data('runbooks/postgresql-backup' / file, install_dir: prefix / 'libexec' / 'fairway' / 'postgresql-backup')
+endforeach
 
 install_subdir('deployments', exclude_files: ['.shellcheckrc'], install_dir: doc / 'packaging')
 

@@ -33,6 +33,7 @@ policies_lib = static_library('policies',
   'incidents/dead_sites.cpp', 'incidents/incident.cpp', 'incidents/incident_sharing.cpp', 'incidents/outcome.cpp',
   'incidents/causes.cpp', 'incidents/client_impact.cpp', 'incidents/node_causes.cpp',
   'incidents/service_status.cpp', 'health/failure_rate.cpp', 'service/weak_targets.cpp', 'service/pair.cpp',
+  'service/delays.cpp', 'service/early_use.cpp', 'service/working.cpp', 'choose/cap.cpp', 'engine/weight_texts.cpp',
   cpp_pch: '../config/pch/model.hpp',
   dependencies: config_dep)
 policies_dep = declare_dependency(link_with: policies_lib, dependencies: config_dep)

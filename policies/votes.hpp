@@ -42,6 +42,9 @@ struct Objection {
     bool operator==(const Objection&) const = default;
 };
 
+/// Why a node answers an endpoint whose delays have not ended (L10). The numbers are sent to other nodes.
+enum class EarlyUse : std::uint8_t { none = 0, bridged = 1, last_resort = 2 };
+
 /// Another node, as the connection to it shows it.
 struct PeerState {
     bool heard = false;   ///< and it hears us

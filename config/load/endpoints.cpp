@@ -1,6 +1,8 @@
 #include "config/load/draft.hpp"
 #include "config/load/idna.hpp"
 #include "config/load/joined_services.hpp"
+#include "config/load/kind_readers.hpp"
+#include "config/probe_spec.hpp"
 
 #include <algorithm>
 
@@ -243,21 +245,47 @@ void read_name(const Mapping& m, std::string_view word, std::optional<Name>& out
                                              "` exclude each other: give one of them");
 }
 
+/// The keys with which these checks probe the endpoint's `cname`.
+std::string cname_advice(const Endpoint& e, const std::set<CheckIndex>& aimless, const Binding& b) {
+    std::string targets;
+    bool needs_host = false;
+    for (const CheckIndex c : aimless) {
+        const Check& check = *b.model.checks[c];
+        targets += (targets.empty() ? "" : ", ") + check.name + ": [" + e.cname->to_string() + "]";
+        needs_host |= e.host.empty() && sends_host_name(check.kind);
+    }
+    const std::string keys =
+        e.targets.empty() ? "`targets: {" + targets + "}`" : "`" + targets + "` to `targets`";
+    return "Add " + keys +
+           (needs_host ? ", and `host: " + e.cname->to_string() + "` if its server accepts only that name"
+                       : "");
+}
+
 /// What is answered as a name has no address to look at: checks need targets of their own.
 void check_cname(const Endpoint& e, const Place& place, const Draft& d, Binding& b) {
     if (!e.cname || d.service.unchecked || e.unchecked || !d.notes.usable || !d.checks_usable) return;
-    bool any = false, aimless = false;
+    std::set<CheckIndex> aimless;
     const auto visit = [&](CheckIndex c, bool) {
-        any = true;
-        aimless = aimless || !e.targets.contains(c);
+        if (!e.targets.contains(c)) aimless.insert(c);
     };
     if (d.service.application) each_check(*d.service.application, visit);
     if (d.service.stateful) each_check(*d.service.stateful, visit);
-    if (!any || aimless)
-        b.problems.error(place, "no check can probe " + e.cname->to_string() +
-                                    ", which is returned as a CNAME. " +
-                                    (e.targets.empty() ? "Add `targets`, or set `unchecked: true`"
-                                                       : "Add `targets` for each check"));
+    if (aimless.empty() && (d.service.application || d.service.stateful)) return;
+    const std::string advice = aimless.empty() ? "Name a check in the service, and add `targets` for it"
+                                               : cname_advice(e, aimless, b);
+    b.problems.error(place, "no check can probe " + e.cname->to_string() +
+                                ", which is returned as a CNAME. " + advice +
+                                (e.targets.empty() ? ". To return it unchecked, set `unchecked: true`" : ""));
+}
+
+void read_host(const Mapping& m, Endpoint& e, const Draft& d, const Binding& b) {
+    read_asked_name(m, "host", e.host);
+    const auto sends_it = [&](const auto& used) {
+        return sends_host_name(b.model.checks[used.second]->kind);
+    };
+    if (!e.host.empty() && d.checks_usable && d.notes.usable && std::ranges::none_of(d.used, sends_it))
+        m.problems().warning(m.place_of("host"),
+                             "`host` has no effect, because the service has no HTTP, gRPC or TLS check");
 }
 
 void read_select(const Mapping& m, Endpoint& e) {
@@ -285,6 +313,7 @@ void read_endpoint(const Mapping::Entry& entry, bool open, Draft& d, Binding& b)
     read_select(m, e);
     m.read("capacity", e.capacity);
     m.read("unchecked", e.unchecked);
+    read_host(m, e, d, b);
     TargetReader(e, d, b).read(m);
     if (!datacenter || !entry.value->is_mapping()) d.notes.usable = false;
     const bool sourceless = entry.value->is_mapping() && !has_source(*entry.value);

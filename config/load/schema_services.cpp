@@ -257,6 +257,9 @@ constexpr Key services_keys[] = {
      "where KIND is `service`, `ingress`, `gateway`, `httproute` or `route`."},
     {"services.*.endpoints.*.cname", name, "",
      "A name that DNS returns as a CNAME record instead of addresses."},
+    {"services.*.endpoints.*.host", text, "the `host` and `sni` of each check",
+     "The host name that the HTTP, gRPC and TLS checks of this endpoint send, and expect in the "
+     "certificate."},
     {"services.*.tags", list, "",
      "Labels by which commands select several services, as in `--tag payments`."},
     {"services.*.tags.[]", text, "", "A label."},

@@ -150,6 +150,13 @@ Cell stateful_cell(const JsonValue& service, const JsonValue& endpoint) {
     return health_cell(endpoint.text("stateful"));
 }
 
+/// "40% limited by load". An older daemon reports no cap.
+std::string share_cell(const JsonValue& endpoint) {
+    const std::string cap = endpoint.text("cap");
+    const bool limited = !cap.empty() || endpoint.number("limit").value_or(1) < 1;
+    return percent(endpoint, "share") + (limited ? " limited" : "") + (cap.empty() ? "" : " by " + cap);
+}
+
 void endpoints(Context& c, const JsonValue& report) {
     Rows rows{{"SERVICE", "DATACENTER", "APPLICATION", "STATEFUL", "ROLE", "LAG", "SHARE", "OBSERVED", "LOAD",
                "ADDRESSES", "REASON"}};
@@ -157,8 +164,7 @@ void endpoints(Context& c, const JsonValue& report) {
         for (const auto& e : s.at("endpoints").items())
             if (asked_for(c, s.text("name"), e.text("datacenter")))
                 rows.push_back({s.text("name"), e.text("datacenter"), application_cell(e),
-                                stateful_cell(s, e), or_hyphen(e.text("role")), lag(e),
-                                percent(e, "share") + (e.number("limit").value_or(1) < 1 ? " limited" : ""),
+                                stateful_cell(s, e), or_hyphen(e.text("role")), lag(e), share_cell(e),
                                 percent(e, "observed_share"), use_cell(e),
                                 or_hyphen(items_of(e.at("addresses"), " ")) +
                                     (e.text("source").empty() ? "" : " (" + e.text("source") + ")"),

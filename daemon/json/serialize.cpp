@@ -85,6 +85,7 @@ void write(JsonWriter& out, const EndpointReport& e, Now now) {
         .field("capacity", e.capacity)
         .field("use", e.use)
         .field("limit", e.limit)
+        .field("cap", to_string(e.cap))
         .field("addresses", e.addresses)
         .field("source", e.source)
         .field("reason", e.reason)

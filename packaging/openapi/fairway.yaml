@@ -705,6 +705,7 @@ components:
         capacity: {type: number, nullable: true}
         use: {type: number, nullable: true, description: load as a fraction of the capacity}
         limit: {type: number, description: the largest share of any group of clients that its load allows}
+        cap: {enum: ["", load, drain, ramp, reported_weight, max_share], description: what keeps its share below that of the policy}
         share: {type: number, minimum: 0, maximum: 1}
         addresses: {type: array, items: {type: string}}
         source: {type: string, description: "the origin of the addresses, such as `ingress shop/web in east`; empty for the configuration"}

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <map>
 
 namespace fairway::policies {
@@ -299,6 +300,18 @@ std::vector<double> most_shares(const AnswerPlan& plan, std::size_t endpoints) {
         for (std::size_t i = 0; i < all.size(); ++i) note(static_cast<std::uint16_t>(i), all[i]);
     }
     return most;
+}
+
+CapCause cap_of(const Candidate& c, double most, const Service& service) {
+    constexpr double rounding = 0.002;
+    if (most == 0 || most > 1 - 1e-9 || std::holds_alternative<All>(service.policy)) return CapCause::none;
+    if (c.limit < 1 && most > c.limit - rounding) return CapCause::load;
+    if (c.kept < 1) return CapCause::drain;
+    if (c.part < 1) return CapCause::ramp;
+    const bool obeys_reports = service.reported_weights || !topological(service.policy);
+    if (c.share < 1 && obeys_reports) return CapCause::reported_weight;
+    const bool is_full = service.load && std::abs(most - service.load->max_share) < rounding;
+    return is_full ? CapCause::max_share : CapCause::none;
 }
 
 std::string to_string(const Policy& policy) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "policies/answer_plan.hpp"
+#include "policies/cap_cause.hpp"
 #include "policies/choose/plan_cache.hpp"
 
 #include <functional>
@@ -95,6 +96,9 @@ AnswerPlan select(const Selecting& g, std::optional<EndpointIndex> active);
 
 /// The most that each endpoint gets of the clients of any class.
 std::vector<double> most_shares(const AnswerPlan& plan, std::size_t endpoints);
+
+/// The cap that binds an endpoint which gets `most` of the clients of some class, and no more of any.
+CapCause cap_of(const Candidate& c, double most, const Service& service);
 
 /// Does what is answered depend on where the client is?
 bool topological(const Policy& policy);

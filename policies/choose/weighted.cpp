@@ -1,5 +1,5 @@
+#include "policies/choose/cap.hpp"
 #include "policies/choose/selection.hpp"
-#include "policies/choose/shed.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -60,72 +60,67 @@ Weights takeover_limits(const Weights& own, const Selecting& g) {
     return limits;
 }
 
-/// The endpoints to which an operator has given less weight than the largest one has, in a proportion other
-/// than the configured one.
+/// The canaries: the endpoints that an operator has given less than their configured share, or that have
+/// none, except for the largest one. So less weight for one endpoint never makes another one a canary.
 std::vector<bool> canaries(const Weights& own, const Selecting& g) {
-    const Candidate& largest =
-        *std::ranges::max_element(g.candidates, {}, [&](auto& c) { return c.usable ? own[c.endpoint] : 0; });
     const auto configured = [&](const Candidate& c) -> double {
-        return g.service.endpoints[c.endpoint].weight;
+        return c.set_aside ? 0 : g.service.endpoints[c.endpoint].weight;
     };
+    double largest = 0, all = 0, all_configured = 0;
+    for (const Candidate& c : g.candidates) {
+        if (c.usable) largest = std::max(largest, own[c.endpoint]);
+        all += c.weight;
+        all_configured += configured(c);
+    }
+    constexpr double rounding = 1e-5;
     std::vector<bool> found;
-    for (const Candidate& c : g.candidates)
-        found.push_back(own[c.endpoint] < own[largest.endpoint] &&
-                        c.weight * configured(largest) != largest.weight * configured(c));
+    for (const Candidate& c : g.candidates) {
+        const bool reduced = c.weight * all_configured < configured(c) * all * (1 - rounding);
+        found.push_back(own[c.endpoint] < largest && (reduced || configured(c) == 0));
+    }
     return found;
 }
 
-/// Adds the endpoints whose `part` is below 1, provided that another one carries the rest.
-std::vector<bool> with_reduced(std::vector<bool> held, double Candidate::*part, const Weights& own,
-                               const Selecting& g) {
-    const auto carries = [&](const Candidate& c) {
+/// Whether another endpoint takes what those lose whose `part` is below 1.
+bool is_carried(double Candidate::*part, const Weights& own, const Selecting& g) {
+    return std::ranges::any_of(g.candidates, [&](const Candidate& c) {
         return c.usable && c.fit && own[c.endpoint] > 0 && c.*part == 1;
-    };
-    if (std::ranges::any_of(g.candidates, carries))
-        for (const Candidate& c : g.candidates)
-            if (c.*part < 1) held[c.endpoint] = true;
-    return held;
+    });
 }
 
-/// What exceeds `limit(candidate, share)` goes to the endpoints with room, but never to a `held` one.
-void keep_limits(Weights& weights, const std::vector<bool>& held, const Selecting& g, const auto& limit) {
+/// They sum to 1, and those of endpoints that are not usable are 0.
+Weights shares_of(Weights weights, const Selecting& g) {
     double sum = 0;
-    for (const Candidate& c : g.candidates) sum += c.usable ? weights[c.endpoint] : 0;
-    if (sum == 0) return;
-    Weights wanted, limits, fixed;
-    bool beyond = false;
-    for (const Candidate& c : g.candidates) {
-        const double share = c.usable ? weights[c.endpoint] / sum : 0;
-        limits.push_back(limit(c, share));
-        beyond |= share > limits.back() + 1e-9;
-        wanted.push_back(held[c.endpoint] ? 0 : share);
-        fixed.push_back(held[c.endpoint] ? std::min(share, limits.back()) : 0);
-    }
-    const double open = std::accumulate(wanted.begin(), wanted.end(), 0.0);
-    const double rest = 1 - std::accumulate(fixed.begin(), fixed.end(), 0.0);
-    if (!beyond || open == 0) return;
-    for (double& share : wanted) share /= open;
-    for (double& most : limits) most /= rest;
-    weights = within_limits(wanted, limits, g.service.lost_share == Service::LostShare::next);
-    for (std::size_t i = 0; i < weights.size(); ++i) weights[i] = fixed[i] + rest * weights[i];
+    for (const Candidate& c : g.candidates) sum += weights[c.endpoint] *= c.usable ? 1 : 0;
+    for (double& share : weights) share /= sum > 0 ? sum : 1;
+    return weights;
 }
 
-/// hold_back() for a service with `load`. No limit adds traffic to a canary or to a partly drained endpoint,
-/// and only a measured overload adds any to an endpoint on its ramp.
-void hold_back_within_limits(Weights& weights, const Weights& own, const Selecting& g) {
-    const Weights most = takeover_limits(own, g);
+/// Keeps the endpoints for which `is_held` is true at their present share.
+Caps held_at(const Weights& shares, const Selecting& g, const auto& is_held) {
+    Caps caps;
+    for (const Candidate& c : g.candidates) caps.push_back(is_held(c) ? shares[c.endpoint] : 1);
+    return caps;
+}
+
+/// No cap adds traffic to a canary or to a partly drained endpoint, and only a measured overload adds any to
+/// one on its ramp.
+void keep_caps(Weights& weights, const Weights& own, const Selecting& g) {
+    const Weights shares = shares_of(weights, g);
     const std::vector<bool> canary = canaries(own, g);
-    const auto keep_max_share = [&](const std::vector<bool>& held) {
-        keep_limits(weights, held, g,
-                    [&](const Candidate& c, double) { return held[c.endpoint] ? 1 : most[c.endpoint]; });
-    };
-    keep_max_share(canary);
-    hold_back(weights, g.candidates);
-    keep_max_share(with_reduced(canary, &Candidate::part, own, g));
-    keep_limits(weights, with_reduced(canary, &Candidate::kept, own, g), g,
-                [&](const Candidate& c, double share) {
-                    return std::min(c.limit, std::max(most[c.endpoint], share));
-                });
+    const bool ramps_apply = is_carried(&Candidate::part, own, g);
+    const bool drains_apply = is_carried(&Candidate::kept, own, g);
+    Caps max_share = takeover_limits(own, g), load;
+    for (const Candidate& c : g.candidates) {
+        if (ramps_apply) max_share[c.endpoint] *= c.part;
+        load.push_back(c.limit);
+    }
+    const Caps ramp = held_at(shares, g, [&](const Candidate& c) { return ramps_apply && c.part < 1; });
+    const Caps ordered = held_at(
+        shares, g, [&](const Candidate& c) { return canary[c.endpoint] || (drains_apply && c.kept < 1); });
+    const bool in_turn = g.service.lost_share == Service::LostShare::next;
+    if (auto capped = redistributed(shares, {max_share, ramp, load, ordered}, in_turn))
+        weights = std::move(*capped);
 }
 
 } // namespace
@@ -141,11 +136,11 @@ Pool by_weight(Weights weights, const Selecting& g) {
     const bool as_configured = std::ranges::all_of(
         g.candidates, [](const Candidate& c) { return !c.usable || (c.share == 1 && !c.degraded); });
     for (std::size_t i = 0; i < weights.size() && !as_configured; ++i)
-        weights[i] = scaled(weights[i], g.candidates[i]);
+        weights[i] = scaled(weights[i], g.candidates[i].usable ? g.candidates[i] : Candidate{});
     if (g.service.lost_share == Service::LostShare::next) hand_on(weights, g.candidates);
     const Weights given = weights;
-    if (g.service.load) hold_back_within_limits(weights, own, g);
-    else hold_back(weights, g.candidates);
+    hold_back(weights, g.candidates);
+    if (g.service.load) keep_caps(weights, own, g);
     // Parts need digits: of a sum of 10^9 they are exact enough, and fit 32 bits.
     const double sum = std::accumulate(weights.begin(), weights.end(), 0.0);
     const double digits = weights == given ? 1 : 1e9 / sum;

@@ -298,7 +298,8 @@ void Engine::State::restore(const Restored& restored, Now now) {
         m.health.proved = r.proved;
         if (!warm || !r.decided) continue;
         auto verdict = [](bool up) { return up ? Readiness::ready : Readiness::unready; };
-        m.health.works = {verdict(r.up), now.at(r.since), r.passes, r.fails, now.at(r.run_since)};
+        const bool risen = r.up || r.passes >= m.spec.check->timing.rise;
+        m.health.works = {verdict(r.up), risen, now.at(r.since), r.passes, r.fails, now.at(r.run_since)};
         if (r.requirements_hold) m.health.meets.verdict = verdict(*r.requirements_hold);
         if (r.keeps_up) m.health.keeps_up.verdict = verdict(*r.keeps_up);
         if (r.degraded) m.health.whole = {.verdict = Readiness::unready, .since = now.mono};

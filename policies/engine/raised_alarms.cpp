@@ -18,6 +18,7 @@
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
 #include "policies/service/weak_targets.hpp"
+#include "policies/service/working.hpp"
 
 #include <algorithm>
 
@@ -140,7 +141,8 @@ class Alarms {
         if (s_.awaiting_failback && c_.service.failback == Service::Failback::manual)
             out_.back().next = "fairwayctl failback " + c_.service.title();
         if (const Redundancy r = s_.redundancy.value_or(Redundancy{}); r.lost())
-            add(AlarmId::redundancy_lost, redundancy_text(r, s_, c_), s_.redundancy_since);
+            add(AlarmId::redundancy_lost, redundancy_text(r, s_, c_), s_.redundancy_since).quiet =
+                only_routine_work_took();
         const auto sites = c_.service.load ? loaded_sites(s_, c_) : std::vector<LoadedSite>();
         if (c_.service.load) overload(sites);
         if (!s_.group_held.empty()) add(AlarmId::group_held, s_.group_held, s_.group_held_since);
@@ -223,8 +225,11 @@ class Alarms {
         if (auto since = load_unknown_since(s_, c_, e))
             add(AlarmId::load_unknown, dc(e) + " reports no load. Traffic is not rebalanced until it does",
                 *since, dc(e));
-        if (state.readiness == Readiness::unready && !state.excluded && !state.starting_since)
-            name_freeze(add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e)), e);
+        if (state.readiness == Readiness::unready && !state.excluded && !state.starting_since) {
+            Alarm& a = add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e));
+            a.quiet = recovers_from_routine_work(state);
+            name_freeze(a, e);
+        } else if (auto alarm = idle_failure_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
     }
     /// A required check makes its endpoint unhealthy instead.
     void lag_of_optional_checks(EndpointIndex e) {
@@ -274,6 +279,19 @@ class Alarms {
         for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) {
             if (!named(c_.service, e, s_.endpoints[e].weight) || usable_here(s_.endpoints[e])) continue;
             if (!under_maintenance(dc(e))) return false;
+            took = true;
+        }
+        return took;
+    }
+    /// Every site that is missing works, and will count again after its hold-down.
+    bool only_routine_work_took() const {
+        bool took = false;
+        for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) {
+            const EndpointState& state = s_.endpoints[e];
+            const bool is_standby = c_.service.follows_primary() && seat(s_, c_) != e;
+            const bool counts = is_standby ? can_take_over(s_, c_, e) : usable_here(state);
+            if (counts || !named(c_.service, e, state.weight)) continue;
+            if (!recovers_from_routine_work(state)) return false;
             took = true;
         }
         return took;

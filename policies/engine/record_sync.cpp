@@ -1,6 +1,7 @@
 #include "policies/engine/record_sync.hpp"
 
 #include "policies/service/active_site.hpp"
+#include "policies/service/early_use.hpp"
 #include "policies/service/shared_claim.hpp"
 
 namespace fairway::policies {
@@ -38,11 +39,24 @@ void RecordSync::take(NodeIndex from, const RecordSet& records, bool whole) {
             if (const auto s = model_.find_titled(title); s && !model_.unheard.empty()) engine_.mark(*s);
         }
     }
+    if (from != votes_.self()) take_early_uses(from, records, whole);
     take_overrides(records.overrides, whole);
     for (const SharedLatch& latch : records.latches) take_latch(from, latch);
     for (const SharedClaim& claim : records.claims) take_claim(claim);
     take_documents(records, "frozen/", &RecordSync::take_frozen);
     take_documents(records, "ends/", &RecordSync::take_ends);
+}
+
+void RecordSync::take_early_uses(NodeIndex from, const RecordSet& records, bool whole) {
+    auto& uses = votes_.peers[from].early_uses;
+    if (whole) uses.clear();
+    for (const SharedDocument& d : records.documents) {
+        if (!d.key.starts_with(early_use_key)) continue;
+        const std::pair endpoint(d.key.substr(early_use_key.size()), name_now(engine_.other_names, d.tag));
+        if (d.order == 0) uses.erase(endpoint);
+        else uses[endpoint] = static_cast<EarlyUse>(d.order);
+        if (const auto s = model_.find_titled(endpoint.first)) engine_.mark(*s);
+    }
 }
 
 /// Takes the documents whose key is `prefix` followed by the title of a service.

@@ -42,6 +42,7 @@ class RecordSync {
 
   private:
     using TakeDocument = void (RecordSync::*)(ServiceIndex, const SharedDocument&);
+    void take_early_uses(NodeIndex from, const RecordSet& records, bool whole);
     void take_documents(const RecordSet& records, std::string_view prefix, TakeDocument take_one);
     ServiceContext context(ServiceIndex s) const { return engine_.context(s, now_); }
 

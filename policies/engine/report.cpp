@@ -14,6 +14,7 @@
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/troubles.hpp"
+#include "policies/service/working.hpp"
 
 #include <algorithm>
 #include <unordered_set>
@@ -172,6 +173,7 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
     r.left_answer = state.left_answer;
     role_of(r, c.bound[e], c.members);
     r.cold = state.cold;
+    if (has_announced_drain(s, c, e)) r.drain_announced = state.since;
     r.lags = check_lags(s, c, e);
     r.held_down = r.in_plan && state.readiness == Readiness::unready && has_risen(c, e);
     return r;
@@ -219,9 +221,12 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (c.service.group) r.group = c.model.groups[*c.service.group].name;
     auto list = candidates(s, c);
     r.endpoints.reserve(s.endpoints.size());
-    const std::vector<double> of_choices = shares(s.plan);
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+    const std::vector<double> of_choices = shares(s.plan), most = most_shares(s.plan, list.size());
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        const CapCause cap = s.frozen || s.all_down ? CapCause::none : cap_of(list[e], most[e], c.service);
         r.endpoints.push_back(report_of(s, c, e, std::move(list[e]), endpoint_share(s.plan, of_choices, e)));
+        r.endpoints.back().cap = cap;
+    }
     return r;
 }
 

@@ -131,10 +131,10 @@ static std::string unfit_to_promote(const ServiceState& s, const ServiceContext&
     const bool undecided = !cold && !unhealthy && target.assessment.application != Readiness::ready;
     const std::string unknown = standby || undecided ? "" : standby_unknown(s, c, to);
     std::string refusal = c.datacenter(to) + " cannot take over: " +
-                          (group_fails(target) ? target.group_reason
-                           : cold              ? "its database reports that it is primary"
-                           : target.fit        ? "no standby database responds there"
-                                               : unfit_reason(s, c, to));
+                          (group_fails(target)        ? target.group_reason
+                           : cold                     ? "its database reports that it is primary"
+                           : target.fit && !unhealthy ? "no standby database responds there"
+                                                      : unfit_reason(s, c, to));
     if (undecided || (!standby && unknown.empty())) return refusal;
     if ((accepted.unhealthy || !unhealthy) && (accepted.unknown || standby)) return {};
     std::string text = unhealthy ? as_sentence(refusal) : "";

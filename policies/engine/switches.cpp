@@ -27,7 +27,7 @@ std::string gist(const ServiceState& service) {
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {
     const Service& service = model.services[s.index];
     const EndpointState& state = s.endpoints[e];
-    const Instant own = state.calm_since.value_or(now.mono) + calm_after;
+    const Instant own = state.works_since.value_or(now.mono) + calm_after;
     return {service.title(), model.datacenter_of(service, e).name,
             std::max<Duration>(std::max(own, state.held_until.value_or(own)) - now.mono, 1ms)};
 }
@@ -71,7 +71,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
         EndpointState& state = s.endpoints[e];
         // Another failure extends the hold, and each node may see it end at another time.
         const auto hold =
-            state.damping.suppressed ? std::optional(state.calm_since.value_or(Instant{})) : std::nullopt;
+            state.damping.suppressed ? std::optional(state.works_since.value_or(Instant{})) : std::nullopt;
         if (std::exchange(state.hold_told, hold) != hold && hold)
             out.message.holds.push_back(hold_of(s, e, *model, now));
     }

@@ -2,6 +2,7 @@
 // and when it is the one that is cut off.
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/active_site.hpp"
+#include "policies/service/early_use.hpp"
 #include "policies/service/pair.hpp"
 
 #include <algorithm>
@@ -124,7 +125,8 @@ void Engine::State::convene(Now now) {
         contact_due = Instant::max();
         return;
     }
-    if (votes && votes.cluster != cluster) // The connections are replaced, after a goodbye.
+    const bool peer_is_away = votes.cluster.pair && cluster.pair && !votes.is_present(votes.cluster.peer());
+    if (votes && votes.cluster != cluster && !peer_is_away) // The connections are replaced, after a goodbye.
         for (ServiceState& s : services) s.pair = after_interruption(s.pair, now.mono);
     if (votes.cluster.nodes != cluster.nodes || votes.cluster.self != cluster.self) {
         for (auto& [member, poll] : known) { // Only this node's own vote lasts. The others send theirs again.
@@ -415,6 +417,7 @@ void Engine::State::take_message(NodeIndex from, const NodeMessage& message, Eff
             touched.push_back(slot);
         }
     }
+    if (message.whole) votes.peers[from].introduced = now.mono;
     if (message.whole && votes.cluster.pair && !votes.is_present(from)) note_partition(votes, members);
     for (const Objection& o : message.votes.objections)
         if (const auto slot = slot_for(o.member); slot && o.node < votes.polls[*slot].casts.size())
@@ -582,6 +585,10 @@ NodeMessage Engine::full_message(Now now) const {
     for (const ServiceState& s : st.services)
         if (!s.site_told.empty())
             all.records.documents.push_back(active_site_document(s, st.context(s.index, now)));
+    for (const ServiceState& s : st.services)
+        for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+            if (s.endpoints[e].early_told != EarlyUse::none)
+                all.records.documents.push_back(early_use_document(s, st.context(s.index, now), e));
     st.tell_switches(all, now);
     st.tell_holds(all, now);
     if (st.votes) all.announcement = st.announcement(now);

@@ -3,6 +3,7 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
+#include "policies/engine/weight_texts.hpp"
 #include "policies/service/steering.hpp"
 #include "policies/service/when.hpp"
 
@@ -13,67 +14,6 @@
 namespace fairway::policies {
 
 namespace {
-
-/// "ams 90%, fra 10%"
-std::string shares_text(const ServiceContext& c, const std::vector<unsigned>& weights,
-                        const std::vector<double>& shares) {
-    std::string text;
-    for (EndpointIndex e = 0; e < shares.size(); ++e) {
-        const bool stands_by = c.service.endpoints[e].backup && weights[e] > 0 && shares[e] == 0;
-        text += (e == 0 ? "" : ", ") + c.datacenter(e) + " " + (stands_by ? "backup" : percent(shares[e]));
-    }
-    return text;
-}
-
-std::string division_text(const ServiceContext& c, const std::vector<unsigned>& weights) {
-    return shares_text(c, weights, shares_by(c.service, weights));
-}
-
-/// The endpoints as they would be with these weights, if all were healthy and nothing else held them back.
-std::vector<Candidate> all_healthy(const ServiceContext& c, const std::vector<unsigned>& weights) {
-    std::vector<Candidate> list;
-    for (EndpointIndex e = 0; e < weights.size(); ++e) {
-        const Endpoint& endpoint = c.service.endpoints[e];
-        const bool in = named(c.service, e, weights[e]);
-        list.push_back({e, in, in, endpoint.addresses, weights[e], endpoint.cname});
-        list.back().excluded = !in;
-    }
-    return list;
-}
-
-/// The share of the answers that each endpoint gets among these candidates.
-std::vector<double> shares_among(const ServiceContext& c, const std::vector<Candidate>& list) {
-    return endpoint_shares({c.model, c.service, list, c.plans}, std::nullopt);
-}
-
-/// Where the answers will not be divided as the weights are, a sentence each.
-std::vector<std::string> other_shares(const ServiceState& s, const ServiceContext& c,
-                                      const std::vector<unsigned>& weights) {
-    std::vector<std::string> lines;
-    std::vector<unsigned> of_family = weights;
-    std::vector<Candidate> drained = all_healthy(c, weights);
-    for (EndpointIndex e = 0; e < weights.size(); ++e) {
-        if (c.service.family && !named(c.service, e, 1)) of_family[e] = 0;
-        drained[e].part = drained[e].kept = s.endpoints[e].kept;
-        if (of_family[e] > 0 && s.endpoints[e].kept < 1)
-            lines.push_back("A partial drain moves " + percent(1 - s.endpoints[e].kept) +
-                            " of the share of " + c.datacenter(e) + " in " + c.service.title() +
-                            " to the others.");
-    }
-    if (!lines.empty() && !topological(c.service.policy))
-        lines.push_back("A partial drain applies to " + c.service.title() + ", so it gets these weights: " +
-                        shares_text(c, of_family, shares_among(c, drained)) + ".");
-    else if (of_family != weights)
-        lines.push_back("Not all datacenters have addresses for " + c.service.title() +
-                        ", so it gets these weights: " + division_text(c, of_family) + ".");
-    if (!c.service.load || topological(c.service.policy)) return lines;
-    for (EndpointIndex e = 0; e < s.shedding.limits.size(); ++e) drained[e].limit = s.shedding.limits[e];
-    const std::string limited = shares_text(c, of_family, shares_among(c, drained));
-    if (lines.empty() ? limited != division_text(c, weights) : !lines.back().ends_with(limited + "."))
-        lines.push_back("Load limits apply to " + c.service.title() +
-                        ", so it gets these weights: " + limited + ".");
-    return lines;
-}
 
 /// Whether the service, or a strict branch of it, would lose its last healthy endpoint.
 bool loses_last_site(const ServiceState& s, const ServiceContext& c, const std::vector<unsigned>& weights) {
@@ -209,6 +149,52 @@ std::optional<std::string> invalid_shift(const ServiceContext& c, const std::vec
            ". To set the weights anyway, omit --over";
 }
 
+/// A drain of a datacenter may concern thousands of services.
+constexpr std::size_t most_changes_shown = 10;
+
+/// What the partial drains that `o` does not replace leave to the endpoint.
+double kept_by_others(const Override& o, const ServiceContext& c, EndpointIndex e) {
+    std::vector<Override> others(c.overrides.begin(), c.overrides.end());
+    std::erase_if(others, [&](const Override& other) { return other.scope == o.scope; });
+    const std::string title = c.service.title();
+    return kept_share(others, place_of(c.model, c.service, title, c.datacenter(e)), c.now.wall);
+}
+
+/// It has a weight, and has failed.
+bool is_lost(const EndpointState& state) { return state.out_since && !state.last_resort && !state.braked; }
+
+/// A site that has failed has no traffic to give away, so it starts with the share that the shift leaves it.
+std::vector<unsigned> start_of_shift(const ServiceState& s, const ServiceContext& c,
+                                     std::vector<unsigned> from, const std::vector<unsigned>& to) {
+    const std::vector<double> before = shares_by(c.service, from), after = shares_by(c.service, to);
+    const auto is_left = [&](EndpointIndex e) { return is_lost(s.endpoints[e]) && after[e] < before[e]; };
+    double others_before = 0, others_after = 0;
+    bool any = false;
+    for (EndpointIndex e = 0; e < from.size(); ++e) {
+        any |= is_left(e);
+        others_before += is_left(e) ? 0 : before[e];
+        others_after += is_left(e) ? 0 : after[e];
+    }
+    if (!any) return from;
+    if (others_before == 0) return to;
+    constexpr double scale = 1'000'000;
+    for (EndpointIndex e = 0; e < from.size(); ++e) {
+        const double share = is_left(e) ? after[e] : before[e] * others_after / others_before;
+        if (!c.service.endpoints[e].backup) from[e] = static_cast<unsigned>(std::lround(scale * share));
+    }
+    return from;
+}
+
+/// A site that gives traffic away has failed, and the remaining steps would move nothing until it returns.
+bool is_overtaken(const Override& o, const ServiceState& s, const ServiceContext& c) {
+    const std::vector<unsigned> present = weights_of(c.model, c.service, c.overrides, c.now.wall);
+    const std::vector<unsigned> last = weights_with(c.model, c.service, o.weights);
+    const std::vector<double> before = shares_by(c.service, present), after = shares_by(c.service, last);
+    bool any = false;
+    for (EndpointIndex e = 0; e < last.size(); ++e) any |= is_lost(s.endpoints[e]) && after[e] < before[e];
+    return any && !divides_otherwise(c, candidates(s, c), reweighted(s, c, last));
+}
+
 } // namespace
 
 CommandResult Engine::State::judge_weights(const Scope& scope, const Override::Weights& given, bool force,
@@ -224,13 +210,19 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
             return refused("Nothing was changed (--force does it anyway). Clients of " + c.service.title() +
                            " would have no healthy site");
         result.message = division_text(c, weights);
-        for (EndpointIndex e = 0; e < weights.size(); ++e)
+        for (EndpointIndex e = 0; e < weights.size(); ++e) {
+            const EndpointState& state = services[s].endpoints[e];
+            const bool waits =
+                state.damping.suppressed || (state.readiness == Readiness::unready && !state.last_resort);
             if (weights[e] > 0 && services[s].start.served() && named(c.service, e, 1) &&
-                (!could_serve(services[s], c, e) || services[s].endpoints[e].damping.suppressed))
+                (!could_serve(services[s], c, e) || waits))
                 result.details.push_back(
                     c.datacenter(e) + " is unhealthy or drained, and gets its share when it returns" +
                     (could_serve(services[s], c, e) ? ", or at once if no other site is left." : "."));
+        }
         std::ranges::move(other_shares(services[s], c, weights), std::back_inserter(result.details));
+        if (std::string change = change_by_weights(services[s], c, weights); !change.empty())
+            result.details.push_back(std::move(change));
     }
     return result;
 }
@@ -261,8 +253,8 @@ std::optional<std::string> Engine::State::awaited_reload(const Override& o) cons
 CommandResult Engine::State::plan_weights(const SetOverride& set, Override& o, Now now) const {
     if (o.scope != Scope{.service = o.scope.service}) return refused("weights are set for one service");
     const auto exact = model->find_titled(o.scope.service);
-    const ServiceContext c =
-        context(exact ? *exact : *model->find_service(Title::parse(o.scope.service)->name), now);
+    const ServiceIndex index = exact ? *exact : *model->find_service(Title::parse(o.scope.service)->name);
+    const ServiceContext c = context(index, now);
     if (const auto wrong = invalid_weights(set, c)) return refused(*wrong);
     o.weights = set.weights;
     if (const Override* earlier = weighing(*model, c.service, overrides, now.wall)) {
@@ -276,8 +268,10 @@ CommandResult Engine::State::plan_weights(const SetOverride& set, Override& o, N
     }
     o.over = set.over;
     const std::vector<unsigned> present = weights_of(*model, c.service, overrides, now.wall);
-    for (EndpointIndex e = 0; e < present.size() && steps_of(o) > 0; ++e)
-        o.earlier_weights[c.datacenter(e)] = present[e];
+    const std::vector<unsigned> first =
+        start_of_shift(services[index], c, present, weights_with(*model, c.service, o.weights));
+    for (EndpointIndex e = 0; e < first.size() && steps_of(o) > 0; ++e)
+        o.earlier_weights[c.datacenter(e)] = first[e];
     CommandResult result = judge_weights(o.scope, o.weights, set.force, now);
     if (!result.accepted) return result;
     if (const auto wrong = steps_of(o) > 0
@@ -297,20 +291,27 @@ CommandResult Engine::State::plan_partial_drain(const SetOverride& set, Override
     o.permille = static_cast<std::uint64_t>(std::min(999L, std::lround(set.share * 1000)));
     const std::string undivided = "the policies active_passive and all cannot divide traffic";
     std::map<std::string, std::vector<std::string>> unchanged; // titles, by the reason
+    std::vector<std::string> changes;
     bool moves = false;
     for (const ServiceIndex s : in_scope(o.scope)) {
         const ServiceContext c = context(s, now);
         const std::string title = c.service.title();
         if (!covers(o.scope, place_of(*model, c.service, title, o.scope.datacenter), true)) continue;
+        const EndpointIndex e = *c.endpoint_in(o.scope.datacenter);
         if (!divides_traffic(c.service.policy)) unchanged[undivided].push_back(title);
-        else if (drain_moves_traffic(services[s], c, *c.endpoint_in(o.scope.datacenter), kept_under(o)))
+        else if (drain_moves_traffic(services[s], c, e, kept_under(o))) {
             moves = true;
-        else
+            if (changes.size() == most_changes_shown) continue;
+            const double kept = std::min(kept_under(o), kept_by_others(o, c, e));
+            if (std::string change = change_by_drain(services[s], c, e, kept); !change.empty())
+                changes.push_back(std::move(change));
+        } else
             unchanged["no other site shares the traffic of " + o.scope.datacenter +
                       ", or it has none. A backup takes over only after a full drain"]
                 .push_back(title);
     }
     CommandResult result{.accepted = true};
+    result.details = std::move(changes);
     if (!moves)
         result = refused("a partial drain would change nothing here" +
                          (unchanged.size() == 1 ? ": " + unchanged.begin()->first : ""));
@@ -433,9 +434,13 @@ bool Engine::State::advance_shifts(Effects& out, Now now) {
         }
         const Duration length = o.over / static_cast<int>(steps_of(o));
         if (o.step_since == Instant{}) o.step_since = now.mono;
-        if (now.mono >= o.step_since + length) {
+        const bool overtaken = !concerned.empty() && std::ranges::all_of(concerned, [&](ServiceIndex s) {
+            const ServiceContext c = context(s, now);
+            return weighing(*model, c.service, overrides, now.wall) == &o && is_overtaken(o, services[s], c);
+        });
+        if (overtaken || now.mono >= o.step_since + length) {
             o.step_since = now.mono;
-            ++o.step;
+            o.step = overtaken ? steps_of(o) : o.step + 1;
             out.overrides = true;
             RecordSync(*this, out, now).share_step(o);
             log(o.step == steps_of(o)

@@ -12,6 +12,7 @@ Moved Run::pass(const CheckTiming& timing, Instant at) {
     if (passes == 0) begin = at;
     ++passes;
     fails = 0;
+    risen |= passes >= timing.rise;
     if (verdict == Readiness::ready) return Moved::no;
     bool earned = passes >= timing.rise && at - begin >= timing.hold_down;
     if (verdict == Readiness::unready && !earned) return Moved::no;
@@ -24,12 +25,14 @@ Moved Run::fail(const CheckTiming& timing, Instant at, bool decisive) {
     if (fails == 0) begin = at;
     ++fails;
     passes = 0;
+    risen &= fails < timing.fall;
     return decisive && at_the_brink(timing) ? condemn(at) : Moved::no;
 }
 
 Moved Run::condemn(Instant at) {
     if (verdict == Readiness::unready) return Moved::no;
     verdict = Readiness::unready;
+    risen = false;
     since = at;
     return Moved::down;
 }
@@ -295,6 +298,11 @@ bool MemberHealth::recovers() const {
     };
     return (verdict() == Readiness::ready || (shared ? shared->recovers : passed())) && holds(met(), meets) &&
            holds(kept_up(), keeps_up);
+}
+
+bool MemberHealth::is_working() const {
+    const bool stumbles = works.verdict == Readiness::unready && works.risen && works.fails > 0;
+    return recovers() || (stumbles && requirements() == Readiness::ready);
 }
 
 bool MemberHealth::hear_role(const Observation& seen, const Check& check) {

@@ -20,6 +20,7 @@ enum class Moved : std::uint8_t { no, up, down };
 /// Consecutive results of one kind, and the verdict they have led to.
 struct Run {
     Readiness verdict = Readiness::undecided;
+    bool risen = false;  ///< `rise` passes, and no `fall` failures since, whatever the hold-down
     Instant since{};     ///< of the verdict
     unsigned passes = 0; ///< in a row; 0 while failing
     unsigned fails = 0;  ///< in a row; 0 while passing
@@ -150,6 +151,8 @@ struct MemberHealth {
     bool passed() const { return last.outcome == Outcome::pass || last.outcome == Outcome::degraded; }
     /// It is ready, or only waits for `rise` and the hold-down.
     bool recovers() const;
+    /// As recovers(), but once it has passed `rise` probes, fewer than `fall` failures are tolerated.
+    bool is_working() const;
 
     /// Down by evidence about the target itself, which ends its claim to be the primary (L13).
     bool proved_down() const {

@@ -50,6 +50,10 @@ Readiness verdict_of(const MemberState& m, Measure measure) {
     const bool wrong_role =
         wanted && h.claim.role && h.claim.role != wanted && h.verdict() != Readiness::ready;
     if (measure == Measure::recovering && h.recovers() && !wrong_role) return Readiness::ready;
+    if (measure == Measure::working && h.is_working() && !wrong_role) return Readiness::ready;
+    if (measure == Measure::working && h.ready() == Readiness::unready && looked_at(m) &&
+        h.last.begun == Instant{})
+        return Readiness::undecided;
     unsigned rise = m.spec.check->timing.rise;
     auto up = [&](const Run& run) { return run.verdict == Readiness::ready || run.passes >= rise; };
     // In a cluster the verdict may be ahead of this node's own, which is about to fall.
@@ -151,6 +155,12 @@ void judge_addresses(Assessment& a, const Service& s, const Endpoint& e, const B
 }
 
 } // namespace
+
+Readiness both_tiers(const Assessment& a) {
+    if (a.application == Readiness::unready || a.stateful == Readiness::unready) return Readiness::unready;
+    const bool ready = a.application == Readiness::ready && a.stateful == Readiness::ready;
+    return ready ? Readiness::ready : Readiness::undecided;
+}
 
 Readiness evaluate(const Expression& e, const std::function<Readiness(CheckIndex)>& verdict) {
     if (!e.required) return Readiness::ready;

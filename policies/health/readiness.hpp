@@ -71,6 +71,8 @@ struct Assessment {
     bool lost_v6 = false; ///< its IPv4 works, none of its IPv6 does
 };
 
+Readiness both_tiers(const Assessment& a);
+
 /// `evaluate` gives the verdict of a check. Operands with `required: false` are passed over.
 Readiness evaluate(const Expression& e, const std::function<Readiness(CheckIndex)>& verdict);
 
@@ -82,6 +84,7 @@ enum class Measure : std::uint8_t {
     whole,   ///< as `verdict`, and what is degraded does not count as working
     risen,   ///< `rise` passes are enough, the hold-down is not waited for: nothing else is fit (L10)
     recovering, ///< as `passing`, and its facts satisfy the check; in a cluster by the probes of all nodes
+    working,    ///< no delay applies: see MemberHealth::is_working(). Undecided until its first probe
     cold,       ///< as `verdict`, and a stateful check without `max_lag` counts as satisfied (L16a)
 };
 

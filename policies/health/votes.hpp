@@ -103,11 +103,14 @@ struct Assembly {
         std::string version{};
         std::optional<Duration> clock{};
         std::optional<Announcement> announced{}; ///< unset: it has an older version
+        Instant introduced{}; ///< it last sent all that it knows, as it does on each new connection
         struct ActiveSite {
             std::string datacenter;
             std::uint64_t moves = 0;
         };
         std::map<std::string, ActiveSite> active_sites{}; ///< by service (policies/service/active_site.hpp)
+        /// By service and datacenter: the endpoints that it uses before their delays have ended.
+        std::map<std::pair<std::string, std::string>, EarlyUse> early_uses{};
     };
     Cluster cluster;
     Places places;

@@ -26,7 +26,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "A reload changed the checks, and no datacenter has passed them. DNS answers as before.",
      "Correct the checks, then `fairwayctl reload`.", {{C::checks_never_passed}}},
     {A::endpoint_unfit, "endpoint_unfit", warning,
-     "The service is unhealthy in one datacenter.",
+     "The service is unhealthy in one datacenter. With weight 0 there, it pages after 10 minutes.",
      "Fix the target that the alarm names.", {{C::endpoint_unfit}}, {{C::endpoint_fit}}},
     {A::braked, "braked", warning,
      "An unhealthy datacenter stays in rotation, because too many others are out.",

@@ -58,6 +58,8 @@ bool Grouping::is_being_started(const MemberReport& m) {
 Incident& Grouping::open(IncidentKind kind, const std::string& name, const std::string& text, Instant since,
                          const std::string& datacenter) {
     const std::string id = incident_id(kind, name);
+    const bool may_be_quiet =
+        kind == IncidentKind::check || kind == IncidentKind::datacenter || kind == IncidentKind::service;
     auto [at, fresh] = found_.try_emplace(id);
     if (fresh)
         at->second = {.id = id,
@@ -66,7 +68,7 @@ Incident& Grouping::open(IncidentKind kind, const std::string& name, const std::
                       .datacenter = datacenter,
                       .group = id,
                       .kind = kind,
-                      .quiet = kind == IncidentKind::check}; // until one of its alarms is not
+                      .quiet = may_be_quiet}; // until one of its alarms is not
     return at->second;
 }
 
@@ -171,6 +173,9 @@ Incident& Grouping::target(const MemberReport& m) {
                   since, m.datacenter);
     known->planned = is_fenced_by_switchover(m, since);
     known->ending = m.recovers;
+    // A standby still lags for a while after the private link of a pair has returned.
+    if (m.stateful && m.verdict == Readiness::ready && m.lag && r_.cluster && r_.cluster->pair)
+        known->follows = Incident::Follows::service;
     return in_site(*known, m.datacenter, is_gone(m));
 }
 
@@ -203,8 +208,19 @@ Incident& Grouping::unsteady(const EndpointReport& e) {
                    e.datacenter, false);
 }
 
+/// A drain that a site's agent has requested is planned work, for a day.
+Incident& Grouping::announced_drain(const EndpointReport& e) {
+    Incident& i = open(IncidentKind::service, e.datacenter + "-agent-drain",
+                       "An agent in " + e.datacenter + " has requested no traffic since " +
+                           when(r_.at.wall_at(*e.drain_announced), r_.at.wall) + ".",
+                       *e.drain_announced, e.datacenter);
+    i.planned = r_.at.mono - i.since < planned_for;
+    return i;
+}
+
 /// Why this endpoint is not well, if something is known to be the cause.
 Incident* Grouping::cause_at(const Standing& s, const EndpointReport& e) {
+    if (e.drain_announced && !e.in_plan) return &announced_drain(e);
     if (const auto dead = dead_.find(e.datacenter); dead != dead_.end())
         return &site(e.datacenter, dead->second);
     if (e.excluded)

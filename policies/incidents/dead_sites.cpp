@@ -24,6 +24,27 @@ std::map<std::string_view, std::string_view> starting_sites(const Report& r) {
     return starting;
 }
 
+/// By service and datacenter: since when the endpoint has been eligible.
+using EligibleSince = std::map<std::pair<std::string_view, std::string_view>, Instant>;
+
+EligibleSince eligible_endpoints(const Report& r) {
+    EligibleSince eligible;
+    if (std::ranges::none_of(r.members, &MemberReport::recovers)) return eligible;
+    for (const ServiceReport& s : r.services)
+        for (const EndpointReport& e : s.endpoints)
+            if (e.fit && !e.cold && e.ordered.empty()) eligible[{s.name, e.datacenter}] = e.since;
+    return eligible;
+}
+
+/// The target is back, and its datacenter has served throughout its outage, as in a rolling restart.
+bool was_bridged(const MemberReport& m, const EligibleSince& eligible) {
+    return m.recovers && !m.services.empty() &&
+           std::ranges::all_of(m.services, [&](const std::string& service) {
+               const auto found = eligible.find({service, m.datacenter});
+               return found != eligible.end() && found->second < m.since;
+           });
+}
+
 /// Targets of one datacenter that were down.
 struct SiteTargets {
     std::vector<Instant> gone, back; ///< since when; `back` answers again, and is not believed yet
@@ -54,6 +75,7 @@ std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
     std::map<std::string, DeadSite, std::less<>> found;
     std::map<std::string_view, SiteTargets> sites;
     const auto starting = starting_sites(r);
+    const EligibleSince eligible = eligible_endpoints(r);
     for (const MemberReport& m : r.members) {
         const auto starts = [&](const std::string& service) {
             const auto site = starting.find(service);
@@ -64,7 +86,8 @@ std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
             continue;
         SiteTargets& site = sites[m.datacenter];
         if (is_gone(m)) site.gone.push_back(m.since);
-        else if (m.verdict == Readiness::unready && m.last->outcome == Outcome::pass)
+        else if (m.verdict == Readiness::unready && m.last->outcome == Outcome::pass &&
+                 !was_bridged(m, eligible))
             site.back.push_back(m.since);
         else if (m.verdict == Readiness::ready) site.up.push_back(&m);
         else site.steady = true;

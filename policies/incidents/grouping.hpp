@@ -51,6 +51,7 @@ class Grouping {
     static std::string state_of(const MemberReport& m, const std::string& since);
     Incident& target(const MemberReport& m);
     Incident& unsteady(const EndpointReport& e);
+    Incident& announced_drain(const EndpointReport& e);
     Incident* broken_link(Instant since);
     Incident* cause_at(const Standing& s, const EndpointReport& e);
     Incident* cause_in(const Standing& s, const std::string& datacenter, bool urgent);

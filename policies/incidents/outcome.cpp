@@ -30,7 +30,7 @@ std::string fate_of_services(const Incident& i, AffectedServices affected) {
         else if (is_down(*s) || s->failing) ++down;
         else if (e == s->endpoints.end() || e->fit) continue;
         else if (e->in_plan) ++kept;
-        else if (e->excluded && s->has_unlinked_servers) ++only_here;
+        else if (e->excluded && !e->ordered.empty() && s->has_unlinked_servers) ++only_here;
         else ++(!i.planned && e->left_answer >= i.since - probe_round ? moved : elsewhere);
     }
     std::string text;

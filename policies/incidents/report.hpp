@@ -1,6 +1,7 @@
 // The report: everything the decision knows, as plain values, for status, metrics and explain.
 #pragma once
 
+#include "policies/cap_cause.hpp"
 #include "policies/answer_plan.hpp"
 #include "policies/command.hpp"
 #include "policies/incidents/incident.hpp"
@@ -118,6 +119,8 @@ struct EndpointReport {
     bool cold = false; ///< a cold standby, which is `fit` by its copy alone, or one that has not started yet
     std::vector<CheckLag> lags{};
     bool held_down = false; ///< it is served, has passed `rise` probes, and only waits for `hold_down`
+    CapCause cap = CapCause::none;
+    std::optional<Instant> drain_announced{}; ///< since when its agent requests no traffic
 };
 
 /// After a switchover, the old primary has this long to become a healthy standby.

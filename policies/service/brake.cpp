@@ -1,7 +1,7 @@
 // The stage that keeps automation from taking too many endpoints of a service out at once (L9).
 #include "policies/health/brake.hpp"
 #include "config/sentence.hpp"
-#include "policies/service/service.hpp"
+#include "policies/service/working.hpp"
 
 #include <algorithm>
 
@@ -30,11 +30,62 @@ static Instant out_longest(const Turn& t) {
     return longest;
 }
 
+/// Other policies answer a site that the brake keeps only if they have no healthy one.
+static bool shares_with_unhealthy(const Policy& policy) {
+    bool shares = false;
+    each_policy(policy, [&](const Policy& p) {
+        shares |= std::holds_alternative<Weighted>(p) || std::holds_alternative<Sticky>(p) ||
+                  std::holds_alternative<RoundRobin>(p);
+    });
+    return shares;
+}
+
+/// The first site that is out, works, and only waits for its delays.
+static std::optional<EndpointIndex> waiting_site(const Turn& t, const std::vector<bool>& stays) {
+    for (EndpointIndex e = 0; e < stays.size(); ++e) {
+        const EndpointState& state = t.s.endpoints[e];
+        const bool is_out = state.out_since && !stays[e] && !t.c.service.endpoints[e].backup;
+        if (is_out && state.works == Readiness::ready && state.group_verdict != Readiness::unready &&
+            has_risen(t.s, t.c, e) && !catches_up(t.s, t.c, e))
+            return e;
+    }
+    return std::nullopt;
+}
+
+/// A waiting site takes the place of a dead one among those that stay. They exchange their times, so that the
+/// dead one remains out when the other has become healthy.
+static void replace_dead_sites(Turn& t, std::vector<bool>& stays) {
+    for (EndpointIndex e = 0; e < stays.size(); ++e) {
+        EndpointState& dead = t.s.endpoints[e];
+        const auto other =
+            stays[e] && dead.works == Readiness::unready ? waiting_site(t, stays) : std::nullopt;
+        if (!other) continue;
+        stays[e] = false;
+        stays[*other] = true;
+        EndpointState& waiting = t.s.endpoints[*other];
+        if (waiting.out_since >= dead.out_since) continue;
+        std::swap(waiting.out_since, dead.out_since);
+        waiting.was_fit = t.noted = true;
+    }
+}
+
+/// While only last resorts are answered, the dead sites have left. The brake does not bring them back.
+static void forget_dead_sites(Turn& t) {
+    if (!none_fit(t.s) || std::ranges::none_of(t.s.endpoints, &EndpointState::last_resort)) return;
+    const Instant long_ago = t.c.now.mono - t.c.model.brake.within;
+    for (EndpointState& state : t.s.endpoints) {
+        if (state.works != Readiness::unready || !state.out_since || *state.out_since <= long_ago) continue;
+        state.out_since = long_ago;
+        t.noted = true;
+    }
+}
+
 void pull_brake(Turn& t) {
     if (t.c.service.follows_primary()) { // the role alone moves its traffic (L14)
         for (EndpointState& e : t.s.endpoints) e.braked = false;
         return;
     }
+    forget_dead_sites(t);
     std::vector<std::optional<Instant>> out;
     std::size_t count = 0;
     bool any_fit = false;
@@ -52,9 +103,17 @@ void pull_brake(Turn& t) {
     const auto at_once = braked(out, count, t.c.model.brake, t.c.now.mono);
     const unsigned least = t.c.model.rules.min_datacenters;
     const auto ruled = kept(out, count, least);
+    std::vector<bool> stays(out.size());
+    for (EndpointIndex e = 0; e < out.size(); ++e) // With nothing fit the brake is not asked (L8).
+        stays[e] = any_fit && (at_once[e] || (least > 1 && ruled[e])) && t.s.endpoints[e].was_fit;
+    const bool prefers_working =
+        std::ranges::count(stays, true) > 0 && shares_with_unhealthy(t.c.service.policy);
+    if (prefers_working) replace_dead_sites(t, stays);
     for (EndpointIndex e = 0; e < out.size(); ++e) {
-        bool brake = any_fit && (at_once[e] || (least > 1 && ruled[e])) &&
-                     t.s.endpoints[e].was_fit; // with nothing fit the brake is not asked (L8)
+        EndpointState& state = t.s.endpoints[e];
+        state.replaces_dead = stays[e] && prefers_working && state.works == Readiness::ready &&
+                              has_risen(t.s, t.c, e) && !catches_up(t.s, t.c, e);
+        const bool brake = stays[e] && !state.replaces_dead;
         if (brake && !t.s.endpoints[e].braked) {
             auto& said = t.say(Change::endpoint_braked, Severity::warning,
                                t.datacenter(e) + " is unhealthy, but stays in rotation, because " +
@@ -62,7 +121,7 @@ void pull_brake(Turn& t) {
                                                : "min_datacenters is " + std::to_string(least) + ": ") +
                                    unfit_reason(t.s, t.c, e));
             said.datacenter = t.datacenter(e);
-        } else if (!brake && t.s.endpoints[e].braked && !t.s.endpoints[e].fit)
+        } else if (!brake && state.braked && !state.fit && !state.replaces_dead)
             t.because(e, t.datacenter(e) + " is now out of rotation: " + unfit_reason(t.s, t.c, e));
         expect(!brake || !t.s.endpoints[e].excluded, "the brake keeps no site that an operator took out");
         t.s.endpoints[e].braked = brake;

@@ -193,7 +193,8 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     // In a pair, the old datacenter may have started again behind a partition.
     if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
         const NodeIndex peer = votes->cluster.peer();
-        if (!votes->is_present(peer) || votes->peers[peer].since >= t.s.followed_since) return std::nullopt;
+        const Instant connected = std::max(votes->peers[peer].since, votes->peers[peer].introduced);
+        if (!votes->is_present(peer) || connected >= t.s.followed_since || t.s.plan.undecided) return std::nullopt;
     }
     const SiteClaim& site = t.claims[old];
     const bool may_write = t.c.any_member(old, [](const MemberState& m) {

@@ -1,10 +1,12 @@
 // The stage that judges the endpoints: fit, degraded, damped, excluded, and in what words (L1, L5, L7, L10).
 #include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/delays.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/service.hpp"
 #include "policies/service/steering.hpp"
+#include "policies/service/working.hpp"
 
 #include <algorithm>
 
@@ -70,12 +72,6 @@ std::vector<std::string> evidence_of(const MemberState& m) {
     return lines;
 }
 
-Readiness both(const Assessment& a) {
-    if (a.application == Readiness::unready || a.stateful == Readiness::unready) return Readiness::unready;
-    bool ready = a.application == Readiness::ready && a.stateful == Readiness::ready;
-    return ready ? Readiness::ready : Readiness::undecided;
-}
-
 /// Since when automation holds an endpoint out: kept across a restart until it is decided again (L20).
 void note_out(Turn& t, EndpointState& state, bool decided, bool fit) {
     const auto before = state.out_since;
@@ -85,13 +81,6 @@ void note_out(Turn& t, EndpointState& state, bool decided, bool fit) {
     else if (!in && !state.out_since) // one that never was in counts as out for long (L9)
         state.out_since = state.was_fit ? t.c.now.mono : t.s.born - t.c.model.brake.within;
     t.noted |= state.was_fit && state.out_since != before;
-}
-
-std::string suppressed_text(const ServiceContext& c, const EndpointState& state) {
-    const Instant calm = state.calm_since.value_or(c.now.mono) + calm_after;
-    const Duration left = std::max(calm, state.held_until.value_or(calm)) - c.now.mono;
-    return "its checks are flapping. It returns after " + std::to_string(calm_after / 1min) +
-           " minutes without a failure (" + brief(std::max(left, Duration{})) + " left)";
 }
 
 void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
@@ -125,41 +114,6 @@ void tell_fitness(Turn& t, EndpointIndex e, const EndpointState& now) {
     said.to = now.fit ? "fit" : "unfit";
     said.evidence = t.evidence;
     said.fault = t.fault;
-}
-
-/// The latch of the service is there, or that of its group's leader, which it is about to follow.
-bool is_latched(const Turn& t, EndpointIndex e) {
-    if (!std::holds_alternative<ActivePassive>(t.c.service.policy)) return false;
-    const auto& group = t.c.service.group;
-    if (t.s.active == e || !group || !t.c.model.groups[*group].ordered || t.c.all.empty()) return t.s.active == e;
-    const ServiceIndex leader = t.c.model.groups[*group].services.front();
-    const auto place = t.c.all[leader].active;
-    return place && t.c.model.services[leader].endpoints[*place].datacenter == t.c.service.endpoints[e].datacenter;
-}
-
-/// Out by automation, ready again, and held because it flaps (L5). Under `follow` fitness moves no traffic.
-bool damped(Turn& t, EndpointIndex e, EndpointState& state) {
-    // A site that never was left does not return: the latch holds it, whatever its health was meanwhile.
-    const bool seat = is_latched(t, e);
-    if (seat || t.c.service.follows_primary()) t.noted |= std::exchange(state.damping.suppressed, false);
-    if (state.held_until && t.c.now.mono >= *state.held_until) state.held_until.reset();
-    if (state.held_until && !seat && !t.c.service.follows_primary() && state.readiness == Readiness::ready) {
-        t.due(*state.held_until);
-        if (!std::exchange(state.damping.suppressed, true)) t.noted = true;
-        return true;
-    }
-    bool returns = state.was_fit && !state.fit && (state.out_since || state.damping.suppressed);
-    if (!returns || (state.planned && !state.damping.suppressed) || seat || t.c.service.follows_primary()) return false;
-    bool was = state.damping.suppressed;
-    Instant since = state.calm_since.value_or(t.c.now.mono);
-    t.noted |= lets_return(state.damping, since, t.c.now.mono) || !was;
-    if (!state.damping.suppressed) return false;
-    t.due(since + calm_after);
-    if (was) return true;
-    t.say(Change::endpoint_suppressed, Severity::warning,
-          t.datacenter(e) + " stays out of rotation: " + suppressed_text(t.c, state))
-        .datacenter = t.datacenter(e);
-    return true;
 }
 
 std::string deleted_text(const Endpoint& e) { return "there is no " + e.source(); }
@@ -198,29 +152,14 @@ void review_preference(Turn& t, EndpointIndex e, bool forced) {
                           : "requests " + percent(share) + " of its usual traffic");
 }
 
-/// Passes as it would have to where nothing else is fit: `rise` is enough (L10).
-Assessment risen(const ServiceContext& c, EndpointIndex e) {
-    return assess(c.service, c.service.endpoints[e], c.bound[e], c.members, Measure::risen);
-}
-
 /// As healthy as it can be; of a followed database only its own word counts (L19).
 void force_up(Turn& t, EndpointState& state) {
     state.assessment.application = Readiness::ready;
     if (!t.c.service.follows_primary()) state.assessment.stateful = Readiness::ready;
     state.assessment.healthy.assign(state.assessment.healthy.size(), true);
     state.assessment.lost_v4 = state.assessment.lost_v6 = false;
-    state.readiness = both(state.assessment);
+    state.readiness = both_tiers(state.assessment);
     t.noted |= std::exchange(state.damping.suppressed, false);
-}
-
-/// Begin of the unbroken run of passes of all that holds the endpoint up now.
-Instant calm_begin(const ServiceContext& c, EndpointIndex e) {
-    Instant begin{};
-    c.each_member(e, [&](const MemberState& m) {
-        const MemberHealth& h = m.health;
-        if (h.ready() == Readiness::ready) begin = std::max({begin, h.works.begin, h.meets.since, h.keeps_up.since});
-    });
-    return begin;
 }
 
 /// It serves, or did until a restart that nothing was decided after yet (L20).
@@ -237,10 +176,15 @@ void borrow_ipv4_verdict(const Turn& t, EndpointIndex e, Assessment& own) {
     const Service& other = t.c.model.services[t.s.index - 1];
     const bool blind = t.c.any_member(e, [](const MemberState& m) { return m.health.unknown_since.has_value(); });
     // When the route returns, the checks have their first verdicts one after the other.
-    if ((blind || t.s.endpoints[e].fit) && other.endpoints[e].checked() > 0)
-        own.application =
-            assess(other, other.endpoints[e], t.c.binding->services[t.s.index - 1][e], t.c.members, Measure::verdict)
-                .application;
+    if (!(blind || t.s.endpoints[e].fit) || other.endpoints[e].checked() == 0) return;
+    const auto verdict_by = [&](Measure measure) {
+        return assess(other, other.endpoints[e], t.c.binding->services[t.s.index - 1][e], t.c.members, measure).application;
+    };
+    const Continuity continuity = t.c.all[t.s.index - 1].endpoints[e].continuity;
+    const bool may_bridge = continuity == Continuity::unbroken || continuity == Continuity::bridged;
+    own.application = verdict_by(Measure::verdict);
+    if (own.application == Readiness::unready && may_bridge && verdict_by(Measure::working) == Readiness::ready)
+        own.application = Readiness::ready;
 }
 
 /// A check has failed, and not yet often enough for a verdict.
@@ -264,24 +208,6 @@ bool was_partitioned(const ServiceContext& c, EndpointIndex e) {
     return c.votes && c.any_needed_member(e, is_excused);
 }
 
-/// This node's probes pass, and the peer has just connected with a vote from their time apart (L30).
-bool fails_by_outdated_vote(const ServiceContext& c, const MemberState& m) {
-    if (!c.votes || !c.votes->cluster.pair || m.health.works.verdict != Readiness::ready) return false;
-    return c.now.mono - c.votes->peers[c.votes->cluster.peer()].since < believed_for(m.spec.check->timing);
-}
-
-/// Only the hold-down of other nodes keeps it out, after a failure that this node's checks have not seen. If a
-/// reload has brought those checks, the earlier ones have counted that failure already.
-bool inherits_hold_down(const ServiceContext& c, EndpointIndex e) {
-    const auto is_down = [](const MemberState& m) { return m.health.ready() == Readiness::unready; };
-    const auto has_failed = [&](const MemberState& m) {
-        const MemberHealth& h = m.health;
-        const bool is_held_down = h.shared && h.shared->recovers && h.recent_failures->back().empty();
-        return is_down(m) && !is_held_down && !fails_by_outdated_vote(c, m);
-    };
-    return c.any_needed_member(e, is_down) && !c.any_needed_member(e, has_failed);
-}
-
 /// What partial drains and drains of addresses say of the endpoint.
 void note_drains(const ServiceContext& c, EndpointIndex e, EndpointState& state) {
     state.kept = 1;
@@ -292,13 +218,6 @@ void note_drains(const ServiceContext& c, EndpointIndex e, EndpointState& state)
     if (divides_traffic(c.service.policy)) state.kept = kept_share(c.overrides, place, c.now.wall);
     for (const IpAddress& a : c.service.endpoints[e].addresses)
         if (address_drain(c.overrides, place, a, c.now.wall)) state.drained.push_back(a);
-}
-
-/// A drained address keeps no endpoint in rotation, even if it is the only one that passes.
-Assessment without_drained(Assessment a, const Endpoint& endpoint, const EndpointState& state) {
-    if (a.application == Readiness::ready && are_last_addresses(state.drained, endpoint, &a))
-        a.application = Readiness::unready;
-    return a;
 }
 
 void assess_endpoint(Turn& t, EndpointIndex e) {
@@ -312,28 +231,28 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     note_drains(t.c, e, state);
     const bool all_drained = are_last_addresses(state.drained, endpoint, nullptr);
     state.assessment = assess(t.c.service, endpoint, t.c.bound[e], t.c.members, measure);
-    if (!all_drained) state.assessment = without_drained(std::move(state.assessment), endpoint, state);
+    state.assessment = without_drained(std::move(state.assessment), endpoint, state);
+    review_work(t, e);
     borrow_ipv4_verdict(t, e, state.assessment);
-    state.readiness = cold ? state.assessment.stateful : both(state.assessment);
+    state.readiness = cold ? state.assessment.stateful : both_tiers(state.assessment);
     const Override* o = ruling_override(t.c, e);
     state.excluded = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
     bool forced = o && !excludes(o) && (endpoint.cname || !endpoint.addresses.empty());
     if (forced) force_up(t, state);
     review_preference(t, e, forced);
-    if (state.readiness != Readiness::ready) state.calm_since.reset();
-    else if (!state.calm_since) state.calm_since = calm_begin(t.c, e);
     if (o) t.due(t.c.now.at(o->expires));
 
     state.presumed &= state.readiness == Readiness::undecided;
     state.planned |= state.out_since && was_partitioned(t.c, e);
     bool drained = state.share == 0;
     bool fit = (state.readiness == Readiness::ready || state.presumed) && !state.excluded && !drained &&
-               (forced || (!awaits_votes(t, e) && !catches_up(t.s, t.c, e) && !damped(t, e, state)));
+               (forced || (!awaits_votes(t, e) && !catches_up(t.s, t.c, e) && !is_damped(t, e)));
     bool decided = state.readiness != Readiness::undecided || state.excluded;
     bool changed = fit != state.fit || (state.since == Instant{} && decided);
     // Damping counts neither a planned outage nor one that began before this node's first probes.
     const bool ends_uncounted_outage = (state.planned || !state.was_fit) && state.out_since;
     if (o) state.planned |= state.readiness != Readiness::unready;
+    else if (state.excluded || drained) state.planned |= state.works != Readiness::unready;
     else if (state.planned && fit) state.planned = is_falling(t.c, e);
     else if (state.readiness == Readiness::unready && !state.out_since) state.planned |= inherits_hold_down(t.c, e);
     note_out(t, state, decided, fit);
@@ -341,7 +260,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     if (!changed) return;
     const bool returns = (state.damping.returned == t.c.now.mono || ends_uncounted_outage) && !forced;
     if (!fit) state.ramp_step.reset();
-    else if (returns && !t.c.service.ramp.steps.empty()) {
+    else if (returns && !state.last_resort && !t.c.service.ramp.steps.empty()) {
         state.ramp_step = 0;
         state.ramp_since = t.c.now.mono;
     }
@@ -410,83 +329,10 @@ bool could_serve(const ServiceState& s, const ServiceContext& c, EndpointIndex e
                            (endpoint.requested_weight == 0U && state.weight == 0) ||
                            are_last_addresses(state.drained, endpoint, nullptr);
     return !taken_out && named(c.service, e, 1) && state.group_verdict != Readiness::unready &&
-           (state.readiness == Readiness::ready ||
-            both(without_drained(risen(c, e), endpoint, state)) == Readiness::ready);
+           (state.readiness == Readiness::ready || has_risen(s, c, e));
 }
 
 bool none_fit(const ServiceState& s) { return std::ranges::none_of(s.endpoints, &EndpointState::fit); }
-
-bool may_be_last_resort(const Turn& t, EndpointIndex e) {
-    return !t.c.service.follows_primary() && !t.s.endpoints[e].excluded &&
-           both(without_drained(risen(t.c, e), t.c.service.endpoints[e], t.s.endpoints[e])) ==
-               Readiness::ready;
-}
-
-/// Clients are sent there, and its latest probes pass. The latched site has them even under `on_all_down`.
-static bool keeps_clients(const Turn& t, EndpointIndex e) {
-    const EndpointState& state = t.s.endpoints[e];
-    const bool latched = t.s.active && std::holds_alternative<ActivePassive>(t.c.service.policy);
-    // The nodes of a cluster agree on a latch, but not on which last resort each of them has used first.
-    const bool pressed = !t.c.votes && state.last_resort_told && std::ranges::count(t.s.last_good, e) > 0;
-    const bool has_clients = latched ? is_latched(t, e) : pressed;
-    if (!has_clients || state.fit || state.excluded || state.share == 0 || t.c.service.follows_primary())
-        return false;
-    const auto unprobed = [](const MemberState& m) { return m.health.last.begun == Instant{}; };
-    const auto fails = [](const MemberState& m) { return m.health.failing(); };
-    if (state.last_resort_told && t.c.any_needed_member(e, unprobed))
-        return !t.c.any_needed_member(e, fails); // The latest probes were those before a restart (L20).
-    const Endpoint& endpoint = t.c.service.endpoints[e];
-    const Assessment latest = assess(t.c.service, endpoint, t.c.bound[e], t.c.members, Measure::recovering);
-    return both(without_drained(latest, endpoint, state)) == Readiness::ready && !catches_up(t.s, t.c, e);
-}
-
-/// It belongs to a strict branch without a fit endpoint, whose clients have nowhere else to go.
-static bool is_needed_by_branch(const Turn& t, EndpointIndex e) {
-    bool needed = false;
-    each_strict_branch(t.c.service.policy, [&](const Branch& branch) {
-        bool served = !includes(branch.policy, e);
-        for (EndpointIndex other = 0; other < t.s.endpoints.size(); ++other)
-            served |= t.s.endpoints[other].fit && includes(branch.policy, other);
-        needed |= !served;
-    });
-    return needed;
-}
-
-/// Damping delays a return, and a last resort has returned (L10). Another node may not need it as one, and is told.
-static void end_damping(Turn& t, EndpointIndex e) {
-    EndpointState& state = t.s.endpoints[e];
-    if (state.fit || (!state.damping.returned && !state.damping.suppressed)) return;
-    if (t.c.votes) t.out.message.holds.push_back({t.c.service.title(), t.datacenter(e)});
-    state.damping = {};
-    state.held_until.reset();
-    t.noted = true;
-    t.due(t.c.now.mono + 1ms);
-}
-
-void use_last_resorts(Turn& t, bool needed) {
-    bool any_usable = false;
-    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
-        EndpointState& state = t.s.endpoints[e];
-        state.last_resort = (needed || is_needed_by_branch(t, e)) && may_be_last_resort(t, e);
-        any_usable |= state.fit || state.last_resort;
-        if (!state.last_resort) continue;
-        state.assessment = risen(t.c, e);
-        end_damping(t, e);
-        if (state.fit || std::exchange(state.last_resort_told, true)) continue;
-        t.because(e, "no other site is healthy, so " + t.datacenter(e) +
-                         " is used at once, without the usual wait after a failure");
-        t.say(Change::endpoint_pressed, Severity::warning, t.why).datacenter = t.datacenter(e);
-    }
-    // Delays hold back a return. They are no reason to leave for another site that has recovered sooner.
-    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
-        EndpointState& state = t.s.endpoints[e];
-        if (state.last_resort || !(any_usable || state.last_resort_told) || !keeps_clients(t, e)) continue;
-        state.last_resort = true;
-        state.assessment = assess(t.c.service, t.c.service.endpoints[e], t.c.bound[e], t.c.members, Measure::recovering);
-        if (!std::exchange(state.last_resort_told, true))
-            t.because(e, "the checks of " + t.datacenter(e) + " pass again, so the service stays there");
-    }
-}
 
 /// Empty if no override compares it with anything, because a turn would format it several times for each site.
 static std::string title_for_overrides(const ServiceContext& c) {
@@ -527,6 +373,8 @@ std::string unfit_reason(const ServiceState& s, const ServiceContext& c, Endpoin
     if (state.share == 0) return "it requests no traffic";
     if (endpoint.borrows() && endpoint.addresses.empty())
         return (endpoint.alias ? "its name " : "") + endpoint.source() + " has no address yet";
+    if (state.continuity == Continuity::bridged && state.fit)
+        return "enough addresses have worked throughout, and some are in their hold-down";
     if (const MemberState* m = culprit(c.bound[e], c.members)) return member_text(*m);
     if (state.readiness == Readiness::unready && state.drained.empty()) return "a check under `not` passes";
     if (catches_up(s, c, e)) return "it has not replicated the writes of the other sites yet";

@@ -5,6 +5,7 @@
 // fit nowhere nobody moves, which L10 allows for groups alone.
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/delays.hpp"
 #include "policies/service/runbook/standbys.hpp"
 
 #include <algorithm>
@@ -79,7 +80,7 @@ void speak(const Turn& t, EndpointIndex e, const Voice& voice, Voices& sum) {
     sum.unready += voice.unready;
     sum.undecided += voice.undecided;
     sum.unbraked += voice.unbraked;
-    const Instant since = passing_since(t.c, e);
+    const Instant since = t.s.endpoints[e].works_since.value_or(passing_since(t.c, e));
     sum.second_since = std::max(sum.second_since, std::min(since, sum.latest_since));
     if (since > sum.latest_since) sum.latest = &t, sum.latest_since = since;
     if ((voice.unready || voice.undecided) && sum.objections.size() < 2)
@@ -134,12 +135,10 @@ bool is_split(const Turn& t) {
 }
 
 void press(std::span<Turn> turns) {
-    for (Turn& t : turns)
-        if (!t.c.service.follows_primary()) use_last_resorts(t, none_fit(t.s));
+    for (Turn& t : turns) use_last_resorts(t, lacks_site(t.s, t.c));
     hear_all(turns);
     if (std::ranges::none_of(turns, is_split)) return;
-    for (Turn& t : turns)
-        if (!t.c.service.follows_primary()) use_last_resorts(t, true);
+    for (Turn& t : turns) use_last_resorts(t, true);
     hear_all(turns);
 }
 

@@ -2,6 +2,7 @@
 // L12).
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/delays.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
@@ -24,11 +25,14 @@ constexpr Duration agreed_within = 10s;
 
 /// The first endpoint that is better than the active one, fit and whole; nullopt if the active one is the
 /// best there is.
-std::optional<EndpointIndex> better_than_active(const ServiceState& s, const ActivePassive& p) {
+std::optional<EndpointIndex> better_than_active(const ServiceState& s, const ServiceContext& c,
+                                                const ActivePassive& p) {
+    const bool skips_delays = is_stopgap(c.service, *s.active);
     for (EndpointIndex e : p.order) {
         if (e == *s.active) return std::nullopt;
         const EndpointState& state = s.endpoints[e];
-        if (state.fit && !state.degraded && state.group_verdict == Readiness::ready) return e;
+        const bool is_back = state.fit || (skips_delays && state.last_resort);
+        if (is_back && !state.degraded && state.group_verdict == Readiness::ready) return e;
     }
     return std::nullopt;
 }
@@ -62,9 +66,10 @@ void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceCon
         return d.notes.due.push_back(when);
     }
     if (ruled.empty() && c.service.failback == Mode::delayed) {
+        const EndpointState& target = s.endpoints[better];
+        const Instant recovered = target.works_since.value_or(target.since);
         const Instant when =
-            std::max({passing_since(c, better), s.endpoints[better].group_ready_since, s.active_since}) +
-            c.service.failback_after;
+            std::max({recovered, target.group_ready_since, s.active_since}) + c.service.failback_after;
         if (c.now.mono >= when)
             return return_because(dc + " has been healthy for " + brief(c.service.failback_after));
         d.notes.due.push_back(when);
@@ -203,6 +208,11 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     const auto best = best_place(s, c);
     if (!best) return d;
     if (!s.active) {
+        // `on_all_down` has sent the clients somewhere, and that site may have started at the same time.
+        const EndpointIndex answered =
+            s.all_down && s.plan.choices.size() == 1 ? s.plan.choices[0].endpoint : *best;
+        if (answered != *best && answered != no_endpoint && awaits_recovery(c, answered, *best, d.notes))
+            return d;
         d.first = first_place(s, c, *best);
         d.overtakable = may_be_overtaken(s, c, *d.first);
         if (c.now.mono < s.first_place.expects_until) d.notes.due.push_back(s.first_place.expects_until);
@@ -212,10 +222,11 @@ LatchDecision judge_latch(const ServiceState& s, const ServiceContext& c) {
     if (c.now.mono < s.first_place.expects_until) d.notes.due.push_back(s.first_place.expects_until);
     if (is_open(s) || awaits_first_address(s, c)) return d;
     if (!movable_here(s.endpoints[*s.active])) consider_failover(d, s, c, *best);
-    else if (auto better = better_than_active(s, *p)) {
+    else if (auto better = better_than_active(s, c, *p)) {
         // When the first sites answer again, after a start or a fault of our own line, one that ranks higher
         // still may be back in a moment: one return is enough.
-        const Instant judged = std::max(s.born, passing_since(c, *better)) + judged_after;
+        const Instant judged =
+            std::max(s.born, s.endpoints[*better].works_since.value_or(s.born)) + judged_after;
         if (c.now.mono < judged && !judged_above(s, c, *better)) d.notes.due.push_back(judged);
         else consider_failback(d, s, c, *better);
     } else d.awaiting_failback = false;

@@ -100,8 +100,8 @@ bool is_promotion_in_doubt(const ServiceState& s, const ServiceContext& c,
     const Instant fenced = c.now.at(w.fence.ended);
     const bool is_lost_from_sight = w.waits() && !claims[*to].answers;
     const SiteClaim& old = claims[s.followed->endpoint];
-    return (old.fresh && old.latest_begun >= fenced) ||
-           (to == sites_of(c)->own && (fenced < s.pair.interrupted || is_lost_from_sight));
+    return (old.fresh && old.latest_begun >= fenced) || fenced < s.pair.interrupted ||
+           (to == sites_of(c)->own && is_lost_from_sight);
 }
 
 /// The other database replies, or the primary has more standbys than its own datacenter.
@@ -193,7 +193,9 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     PairStanding next = s.pair;
     OwnSite site{.contact = is_in_contact(s, c)};
     site.informed = site.contact || is_seen_as_standby(claims[sites.other], s, c);
-    site.broken = !only_played(c, sites.own) && is_broken(claims[sites.own], c);
+    // A pooler hides a fence, because it goes on responding. The other database may show the promotion.
+    const bool is_outranked = !claims[sites.own].fresh && is_promoted(claims[sites.other], s);
+    site.broken = !only_played(c, sites.own) && (is_broken(claims[sites.own], c) || is_outranked);
     site.being_replaced = replacing_switch(s, c) != nullptr;
     site.just_promoted = s.followed && s.pair.follows_peer;
     site.peer_stopped = c.votes->is_pair() && c.votes->departed != 0;

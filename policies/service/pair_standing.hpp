@@ -26,7 +26,7 @@ struct PairStanding {
     /// The ids of the switch and of the rejoin that may continue without the peer.
     std::string cleared_switch{}, cleared_rejoin{};
     Instant reviewed{};
-    Instant confirmed{}; ///< the peer's record last named the followed datacenter
+    Instant confirmed{};   ///< the peer's record last named the followed datacenter
     Instant interrupted{}; ///< the process started or stood still, or its connection was replaced
     std::optional<Instant> abstains_since{};
 };

@@ -169,6 +169,16 @@ bool awaits_alias(const Turn& t, std::span<const Candidate> list) {
            list[last.front().endpoint].fit;
 }
 
+/// The latch waits for one more probe of the site that `on_all_down` answers (L10).
+bool awaits_first_place(const Turn& t, std::span<const Candidate> list) {
+    const auto& last = t.s.plan.choices;
+    const bool is_latched =
+        std::holds_alternative<ActivePassive>(t.c.service.policy) && !t.c.service.follows_primary();
+    return is_latched && !t.s.active && t.s.all_down && last.size() == 1 &&
+           last.front().endpoint < list.size() && !list[last.front().endpoint].excluded &&
+           std::ranges::any_of(list, &Candidate::fit) && t.s.drill_held.empty() && !t.group_split;
+}
+
 AnswerPlan followed_plan(const Turn& t, std::span<const Candidate> list) {
     if (const auto old = answered_during_start(t)) return only(list[*old]);
     bool standby = t.s.no_primary_critical && t.c.service.on_no_primary == Service::OnNoPrimary::standby;
@@ -255,6 +265,7 @@ AnswerPlan make_plan(Turn& t) {
     if (awaits_new_primary(t)) return t.s.plan;
     auto list = candidates(t.s, t.c);
     if (awaits_alias(t, list)) return only(list[t.s.plan.choices.front().endpoint]);
+    if (awaits_first_place(t, list)) return t.s.plan;
     const Footing g = footing(t, list);
     t.s.start.note_guess(g == Footing::unjudged);
     AnswerPlan plan = with_an_address(without_released(plan_on(g, t, std::move(list)), t.s, t.c), t);

@@ -1,7 +1,7 @@
 // One service's decision: what is remembered of it, and the turn that brings it up to date.
 //
-// A turn looks at everything the service depends on and goes, in this order: endpoints, last
-// resorts, ramps, brake, who holds the primary, may it be served, the running switch, rejoin, the latch, load
+// A turn looks at everything the service depends on and goes, in this order: endpoints, ramps,
+// brake, last resorts, who holds the primary, may it be served, the running switch, rejoin, the latch, load
 // to shed, the plan and its TTL; then redundancy and divergence. Each stage is one function in one file.
 #pragma once
 
@@ -25,6 +25,14 @@
 
 namespace fairway::policies {
 
+/// Whether an endpoint has had enough working addresses at all times since it was last healthy (L10).
+enum class Continuity : std::uint8_t {
+    unknown,
+    unbroken,
+    bridged, ///< it has, but only with addresses that are in their hold-down
+    broken,  ///< it has failed, and waits for its hold-down
+};
+
 /// What is derived of an endpoint at every turn, beside what lasts of it.
 struct EndpointState : LastingEndpoint {
     Assessment assessment;
@@ -35,13 +43,16 @@ struct EndpointState : LastingEndpoint {
     std::vector<IpAddress> drained{};           ///< of its addresses
     std::string drain_waits{};                  ///< why the drain that its object requests is not in force
     Instant drain_waits_since{};
-    /// It is used before its hold-down is over, because nothing else is fit, or because it has the clients (L10).
-    bool last_resort = false;
-    std::optional<Instant> calm_since; ///< begin of the unbroken run in which it has been ready
+    Readiness works = Readiness::undecided; ///< by its probes alone, without any delay
+    std::optional<Instant> works_since;     ///< the end of its last outage
+    Continuity continuity = Continuity::unknown;
+    bool last_resort = false;   ///< it has failed, works again, and its delays yield (L10)
+    bool replaces_dead = false; ///< the brake keeps it in place of a site that does not work (L9)
+    EarlyUse early_told = EarlyUse::none; ///< to the other nodes
     std::optional<Instant> held_until{}; ///< other nodes of the cluster hold it out until then, because it flaps
-    std::optional<Instant> hold_told{};  ///< this one does, and has told them so for this `calm_since`
-    /// It was healthy under an override, and has not been since that ended; or it went out only for the hold-down
-    /// of other nodes. Its return is no flapping (L5).
+    std::optional<Instant> hold_told{};  ///< this one does, and has told them so for this `works_since`
+    /// It was healthy while it was taken out of rotation on purpose, and has not been since; or it went out only
+    /// for the hold-down of other nodes. Its return is no flapping (L5).
     bool planned = false;
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
 
@@ -59,6 +70,11 @@ struct EndpointState : LastingEndpoint {
     Instant group_ready_since{};    ///< since when all of them pass there
     std::optional<std::string> group_risk; ///< why moving there would put their data at risk (L16)
 };
+
+/// The verdict that counts for a promotion, for which every hold-down is awaited.
+inline Readiness proven_application(const EndpointState& e) {
+    return e.continuity == Continuity::bridged ? Readiness::unready : e.assessment.application;
+}
 
 /// The endpoint is fit or a last resort, and no other service of the group fails there.
 inline bool usable_here(const EndpointState& e) {
@@ -248,10 +264,6 @@ ServiceState fresh_state(ServiceIndex index, const Model& model, Instant now);
 // ---- the stages, in order
 
 void assess_endpoints(Turn& t);
-/// Delays never take the last living site: where nothing is fit, what passes (`rise` is met) is used at once
-/// (L10).
-void use_last_resorts(Turn& t, bool needed);
-bool may_be_last_resort(const Turn& t, EndpointIndex e);
 bool none_fit(const ServiceState& s);
 /// It would be answered if it had a weight.
 bool could_serve(const ServiceState& s, const ServiceContext& c, EndpointIndex e);

@@ -3,6 +3,8 @@
 #include "policies/service/active_site.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
+#include "policies/service/delays.hpp"
+#include "policies/service/early_use.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
@@ -193,9 +195,9 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     t.was_served = s.start.served();
     assess_endpoints(t);
     note_primaries(t);
-    if (!c.service.group) use_last_resorts(t, !c.service.follows_primary() && none_fit(s));
     climb_ramps(t);
     pull_brake(t);
+    if (!c.service.group) use_last_resorts(t, lacks_site(s, c));
     const auto primary = seat(s, c);
     bool confirmed = follow_primary(t);
     if (c.service.has_cold_standbys() && seat(s, c) != primary) assess_endpoints(t); // another site is cold
@@ -266,6 +268,7 @@ Effects end_turn(Turn& t) {
     watch_redundancy(t);
     watch_divergence(t);
     share_active_site(t);
+    share_early_uses(t);
     bool opened = !t.was_served && t.s.start.served();
     // The absence of a primary is judged only once the service is served, and no probe may bring a turn.
     if (opened && t.c.service.follows_primary() && !t.s.claimed) t.due(t.c.now.mono + 1ms);

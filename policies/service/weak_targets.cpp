@@ -72,6 +72,22 @@ std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceCont
     return alarm;
 }
 
+std::optional<Alarm> idle_failure_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const EndpointState& state = s.endpoints[e];
+    const bool is_idle = state.weight == 0 && c.service.endpoints[e].requested_weight != 0U && state.excluded;
+    if (!is_idle || state.works != Readiness::unready || state.share == 0 || ruling_override(c, e))
+        return std::nullopt;
+    const MemberState* m = culprit(c.bound[e].application, c.members);
+    if (!m || !m->health.proved || state.assessment.application != Readiness::unready) return std::nullopt;
+    const Instant since = std::max(m->health.since(), s.born);
+    Alarm alarm = make_alarm(AlarmId::endpoint_unfit,
+                             c.datacenter(e) + " has weight 0, and could not take traffic: " +
+                                 tier_reason(s, c, e, c.bound[e].application, Readiness::unready),
+                             since, c.service.title(), c.datacenter(e));
+    alarm.quiet = c.now.mono - since < weak_target_pages_after;
+    return alarm;
+}
+
 std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
                                        std::span<const ServiceState> services, Instant now) {
     const auto since = [](const MemberState* m) { return *m->health.failure_rate.high_since(); };

@@ -8,6 +8,9 @@ namespace fairway::policies {
 /// Some addresses of an endpoint that is fit are down.
 std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
+/// The application of an endpoint with weight 0 fails, and has worked before.
+std::optional<Alarm> idle_failure_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+
 /// One alarm for each datacenter that has targets with a high rate of failed probes.
 std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const MemberState> members,
                                        std::span<const ServiceState> services, Instant now);

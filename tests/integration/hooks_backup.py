@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pathlib
 import shutil
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -335,6 +336,19 @@ def _(world: World) -> None:
         world.take_backup("east")
     equal([backup.name for backup in east.backups.glob("earlier-*")], [f"earlier-{last}"], "the backups of the earlier history")
     world.hooks.run("preflight", "west", "east", 1, f"earlier-{last} is the last backup of its earlier history")
+    world.hooks.run("fence", "west", "east")
+    world.hooks.run("promote", "west", "east", says=f"Its earlier data are only in {east.backups}/earlier-{last}")
+
+
+@story("preflight warns of a data volume that has the hooks' key, or is nearly full")
+def _(world: World) -> None:
+    volume = world.east.directory / "volume"
+    volume.mkdir()
+    script = (f'mount -t tmpfs -o size=1m tmpfs "$HOME"; site=east; . {world.hooks.home}/on_machine.sh; say() {{ echo "$1"; }}; inspect_volume ~; '
+              'mkdir ~/.ssh; echo key > ~/.ssh/authorized_keys; inspect_volume ~; rm -r ~/.ssh; head -c 1000k /dev/zero > ~/data; inspect_volume ~')
+    lines = subprocess.run(["unshare", "--mount", "--map-root-user", "env", f"HOME={volume}", "bash", "-c", script],
+                           capture_output=True, text=True, timeout=30, check=True).stdout.splitlines()
+    check(len(lines) == 2 and "would lock the fence out" in lines[0] and "% full" in lines[1], str(lines))
 
 
 @story("the fence of rbd, which shares the lock, cuts off a machine that cannot write its lock file")

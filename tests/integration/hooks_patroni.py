@@ -286,4 +286,17 @@ def _(w: World) -> None:
     w.settle(w.west, w.north)
 
 
+@story("if the leader dies during the fence of a switchover, the way out that unfence offers works")
+def _(w: World) -> None:
+    rows = w.rows(w.west)
+    w.hooks.run("fence", "west", "north", no_loss=1)
+    w.west.kill()
+    w.hooks.run("promote", "west", "north", 113, "final position is unknown", no_loss=1)
+    w.hooks.run("unfence", "west", "north", 1, "fairwayctl failover SERVICE --to north")
+    w.hooks.run("fence", "west", "north")
+    w.hooks.run("promote", "west", "north")
+    check(w.accepts_write(w.north) and rows <= w.rows(w.north), "north is the primary, and has the earlier rows")
+    check(not w.accepts_write(w.west2), "the other member of west accepts writes")
+
+
 tell(World)

@@ -26,6 +26,7 @@ from markdown_pages import Page  # noqa: E402
 FIRST, SECOND, THIRD = "192.0.2.10", "198.51.100.10", "203.0.113.10"
 PAY = ("192.0.2.11", "198.51.100.11")
 REFERENCE, PROMETHEUS = "203.0.113.9", "203.0.113.90"
+CLOUD_NAMES = {FIRST: "shop-east.example.net", SECOND: "shop-west.example.net"}
 PAGES = ("traffic.md", "latency.md", "releases.md")
 
 
@@ -34,19 +35,21 @@ class World:
         needs_namespaces()
         self.lab = lab
         self.failing: set[str] = set()
+        self.own_names: dict[str, str] = {}  # the servers that accept only one host name
         self.untested = [block.text for page in PAGES for block in Page(ROOT / "docs" / page).blocks
                          if block.language == "yaml" and "services:" in block.text and "zones:" in block.text]
         pki.authority(lab.directory)
-        pki.issue(lab.directory, "site", "subjectAltName=DNS:*.gtm.example.com,DNS:www.example.com")
+        pki.issue(lab.directory, "site", "subjectAltName=DNS:*.gtm.example.com,DNS:www.example.com,DNS:*.example.net")
         lab.replace_file("/etc/ssl/certs/ca-certificates.crt", (lab.directory / "ca.pem").read_text())
-        lab.replace_file("/etc/hosts", f"{PROMETHEUS} prometheus.example.com\n")
+        lab.replace_file("/etc/hosts", f"{PROMETHEUS} prometheus.example.com\n" + "".join(f"{a} {name}\n" for a, name in CLOUD_NAMES.items()))
         for address in (FIRST, SECOND, THIRD, *PAY, REFERENCE, PROMETHEUS):
             subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True)
         for address in (FIRST, SECOND, THIRD, *PAY):
             WebServer(address, 443, self.health, tls=pki.server_context(lab.directory, "site"))
 
     def health(self, request: Request) -> None:
-        request.reply(503 if request.connection.getsockname()[0] in self.failing else 200)
+        address, host = request.connection.getsockname()[0], request.headers["Host"]
+        request.reply(404 if self.own_names.get(address, host) != host else 503 if address in self.failing else 200)
 
     @contextlib.contextmanager
     def example(self, word: str) -> typing.Iterator[Fairwayd]:
@@ -98,6 +101,21 @@ def _(world: World) -> None:
         world.failing.add(PAY[0])
         answers(fairway, PAY[1], name="pay.gtm.example.com")
         answers(fairway, SECOND, name="shop.gtm.example.com")
+
+
+@story("each cloud region is probed by its own name, and the maintenance page is left as soon as one works")
+def _(world: World) -> None:
+    world.own_names = CLOUD_NAMES
+    with world.example("maintenance.example.net") as fairway:
+        def sites() -> list[str]:
+            return [e["datacenter"] for e in fairway.status()["services"][0]["endpoints"] if e["share"] > 0]
+        wait_until("both regions are answered", lambda: sites() == ["east", "west"], 10)
+        world.failing |= {FIRST, SECOND}
+        wait_until("the page is answered", lambda: sites() == ["cdn"], 10)
+        world.failing.remove(SECOND)
+        wait_until("west is answered", lambda: sites() == ["west"], 15)
+        equal([m["verdict"] for m in fairway.status()["members"] if m["check"] == "web"], ["unready"] * 2, "verdicts")
+    world.own_names = {}
 
 
 @story("each network gets the nearest site")

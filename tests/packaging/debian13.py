@@ -63,6 +63,12 @@ for name in STORIES:
         world.run("/usr/bin/python3", "-B", f"tests/integration/{name}.py", within=900)
 
 
+@story("the hooks work with its MariaDB 11")
+def _(world):
+    world.install("mariadb-server", "mariadb-backup", "openssh-client", "procps")
+    world.run("/usr/bin/python3", "-B", "tests/integration/hooks_mysql.py", within=1800)
+
+
 @story("tests/unit/probes: the answers that those libraries take otherwise")
 def _(world):
     world.run("meson", "setup", "build-unit", "-Doptimization=0", "-Ddebug=false", "-Dunity=on", "-Dunity_size=72")

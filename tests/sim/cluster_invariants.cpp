@@ -280,7 +280,12 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         Duration delay = static_cast<int>(service.ramp.steps.size()) * service.ramp.hold;
         const Service& leader =
             service.group ? model.services[model.groups[*service.group].services.front()] : service;
-        if (leader.on_no_primary != Service::OnNoPrimary::hold && !world_.cluster_of(leader).primary())
+        // A replaced primary that has not rejoined is not followed.
+        const auto lacks_primary = [&] {
+            return !world_.cluster_of(leader).primary() || has_alarm(a, "stale_claim", leader.title()) ||
+                   has_alarm(b, "stale_claim", leader.title());
+        };
+        if (leader.on_no_primary != Service::OnNoPrimary::hold && lacks_primary())
             delay = leader.no_primary_hold;
         for (const auto& check : model.checks)
             if (pressed)
@@ -316,7 +321,12 @@ void ClusterInvariants::hook_begins(Nodes nodes, NodeIndex on, const Service& se
     };
     if (!world_.has_cluster(service) || !writes_in(from)) return;
     // An interrupted promote hook is run again, which changes nothing if its target is the primary by now.
-    if (request.step == Hook::Step::promote && writes_in(world_.first_name(request.to))) return;
+    const auto is_promoted = [&](const Database& d) {
+        return d.site() == world_.first_name(request.to) && d.role() == Role::primary;
+    };
+    if (request.step == Hook::Step::promote &&
+        std::ranges::any_of(world_.cluster_of(service).servers(), is_promoted))
+        return;
     for (std::size_t n = 0; n < nodes.size(); ++n)
         if (time_.now() - pasts_[node.name].not_heard[n] > news_arrive && nodes[n].controller &&
             sees_primary_well(nodes[n], world_, from))

@@ -37,7 +37,7 @@ units = {
       'policies/learned_test.cpp', 'policies/member_test.cpp', 'policies/mistake_test.cpp', 'policies/nesting_test.cpp',
       'policies/observation_test.cpp', 'policies/overrides_test.cpp', 'policies/preference_test.cpp', 'policies/readiness_test.cpp',
       'policies/redundancy_test.cpp', 'policies/reload_test.cpp', 'policies/report_test.cpp', 'policies/runbook_test.cpp',
-      'policies/selection_test.cpp', 'policies/shares_test.cpp', 'policies/shed_test.cpp', 'policies/silence_test.cpp',
+      'policies/selection_test.cpp', 'policies/shares_test.cpp', 'policies/less_traffic_test.cpp', 'policies/shed_test.cpp', 'policies/silence_test.cpp',
       'policies/start_test.cpp', 'policies/switch_record_test.cpp', 'policies/switch_test.cpp',
       'policies/ttl_test.cpp', 'policies/what_if_test.cpp',
       'policies/outages_test.cpp', 'policies/visits_test.cpp', 'policies/standing_test.cpp', 'policies/zone_version_test.cpp',

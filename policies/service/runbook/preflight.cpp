@@ -78,7 +78,7 @@ void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult&
 void forget_failed_preflights(ServiceState& s) {
     s.preflight_outdated = !s.preflight_running.empty();
     for (EndpointState& e : s.endpoints) {
-        if (e.preflight_failure.empty()) continue;
+        if (e.preflight_failure.empty() && (e.preflight_warnings.empty() || e.cannot_fence)) continue;
         e.preflight_failure.clear();
         e.preflight_warnings.clear();
         e.preflight_ended.reset();

@@ -37,7 +37,7 @@ bool is_stranded(const ServiceState& s, const ServiceContext& c, EndpointIndex e
     const EndpointState& state = s.endpoints[e];
     if (state.excluded) return true;
     return c.service.has_cold_standbys() ? lacks_address(c, e)
-                                         : state.assessment.application != Readiness::ready;
+                                         : proven_application(state) != Readiness::ready;
 }
 
 } // namespace

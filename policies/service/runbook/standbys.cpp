@@ -55,8 +55,7 @@ bool stands_by(const ServiceState& s, const ServiceContext& c, EndpointIndex e, 
     if (state.excluded) return false;
     if (c.service.has_cold_standbys())
         return is_cold(s, c, e) && copy_verdict(c, e) == Readiness::ready && !claims_primary(c, e);
-    return state.assessment.application == Readiness::ready && !group_objects &&
-           has_standby_database(s, c, e);
+    return proven_application(state) == Readiness::ready && !group_objects && has_standby_database(s, c, e);
 }
 
 } // namespace

@@ -44,7 +44,11 @@ std::optional<SharedClaim> former_primary(const ServiceState& s, const ServiceCo
 } // namespace
 
 bool awaits_old_primary(const ServiceContext& c, EndpointIndex e) {
-    const auto was_primary = [](const MemberState* m) { return m->health.claim.known == Role::primary; };
+    // In a cold standby only the checks with `max_lag` have to respond (L16a).
+    const auto was_primary = [&](const MemberState* m) {
+        const bool may_rest = c.service.has_cold_standbys() && !m->spec.check->requirements.max_lag;
+        return m->health.claim.known == Role::primary && !may_rest;
+    };
     return std::ranges::any_of(databases_in(c, e), [&](const SiteDatabase& database) {
         return !database.elects && database.members.size() > 1 &&
                std::ranges::any_of(database.members, was_primary);

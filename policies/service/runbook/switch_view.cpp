@@ -21,7 +21,9 @@ bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex
     if (target.excluded || group_fails(target)) return true;
     if (c.service.has_cold_standbys()) return copy_verdict(c, to) == Readiness::unready;
     if (target.serves_group) return false;
-    if (target.assessment.application == Readiness::unready) return true;
+    const bool is_promoted = c.service.follows_primary();
+    if ((is_promoted ? proven_application(target) : target.assessment.application) == Readiness::unready)
+        return true;
     if (!c.service.follows_primary()) return target.readiness == Readiness::unready && !target.last_resort;
     return target_down(c, to);
 }

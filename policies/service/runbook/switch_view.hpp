@@ -17,7 +17,7 @@ inline bool group_fails(const EndpointState& e) { return e.group_verdict == Read
 
 /// Its application is down, or that of another service of its group.
 inline bool application_is_down(const EndpointState& e) {
-    return e.assessment.application == Readiness::unready || group_fails(e);
+    return proven_application(e) == Readiness::unready || group_fails(e);
 }
 
 /// The service cannot be moved there any more: the site is excluded, its application is down, or its database

@@ -341,3 +341,16 @@ TEST_CASE("L30: a node takes over no switch beside its own for the same database
     }
     CHECK(s.equal("shop"));
 }
+
+TEST_CASE("L30: a failover goes on when a reload changes the list of nodes while the peer is lost") {
+    PairStory s(false);
+    s.lose_power(s.home);
+    s.runs(4s);
+    s.rename(s.home.site, "ashburn");
+    std::string yaml = sites(2, {{"shop", pair_service}}, with_references);
+    for (std::size_t at = 0; (at = yaml.find("east", at)) != std::string::npos;)
+        yaml.replace(at, 4, "ashburn");
+    s.reload(s.away.node, yaml, {{"ns1", "ashburn"}, {"ns2", "west"}});
+    s.runs(20s);
+    CHECK(s.answer(s.away) == s.away.site);
+}

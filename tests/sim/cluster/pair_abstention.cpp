@@ -273,3 +273,15 @@ TEST_CASE("L30: a reinstalled node does not make the pair follow a standby that 
         CHECK(s.both_answer(s.home.site));
     });
 }
+
+TEST_CASE("L30: a node abstains if a pooler hides its database, and the other one has been promoted") {
+    in_both_directions([](PairStory& s) {
+        s.world().site(s.home.site).uplink = false;
+        s.target(s.database(s.home).address, saying::about_us());
+        s.runs(10s);
+        s.database(s.home).crash();
+        s.database(s.away).promote();
+        s.runs(15s);
+        CHECK(s.answer(s.home) == "SERVFAIL");
+    });
+}

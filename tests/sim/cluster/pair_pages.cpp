@@ -94,3 +94,18 @@ TEST_CASE("pages: commits that fail without the standby belong to the incident o
     INFO(c.pager.log());
     CHECK(c.pager.take() == "warning site-west, critical site-west");
 }
+
+TEST_CASE("pages: a standby that catches up after a failure of the private link belongs to that incident") {
+    OnCallPair c;
+    c.story.world().private_link = false;
+    c.pager.runs(25s);
+    c.story.world().database("west").lags(30s);
+    c.story.world().private_link = true;
+    c.pager.runs(40s);
+    c.story.world().database("west").lags(2ms);
+    c.pager.runs(2min);
+    INFO(c.pager.log());
+    const std::string pages = c.pager.take();
+    CHECK(mentions(pages, "warning database-link"));
+    CHECK_FALSE(mentions(pages, "check-db"));
+}

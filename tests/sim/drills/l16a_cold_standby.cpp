@@ -239,6 +239,29 @@ TEST_CASE("L16a: the answer moves at the first passing probe, and a switchover l
     }
 }
 
+TEST_CASE("L16a: a site rejoins although two checks report its role, and one of them stays down") {
+    std::string yaml = configured(Checks::database);
+    yaml.replace(yaml.find("[pg, age]"), 9, "[pg, volume]");
+    Drill s{yaml};
+    Deployment d(s);
+    for (const char* name : {"10.1.0.1:9000", "10.2.0.1:9000"}) {
+        Target& volume = s.world().target(name);
+        volume.script = [of_copy = volume.script] {
+            Sight sight = of_copy();
+            sight.facts.system = "7001";
+            return sight;
+        };
+    }
+    s.runs(1min);
+    s.kill("east");
+    REQUIRE(promoted(s, d, "west"));
+    s.runs(1min);
+    s.revive("east");
+    s.runs(2min);
+    CHECK(alarms_of(s.report()) == "");
+    CHECK(s.report("shop").automatic_off == "");
+}
+
 TEST_CASE("G7: an application that does not start pages, and the service does not move back by itself") {
     for (const Checks checks : both_kinds) {
         Drill s{configured(checks, "standby: {mode: cold, start_timeout: 2m}\nfailover: automatic")};

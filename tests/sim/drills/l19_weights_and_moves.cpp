@@ -144,7 +144,8 @@ TEST_CASE("L19: a partial drain or a shift beside a backup is refused, and other
     const auto all = s.command(SetOverride{.scope = {.datacenter = "east"}, .reason = "heat", .share = 0.3});
     CHECK(all.accepted);
     CHECK(mentions(all, www_name));
-    CHECK_FALSE(mentions(all, "api.gtm.example.com"));
+    CHECK(mentions(all, "The answers for api.gtm.example.com go from"));
+    CHECK_FALSE(mentions(all, "(api.gtm.example.com"));
     CHECK(s.endpoint("api", "east").share == doctest::Approx(0.35));
 }
 

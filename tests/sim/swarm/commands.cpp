@@ -57,6 +57,7 @@ void set_weights(Happening& h, Server& server) {
         if (site == h.site || h.random.chance(0.7))
             set.weights[server.edition.name_of(site)] = one_of(h.random, {0U, 5U, 50U, 95U});
     set.over = one_of<Duration>(h.random, {0s, 0s, 20s, 1min});
+    if (h.event.seed % 3 == 0) set = h.trial.previews.less_weight(server, set, h.site).value_or(set);
     set_override(h, server, set);
 }
 

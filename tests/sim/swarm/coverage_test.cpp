@@ -45,6 +45,7 @@ const std::vector<Omission> omitted_keys{
            "body body_regex json body_window host sni tls send expect service query record rcode "
            "data command url value password_file mode group mechanism topics untested facts"),
      "They define a probe. The worlds simulate its result."},
+    {{"services.*.endpoints.*.host"}, "It defines a probe. The worlds simulate its result."},
     {below("checks.*.type=", "https tls dns grpc icmp exec prometheus etcd nats mysql redis mongodb patroni "
                              "zookeeper rabbitmq cassandra kafka"),
      "PostgreSQL is the only simulated store, and push the only report. tests/unit/policies covers the "

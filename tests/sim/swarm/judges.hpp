@@ -134,6 +134,9 @@ class PreviewJudge {
     /// Before a command is given, with the result of its dry run if it has one.
     void before(Server& server);
     void commanded(Server& server, const Order& order, const policies::CommandResult& result);
+    /// The command that lowers only the weight of this site. Unset: the service has no weight to lower.
+    std::optional<policies::SetOverride> less_weight(Server& server, policies::SetOverride set,
+                                                     std::size_t site);
     /// Asks `what-if`. If nothing else happens for so long, its prediction has to come true.
     void site_dies(std::size_t site, Duration quiet);
 
@@ -144,12 +147,14 @@ class PreviewJudge {
     void expect(const std::string& server, Duration later, std::function<void(const Subject&)> judge);
     void judge_weights(const Subject& s, const std::string& message);
     void judge_partial_drain(const Subject& s, const policies::SetOverride& drain, const Served& before);
+    void judge_less(Server& server, const policies::SetOverride& set);
     void compare(const Subject& s, Shares announced, const std::string& by, double tolerance);
     bool is_adjusted(const Subject& s);
 
     Stage& stage_;
     std::map<std::string, Served> before_;
-    unsigned commands_ = 0; ///< so far; several may have the same time
+    std::pair<policies::Override::Weights, std::size_t> less_; ///< of less_weight(), and its site
+    unsigned commands_ = 0;                                    ///< so far; several may have the same time
     /// The load limits below 1 at the latest command, by server and service.
     std::map<std::string, std::map<std::string, double>> limits_;
 };

@@ -143,10 +143,46 @@ void PreviewJudge::judge_partial_drain(const Subject& s, const policies::SetOver
     compare(s, shares, "drain --share", rounding);
 }
 
+std::optional<policies::SetOverride> PreviewJudge::less_weight(Server& server, policies::SetOverride set,
+                                                               std::size_t site) {
+    const policies::Engine& engine = stage_.engine(server);
+    const auto index = engine.model().find_titled(set.scope.service);
+    if (!index) return std::nullopt;
+    const Service& service = engine.model().services[*index];
+    const WallTime now = stage_.story.clock(server.name).wall;
+    const std::vector<unsigned> weights =
+        policies::weights_of(engine.model(), service, engine.overrides(), now);
+    if (weights[site] == 0 || std::ranges::max(weights) > 1000) return std::nullopt;
+    for (std::size_t e = 0; e < weights.size(); ++e)
+        set.weights[server.edition.name_of(e)] = weights[e] * (e == site ? 8 : 10);
+    set.over = 0s;
+    set.scope.datacenter.clear();
+    less_ = {set.weights, site};
+    return set;
+}
+
+/// Asking for less traffic at a site never gives it more.
+void PreviewJudge::judge_less(Server& server, const policies::SetOverride& set) {
+    const bool lowers_weight = !set.weights.empty() && set.weights == less_.first;
+    if (!lowers_weight && set.share == 1) return;
+    const std::size_t site = lowers_weight ? less_.second : stage_.site_of(set.scope.datacenter);
+    expect(server.name, 100ms, [this, site, before = before_, now = stage_.now()](const Subject& s) {
+        const auto earlier = before.find(s.title());
+        if (earlier == before.end() || now - earlier->second.at < 15s || is_adjusted(s)) return;
+        ++stage_.counts["Preview: less traffic"];
+        if (s.served.chosen[site] > earlier->second.chosen[site] + 0.003)
+            stage_.violated("Preview",
+                            "after a request for less traffic in " + site_names[site] + ", " + s.answers());
+    });
+}
+
 void PreviewJudge::commanded(Server& server, const Order& order, const policies::CommandResult& result) {
     const auto* set = std::get_if<policies::SetOverride>(&order);
     const auto* end = std::get_if<policies::EndOverride>(&order);
     if (!result.accepted || stage_.drills.within(stage_.now(), 1min)) return;
+    if (set && (set->share == 1 || result.message.find("replaces") == std::string::npos))
+        judge_less(server, *set);
+    less_ = {};
     if ((set && set->kind == Override::Kind::weight) || (end && end->kind == Override::Kind::weight)) {
         const Duration over = set ? set->over : 0s;
         if (set && set->lasts < over + 4s) return;

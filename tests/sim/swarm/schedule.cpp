@@ -123,6 +123,9 @@ class ScheduleDraw {
         }
     }
 
+    /// The servers of an application restart one after the other, before or among the other events.
+    void deployment() { add(rolling_restart, 0s, r_.chance(0.5) ? 0s : 2min); }
+
     /// The events so far happen after a failover to west.
     void in_reverse() {
         for (Event& e : s_.events)
@@ -205,6 +208,7 @@ Schedule draw(const Script& script) {
     case ordinary_days: events.ordinary_days(); break;
     }
     if (script.pair && theme != standby_site_isolated && random.chance(0.3)) events.in_reverse();
+    if ((theme == anything || theme == partitions) && random.chance(0.6)) events.deployment();
     if (!script.events) return s;
     std::vector<Event> kept;
     for (const unsigned number : *script.events) kept.push_back(s.events.at(number));

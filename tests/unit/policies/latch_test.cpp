@@ -45,13 +45,13 @@ TEST_CASE("L12: failback delayed returns after 300 s of the unbroken run") {
     CHECK(d.answer() == "east");
 }
 
-TEST_CASE("L12: a break in the run begins the 300 s anew") {
+TEST_CASE("L12: one failed probe does not begin the 300 s anew") {
     Desk d = after_an_outage(Service::Failback::delayed);
     d.beats(100);
     d.now_sees("east", Sight::refuse);
     d.beats(1);
     d.now_sees("east", Sight::pass);
-    d.beats(150);
+    d.beats(33);
     CHECK(d.answer() == "west");
     d.beats(1);
     CHECK(d.answer() == "east");

@@ -1,0 +1,164 @@
+#include "policies/service/delays.hpp"
+
+#include "config/sentence.hpp"
+#include "policies/service/early_use.hpp"
+#include "policies/service/working.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// The latch of the service is there, or that of its group's leader, which it is about to follow.
+bool is_latched(const Turn& t, EndpointIndex e) {
+    if (!std::holds_alternative<ActivePassive>(t.c.service.policy)) return false;
+    const auto& group = t.c.service.group;
+    if (t.s.active == e || !group || !t.c.model.groups[*group].ordered || t.c.all.empty())
+        return t.s.active == e;
+    const ServiceIndex leader = t.c.model.groups[*group].services.front();
+    const auto place = t.c.all[leader].active;
+    return place &&
+           t.c.model.services[leader].endpoints[*place].datacenter == t.c.service.endpoints[e].datacenter;
+}
+
+/// Clients are sent there although it has failed: by the latch, the brake, `on_all_down` or as a last resort.
+bool has_clients(const Turn& t, EndpointIndex e) {
+    if (t.s.active && std::holds_alternative<ActivePassive>(t.c.service.policy)) return is_latched(t, e);
+    const EndpointState& state = t.s.endpoints[e];
+    const bool is_answered = t.s.start.served()
+                                 ? std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0
+                                 : state.last_resort_told && std::ranges::count(t.s.last_good, e) > 0;
+    const bool has_just_left = state.out_since == t.c.now.mono;
+    return (is_answered && !has_just_left) || is_used_early_elsewhere(t.c, e, EarlyUse::last_resort);
+}
+
+/// After a restart it counts as working until it has been probed (L20).
+bool keeps_clients(const Turn& t, EndpointIndex e) {
+    const EndpointState& state = t.s.endpoints[e];
+    if (state.fit || state.share == 0 || state.works == Readiness::unready) return false;
+    const bool works = state.works == Readiness::ready ? !catches_up(t.s, t.c, e)
+                                                       : state.last_resort_told && !t.s.start.served();
+    return works && has_clients(t, e);
+}
+
+/// It belongs to a strict branch without a fit endpoint, whose clients have nowhere else to go.
+bool is_needed_by_branch(const Turn& t, EndpointIndex e) {
+    bool needed = false;
+    each_strict_branch(t.c.service.policy, [&](const Branch& branch) {
+        bool served = !includes(branch.policy, e);
+        for (EndpointIndex other = 0; other < t.s.endpoints.size(); ++other)
+            served |= t.s.endpoints[other].fit && includes(branch.policy, other);
+        needed |= !served;
+    });
+    return needed;
+}
+
+/// A site that has asked for no traffic, or lacks data, is better than nothing, but not than a stopgap.
+bool may_be_last_resort(const Turn& t, EndpointIndex e) {
+    const EndpointState& state = t.s.endpoints[e];
+    if (state.excluded || !has_risen(t.s, t.c, e)) return false;
+    const bool has_stopgap = lacks_site(t.s, t.c) && !none_fit(t.s);
+    return !has_stopgap || (state.share > 0 && !catches_up(t.s, t.c, e));
+}
+
+/// Damping delays a return, and a last resort has returned. The other nodes are told.
+void end_damping(Turn& t, EndpointIndex e) {
+    EndpointState& state = t.s.endpoints[e];
+    if (state.fit || (!state.damping.returned && !state.damping.suppressed)) return;
+    if (t.c.votes) t.out.message.holds.push_back({t.c.service.title(), t.datacenter(e)});
+    state.damping = {};
+    state.held_until.reset();
+    t.noted = true;
+    t.due(t.c.now.mono + 1ms);
+}
+
+void use_at_once(Turn& t, EndpointIndex e, const std::string& because) {
+    EndpointState& state = t.s.endpoints[e];
+    state.last_resort = true;
+    state.assessment = risen_assessment(t.s, t.c, e);
+    end_damping(t, e);
+    if (std::exchange(state.last_resort_told, true)) return;
+    t.because(e, because + ", so " + t.datacenter(e) +
+                     " is used at once, without the usual wait after a failure");
+    t.say(Change::endpoint_pressed, Severity::warning, t.why).datacenter = t.datacenter(e);
+}
+
+void keep_in_use(Turn& t, EndpointIndex e) {
+    EndpointState& state = t.s.endpoints[e];
+    state.last_resort = true;
+    if (state.works == Readiness::ready) state.assessment = working_assessment(t.s, t.c, e);
+    if (state.damping.suppressed) end_damping(t, e);
+    if (!std::exchange(state.last_resort_told, true))
+        t.because(e, "the checks of " + t.datacenter(e) + " pass again, so the service stays there");
+}
+
+} // namespace
+
+bool is_damped(Turn& t, EndpointIndex e) {
+    EndpointState& state = t.s.endpoints[e];
+    if (state.held_until && t.c.now.mono >= *state.held_until) state.held_until.reset();
+    // A site that the service has never left does not return, and under `follow` health moves no traffic.
+    if (is_latched(t, e) || t.c.service.follows_primary()) {
+        t.noted |= std::exchange(state.damping.suppressed, false);
+        return false;
+    }
+    const bool was_suppressed = state.damping.suppressed;
+    if (state.held_until && state.readiness == Readiness::ready) {
+        t.due(*state.held_until);
+        state.damping.suppressed = true;
+        t.noted |= !was_suppressed;
+        return true;
+    }
+    const bool returns =
+        state.was_fit && !state.fit && (was_suppressed || (state.out_since && !state.planned));
+    if (!returns) return false;
+    const Instant since = state.works_since.value_or(t.c.now.mono);
+    t.noted |= lets_return(state.damping, since, t.c.now.mono) || !was_suppressed;
+    if (!state.damping.suppressed) return false;
+    t.due(since + calm_after);
+    if (was_suppressed) return true;
+    const std::string text = t.datacenter(e) + " stays out of rotation: " + suppressed_text(t.c, state);
+    t.say(Change::endpoint_suppressed, Severity::warning, text).datacenter = t.datacenter(e);
+    return true;
+}
+
+std::string suppressed_text(const ServiceContext& c, const EndpointState& state) {
+    const Instant calm = state.works_since.value_or(c.now.mono) + calm_after;
+    const Duration left = std::max(calm, state.held_until.value_or(calm)) - c.now.mono;
+    return "its checks are flapping. It returns after " + std::to_string(calm_after / 1min) +
+           " minutes without a failure (" + brief(std::max(left, Duration{})) + " left)";
+}
+
+void use_last_resorts(Turn& t, bool needed) {
+    for (EndpointState& state : t.s.endpoints) state.last_resort = false;
+    if (t.c.service.follows_primary()) return;
+    bool any_usable = false;
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+        const EndpointState& state = t.s.endpoints[e];
+        const bool is_needed = needed || is_needed_by_branch(t, e);
+        if (!state.fit && (is_needed || state.replaces_dead) && may_be_last_resort(t, e))
+            use_at_once(t, e, is_needed ? "no other site is healthy" : "too many sites would be out");
+        any_usable |= state.fit || state.last_resort;
+    }
+    // Delays hold back a return. They are no reason to leave for another site that has recovered sooner.
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
+        const EndpointState& state = t.s.endpoints[e];
+        if (state.last_resort || state.excluded || !(any_usable || state.last_resort_told)) continue;
+        if (keeps_clients(t, e)) keep_in_use(t, e);
+    }
+}
+
+bool lacks_site(const ServiceState& s, const ServiceContext& c) {
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+        if (s.endpoints[e].fit && !is_stopgap(c.service, e)) return false;
+    return true;
+}
+
+bool is_stopgap(const Service& service, EndpointIndex e) {
+    if (!service.endpoints[e].unchecked) return false;
+    const auto* policy = std::get_if<ActivePassive>(&service.policy);
+    return policy ? policy->order.size() > 1 && policy->order.back() == e : service.endpoints[e].backup;
+}
+
+} // namespace fairway::policies

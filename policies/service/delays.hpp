@@ -1,0 +1,20 @@
+// An endpoint that has failed and works again waits for its hold-down and its damping (L5). These delays are
+// a preference, and this stage decides when they yield (L10).
+#pragma once
+
+#include "policies/service/service.hpp"
+
+namespace fairway::policies {
+
+/// It is healthy again, and stays out because it flaps. Notes the return otherwise.
+bool is_damped(Turn& t, EndpointIndex e);
+std::string suppressed_text(const ServiceContext& c, const EndpointState& state);
+
+/// Sets `last_resort` of the waiting endpoints that are needed, or that have clients. `needed`: all are.
+void use_last_resorts(Turn& t, bool needed);
+/// No endpoint is eligible, except for a stopgap.
+bool lacks_site(const ServiceState& s, const ServiceContext& c);
+/// An unchecked endpoint that is chosen last, such as a maintenance page.
+bool is_stopgap(const Service& service, EndpointIndex e);
+
+} // namespace fairway::policies

@@ -1,0 +1,31 @@
+// Whether an endpoint works, by its probes alone, and whether it has done so without a break (L10).
+// policies/service/delays.hpp decides when one that has failed gets traffic again.
+#pragma once
+
+#include "policies/service/service.hpp"
+
+namespace fairway::policies {
+
+/// Sets `works`, `works_since` and `continuity`. Expects the assessment by the verdicts of the targets, and
+/// replaces it if the endpoint is bridged.
+void review_work(Turn& t, EndpointIndex e);
+
+/// As if no target had to wait for `rise` and its hold-down.
+Assessment working_assessment(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// As if the targets had to wait only for `rise`.
+Assessment risen_assessment(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+bool has_risen(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// A drained address keeps no endpoint in rotation, even if it is the only one that passes.
+Assessment without_drained(Assessment a, const Endpoint& endpoint, const EndpointState& state);
+
+/// Its agent requests no traffic, and no override has taken it out.
+bool has_announced_drain(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// It works, and waits for the hold-down after routine work: a rolling restart, or one while it had no
+/// traffic.
+bool recovers_from_routine_work(const EndpointState& state);
+
+/// Only the hold-down of other nodes keeps it out, after a failure that this node's checks have not seen. If
+/// a reload has brought those checks, the earlier ones have counted that failure already.
+bool inherits_hold_down(const ServiceContext& c, EndpointIndex e);
+
+} // namespace fairway::policies
