@@ -194,7 +194,8 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
         const NodeIndex peer = votes->cluster.peer();
         const Instant connected = std::max(votes->peers[peer].since, votes->peers[peer].introduced);
-        if (!votes->is_present(peer) || connected >= t.s.followed_since || t.s.plan.undecided) return std::nullopt;
+        if (!votes->is_present(peer) || connected >= t.s.followed_since || t.s.plan.undecided)
+            return std::nullopt;
     }
     const SiteClaim& site = t.claims[old];
     const bool may_write = t.c.any_member(old, [](const MemberState& m) {

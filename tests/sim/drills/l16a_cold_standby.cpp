@@ -245,7 +245,7 @@ TEST_CASE("L16a: a site rejoins although two checks report its role, and one of 
     Drill s{yaml};
     Deployment d(s);
     for (const char* name : {"10.1.0.1:9000", "10.2.0.1:9000"}) {
-        Target& volume = s.world().target(name);
+        auto& volume = s.world().target(name);
         volume.script = [of_copy = volume.script] {
             Sight sight = of_copy();
             sight.facts.system = "7001";

@@ -29,10 +29,16 @@ void set_server(Stage& stage, const Place& place, const std::string& address, bo
     stage.note(address + (runs ? " is back" : " restarts"));
 }
 
+/// An address for some networks only keeps no site in rotation.
+bool has_spare_server(const DrawnService& service) {
+    return service.yaml.find("min_healthy: 2") == std::string::npos &&
+           service.yaml.find("\", networks:") == std::string::npos;
+}
+
 /// The nodes that answer the site, and that have had an undisturbed view of it.
 std::vector<std::string> undisturbed_answers(Stage& stage, const DrawnService& service, std::size_t site) {
     std::vector<std::string> nodes;
-    if (stage.changed > long_ago || service.yaml.find("min_healthy: 2") != std::string::npos) return nodes;
+    if (stage.changed > long_ago || !has_spare_server(service)) return nodes;
     for (const Server* server : stage.running())
         if (const auto served = server->served.find(service.name()); served != server->served.end() &&
                                                                      served->second.sites[site] &&

@@ -82,7 +82,8 @@ TEST_CASE("shares: asking for less traffic at a site never gives it more") {
             const auto e = static_cast<EndpointIndex>(seed / 3 % drawn.sites.size());
             const double before = drawn.share(e);
             request.lower(drawn.sites[e], drawn.one_of({0.95, 0.8, 0.3}));
-            if (drawn.share(e) > before + (drawn.takes_load_on_ramp(e) ? 10 : 1) * rounding) violations.push_back(seed);
+            if (drawn.share(e) > before + (drawn.takes_load_on_ramp(e) ? 10 : 1) * rounding)
+                violations.push_back(seed);
         }
         CHECK_MESSAGE(violations.empty(), std::string(request.name), ": ", violations.size(), " from seed ",
                       violations.empty() ? 0 : violations.front());
