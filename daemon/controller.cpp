@@ -238,6 +238,12 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         carry_out(engine.store(writes, loop.now()));
     }
 
+    void heed_space(bool is_short) {
+        if (still || std::exchange(short_of_space, is_short) == is_short) return;
+        carry_out(engine.space(is_short, loop.now()));
+    }
+    bool short_of_space = false;
+
     // ---- the store
 
     /// Adds what earlier writes failed to store, as it is now.
@@ -598,7 +604,10 @@ void Controller::storage(const std::string& part, const std::string& error) {
 
 bool Controller::alarm(Alarm alarm, bool announced) { return state_->set_alarm(std::move(alarm), announced); }
 
+void Controller::free_space(std::uint64_t bytes) { state_->heed_space(bytes < policies::least_free_space); }
+
 void Controller::review_alarms() {
+    state_->engine.review_readiness(state_->loop.now());
     auto alarms = state_->engine.alarms(state_->loop.now());
     state_->review_alarms(alarms);
 }

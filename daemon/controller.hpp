@@ -68,6 +68,8 @@ class Controller {
     /// Raises an alarm of the daemon's own, or ends it if its text is empty. Returns whether it began or
     /// ended. `announced`: the caller reports this with announce(), so no second transition is needed.
     bool alarm(policies::Alarm alarm, bool announced = false);
+    /// The space that is available in the state directory. Call it at an interval.
+    void free_space(std::uint64_t bytes);
     /// Reports the beginnings and ends of alarms that no transition has reported yet. It visits every
     /// service, so it is called at an interval and not after each change.
     void review_alarms();

@@ -170,7 +170,7 @@ void incident_pages(Page& page, const Report& r) {
     if (r.pages.empty()) return;
     Family pages(page, gauge, "incident_page",
                  "1 for each incident that pages. The labels contain the text of the page.");
-    const auto texts = page_texts(for_strangers(r));
+    const auto texts = page_texts(for_strangers(r), Figures::omitted);
     // Prometheus rejects a whole scrape for one byte that is not UTF-8. The JSON writer replaces those.
     const auto utf8 = [](const std::string& text) {
         return JsonValue::parse(json_object({{"text", text}})).value_or(JsonValue()).text("text");

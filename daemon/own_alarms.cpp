@@ -101,12 +101,15 @@ void OwnAlarms::end(AlarmId id) {
     set(make_alarm(id, ""));
 }
 
-void OwnAlarms::configuration(const std::string& file, OperatorMessage why) {
+void OwnAlarms::configuration(const std::string& file, OperatorMessage why, bool at_start) {
+    started_on_other_ = !why.empty() && (at_start || started_on_other_);
     // From the refused reload on: whoever restarts the daemon should know that its file is not what is
     // served.
     if (!why.empty())
         why.prose = "An older configuration is in force, because " + file + " was refused: " + why.prose;
-    set(make_alarm(AlarmId::configuration, why), true);
+    set(with_severity(make_alarm(AlarmId::configuration, why),
+                      started_on_other_ ? Severity::critical : Severity::warning),
+        true);
 }
 
 void OwnAlarms::configuration_copy(const std::string& error) {
@@ -206,6 +209,7 @@ void OwnAlarms::review(std::optional<WallTime> certificate_ends) {
     review_descriptors();
     review_addresses();
     review_state_file();
+    review_space();
     review_certificate(certificate_ends);
     review_clock();
     for (const auto& [id, until] : std::map(ends_))
@@ -243,6 +247,12 @@ void OwnAlarms::review_descriptors() {
     if (!set(make_alarm(AlarmId::descriptors, why))) return;
     if (why.empty()) log_.write(Severity::info, "descriptors-enough", {});
     else log_.write(Severity::critical, "descriptors-short", {{"why", why}});
+}
+
+void OwnAlarms::review_space() {
+    std::error_code error;
+    const auto space = std::filesystem::space(std::filesystem::path(state_file_).parent_path(), error);
+    if (!error) controller_.free_space(space.available);
 }
 
 /// SQLite goes on writing to a file that was removed, and nobody will find it any more.

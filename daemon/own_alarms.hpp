@@ -28,7 +28,7 @@ class OwnAlarms {
     OwnAlarms(Loop& loop, Log& log, Controller& controller, NewestReport& reports, std::string state_file);
 
     /// The configuration file is not what is served, and why; or it is, and `why` is empty.
-    void configuration(const std::string& file, OperatorMessage why);
+    void configuration(const std::string& file, OperatorMessage why, bool at_start = false);
     /// The configuration that is served cannot be kept for a later start, and why; or it is kept. Any thread.
     void configuration_copy(const std::string& error);
     /// A newer version has stored records that this one does not know. `until`: the last of them expires.
@@ -79,6 +79,7 @@ class OwnAlarms {
     void review_addresses();
     void review_clock();
     void review_state_file();
+    void review_space();
     void review_certificate(std::optional<WallTime> ends);
 
     Loop& loop_;
@@ -90,6 +91,7 @@ class OwnAlarms {
     std::pair<std::uint64_t, std::uint64_t>
         in_use_; ///< device and number of the state file; zero: not seen yet
     policies::ClockEvidence clocks_;
+    bool started_on_other_ = false; ///< no file has been accepted since a start with an earlier one
     std::optional<Instant> address_missing_since_;
     std::optional<Instant> invalid_since_; ///< unset: all signatures are valid
     std::optional<WallTime>

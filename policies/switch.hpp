@@ -78,6 +78,7 @@ struct Fence {
     State state = State::untouched;
     WallTime ended{};      ///< done: what the old primary claimed before has ended
     std::string failure{}; ///< failed or skipped: the hook's message
+    bool powered_off = false; ///< done: the machine was unreachable, and has been switched off
 
     bool begun() const { return state != State::untouched && state != State::omitted; }
     bool failed() const { return state == State::failed; }
@@ -156,6 +157,16 @@ std::string_view resume_text(const Switch& s);
 /// That its fence has failed or was skipped, or keeps a healthy primary down, in a sentence; empty: none of these.
 std::string fence_text(const Switch& s);
 
+/// The commits of an old primary that the new one lacks, as the rejoin hook has reported them.
+struct LostWrites {
+    std::optional<std::uint64_t> commits{}; ///< unset: the hook cannot count them
+    std::string path{};                     ///< where they are set aside
+    std::string datacenter{};
+    WallTime at{};
+
+    bool possible() const { return commits != std::uint64_t{0}; }
+};
+
 /// How a switch ended. In a cluster it is a shared record (L28).
 struct SwitchEnd {
     std::string id, to;
@@ -172,6 +183,9 @@ struct SwitchEnd {
     std::string node{};       ///< that ended it
     std::uint64_t serial = 0; ///< orders the ends of one service, together with `node`
     bool unfenced = false;    ///< it is done, although its fence had failed or was skipped
+    bool powered_off = false; ///< as in Fence
+    bool no_loss = false;     ///< as the switch was
+    std::optional<LostWrites> lost_writes{}; ///< of_rejoin
 };
 
 /// Ask to run one hook. The answer comes back as HookResult with the same switch id and step.
@@ -214,6 +228,8 @@ struct HookResult {
     std::vector<std::string> promotes{}; ///< preflight: the servers that `promote` would act on, as HOST:PORT
     std::string cannot_fence{};          ///< preflight: why an unreachable machine could not be fenced
     std::string to{};                    ///< as requested
+    bool powered_off = false;            ///< fence: as in Fence
+    std::optional<LostWrites> lost_writes{}; ///< rejoin
 };
 
 } // namespace fairway::policies

@@ -80,7 +80,11 @@ struct Announcement {
     std::optional<bool> etcd;                      ///< it can write there; unset: it has none
     std::map<std::string, std::uint64_t> sections; ///< as in Model
     bool pair = false;                             ///< it has `cluster.pair`
+    bool short_of_space = false;                   ///< in its state directory
 };
+
+/// An idle node needs no new block, so its first writes to a full disk would be those of a failover.
+inline constexpr std::uint64_t least_free_space = 32 << 20;
 
 /// What one node reports about the targets that it probes.
 struct VoteMessage {

@@ -4,6 +4,8 @@
 #include "config/load/kind_readers.hpp"
 #include "config/probe_spec.hpp"
 
+#include <strings.h>
+
 #include <algorithm>
 
 namespace fairway::load {
@@ -280,6 +282,15 @@ void check_cname(const Endpoint& e, const Place& place, const Draft& d, Binding&
 
 void read_host(const Mapping& m, Endpoint& e, const Draft& d, const Binding& b) {
     read_asked_name(m, "host", e.host);
+    if (e.host.find_first_of("/ ") != std::string::npos)
+        m.problems().error(m.place_of("host"), "`host` must be a name, without a scheme, a path or a space");
+    for (const auto& [name, check] : d.used) {
+        const auto* http = std::get_if<HttpCheck>(&b.model.checks[check]->kind);
+        const auto is_host = [](const auto& header) { return strcasecmp(header.first.c_str(), "host") == 0; };
+        if (http && !e.host.empty() && std::ranges::any_of(http->headers, is_host))
+            m.problems().warning(m.place_of("host"),
+                                 "the Host in `headers` of a check replaces this `host`. Remove that header");
+    }
     const auto sends_it = [&](const auto& used) {
         return sends_host_name(b.model.checks[used.second]->kind);
     };

@@ -131,6 +131,23 @@ void read_standby(const Mapping& service, Draft& d, Binding& b) {
         no_effect(service, "failover", "a restore always needs approval");
 }
 
+/// Without a limit the data loss of a failover is unknown, unless the database reports synchronous
+/// replication.
+void warn_of_unlimited_lag(const Mapping& service, const Draft& d, Binding& b) {
+    const Service& s = d.service;
+    if (!d.notes.usable || !d.checks_usable || !s.stateful || !s.follows_primary() || s.has_cold_standbys() ||
+        s.failover != Service::Failover::automatic || !s.hooks.contains(Hook::Step::promote))
+        return;
+    bool reports_lag = false;
+    each_check(*s.stateful,
+               [&](CheckIndex c, bool) { reports_lag |= reports_of(b.model.checks[c]->kind).lag; });
+    if (reports_lag && !limits_lag(s, b.model))
+        b.problems.warning(
+            service.place_of("failover"),
+            "automatic failover is never ready with asynchronous replication, because no stateful check has "
+            "`max_lag`. Set it to the data loss that is acceptable");
+}
+
 } // namespace
 
 void read_switching(const Mapping& service, Draft& d, Binding& b) {
@@ -140,6 +157,7 @@ void read_switching(const Mapping& service, Draft& d, Binding& b) {
     read_no_primary(service, d);
     read_standby(service, d, b);
     read_hooks(service, d.service, b);
+    warn_of_unlimited_lag(service, d, b);
     if (d.notes.usable && !has_order(d.service))
         no_effect(service, "hooks", "only active_passive has a runbook");
     else if (d.notes.usable && !d.service.follows_primary() &&

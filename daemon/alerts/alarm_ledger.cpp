@@ -65,7 +65,9 @@ Alert alert_of(const policies::IncidentPage& p, const policies::PageText& t, Now
                            {"runbook_url", t.runbook_url},
                            {"incident_uid", p.uid}}),
             std::min(now.at(p.since), now.mono), // another node's clock may be ahead
-            p.delivery};
+            p.delivery,
+            t.resolution,
+            p.outdated};
 }
 
 }
@@ -109,13 +111,15 @@ bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Ale
             if (is_page(at->first)) entry.first_summary = alert.annotations["summary"];
             news = true;
         }
+        entry.resolution = std::move(alert.resolution);
         entry.sure = alert.delivery == always;
         entry.paused =
             alert.delivery == withheld || (alert.delivery == when_steady && !steady) ||
             (alert.delivery == if_delivered && !entry.delivered && !accepted_->contains(at->first));
         // Alarms with equal labels, such as those of two lost nodes, are one alert.
-        if (there.insert(&entry).second) entry.annotations = std::move(alert.annotations);
-        else entry.annotations["summary"] += " " + alert.annotations["summary"];
+        if (!there.insert(&entry).second) entry.annotations["summary"] += " " + alert.annotations["summary"];
+        else if (!alert.outdated || entry.annotations.empty())
+            entry.annotations = std::move(alert.annotations);
     }
     news |= std::ranges::any_of(entries_,
                                 [&](const auto& e) { return !e.second.ended && !there.contains(&e.second); });
@@ -141,9 +145,14 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
         entry.paused = false;
         if (!is_page(labels) || open.contains(labels.at("incident_uid"))) continue;
         std::string& summary = entry.annotations["summary"];
-        summary =
-            "This is over. The page was: " + (entry.first_summary.empty() ? summary : entry.first_summary);
-        entry.annotations["description"] = "Nothing is left to do.";
+        const std::size_t gap = entry.resolution.find('\n');
+        if (gap != std::string::npos) summary = "This is over. " + entry.resolution.substr(0, gap);
+        else
+            summary = "This is over. The page was: " +
+                      (entry.first_summary.empty() ? summary : entry.first_summary);
+        const std::string details = gap == std::string::npos ? "" : entry.resolution.substr(gap + 1);
+        entry.annotations["description"] =
+            details.empty() ? "The incident has no alarm that needs an operator." : details;
         entry.annotations["command"] = "fairwayctl report " + labels.at("incident_uid");
     }
 }

@@ -21,6 +21,8 @@ struct Alert {
     Fields labels, annotations; ///< without empty values; `instance` only if it is not this node
     Instant since{};
     policies::IncidentPage::Delivery delivery = policies::IncidentPage::Delivery::always;
+    std::string resolution{}; ///< as in PageText
+    bool outdated = false;    ///< as in IncidentPage
 };
 
 /// The alerts that stand for incidents: the pages, each cause that no page stands for, and dead datacenters.
@@ -68,7 +70,7 @@ class AlarmLedger {
         bool paused = false;    ///< it is neither repeated nor ended for now
         bool delivered = false; ///< it was accepted as firing
         bool sure = true;       ///< other nodes may have delivered it
-        std::string first_summary{};
+        std::string first_summary{}, resolution{};
     };
     void end_missing(const std::set<const Entry*>& current, Now now, bool steady);
     void forget_oldest();

@@ -2,6 +2,7 @@
 
 #include "daemon/json/incident_records.hpp"
 #include "daemon/json/parts.hpp"
+#include "policies/incidents/switch_notes.hpp"
 
 namespace fairway::daemon {
 
@@ -27,7 +28,14 @@ std::string slack_escaped(std::string_view text) {
 }
 
 std::string chat_text(const policies::StoredIncident& i, const policies::PageText* page) {
-    if (i.ended) return "Resolved after " + brief(std::max(*i.ended, i.since) - i.since) + ": " + i.text;
+    if (i.ended) {
+        constexpr std::size_t most_services = 10;
+        std::string text = "Resolved after " + brief(std::max(*i.ended, i.since) - i.since) + ": " + i.text;
+        for (const std::string& line :
+             {switches_text(i.switches, *i.ended, most_services), way_back(i.switches)})
+            if (!line.empty()) text += "\n" + line;
+        return text;
+    }
     if (!page) return "No longer needs attention: " + i.text;
     constexpr std::size_t most_summary = 800, most_description = 2400;
     std::string text = (i.page->severity == policies::Severity::critical ? "Critical: " : "Warning: ") +

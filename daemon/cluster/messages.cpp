@@ -164,7 +164,8 @@ template<class A> void transfer(A& a, Is<Votes> auto& message) {
     for (const Override& o : m.records.overrides) (o.steers() ? steering : overrides).push_back(o);
     transfer_votes(a, m, overrides);
     const auto has_findings = [](const auto& of_service) { return !of_service.second.preflights.empty(); };
-    const bool pair = m.announcement && m.announcement->pair;
+    const bool short_of_space = m.announcement && m.announcement->short_of_space;
+    const bool pair = short_of_space || (m.announcement && m.announcement->pair);
     const bool preflights =
         pair || (m.announcement && std::ranges::any_of(m.announcement->hooks, has_findings));
     if (A::reads ? !a.at_end() : !steering.empty() || preflights)
@@ -180,6 +181,8 @@ template<class A> void transfer(A& a, Is<Votes> auto& message) {
         a(m.announcement->pair);
         for (auto& [service, hooks] : m.announcement->hooks) a(hooks.alone);
     }
+    // Format 8 ends here.
+    if (A::reads ? m.announcement && !a.at_end() : short_of_space) a(m.announcement->short_of_space);
     if constexpr (A::reads) {
         m.records.overrides = std::move(overrides);
         std::ranges::move(steering, std::back_inserter(m.records.overrides));

@@ -115,12 +115,9 @@ std::vector<policies::Moment> moments(const Context& c, const std::vector<JsonVa
     std::vector<policies::HistoryEntry> all;
     for (const JsonValue& e : entries) {
         const auto at = seconds_of(e.text("at"));
-        const bool hook = e.text("kind") == "hook" && e.at("result").flag("ok");
-        const bool names_author = e.text("what") == "switch-recorded" ||
-                                  e.text("what").starts_with("override-") ||
-                                  e.text("what").starts_with("drill-");
-        if (tells_each(c) || !at || names_author || (e.text("kind") != "transition" && !hook))
-            all.emplace_back();
+        const bool names_author =
+            e.text("what").starts_with("override-") || e.text("what").starts_with("drill-");
+        if (tells_each(c) || !at || names_author || e.text("kind") != "transition") all.emplace_back();
         else
             all.push_back({WallTime(std::chrono::seconds(*at)), e.text("what"), e.text("service"),
                            e.text("datacenter")});

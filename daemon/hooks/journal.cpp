@@ -23,6 +23,8 @@ void HookJournal::run(const Hook& hook, const Service& service, const policies::
                     result.detail = foreign_text(result.detail);
                     result.cannot_fence = foreign_text(result.cannot_fence);
                     for (std::string& warning : result.warnings) warning = foreign_text(warning);
+                    if (auto& lost = result.lost_writes; lost && !lost->path.empty())
+                        lost->path = foreign_text(lost->path);
                     done(std::move(result));
                 });
 }

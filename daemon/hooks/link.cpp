@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <stdexcept>
 #include <utility>
@@ -50,9 +51,26 @@ std::vector<std::string> marked_lines(const std::string& detail, std::string_vie
     return texts;
 }
 
+/// Each line is "COUNT PATH". Of several servers, the one that has lost most counts.
+std::optional<policies::LostWrites> lost_writes(const std::vector<std::string>& lines) {
+    std::optional<policies::LostWrites> worst;
+    for (const std::string& line : lines) {
+        const std::size_t gap = std::min(line.find(' '), line.size());
+        policies::LostWrites lost{.path = line.substr(std::min(gap + 1, line.size()))};
+        std::uint64_t commits = 0;
+        const auto [end, error] = std::from_chars(line.data(), line.data() + gap, commits);
+        if (error == std::errc{} && end == line.data() + gap) lost.commits = commits;
+        const auto rank = [](const policies::LostWrites& l) { return l.commits.value_or(UINT64_MAX); };
+        if (!worst || rank(lost) >= rank(*worst)) worst = std::move(lost);
+    }
+    return worst;
+}
+
 void read_detail(policies::HookResult& result) {
     result.warnings = marked_lines(result.detail, "FAIRWAY_WARNING=");
     std::erase(result.warnings, "");
+    result.powered_off = !marked_lines(result.detail, "FAIRWAY_POWERED_OFF=").empty();
+    result.lost_writes = lost_writes(marked_lines(result.detail, "FAIRWAY_LOST_COMMITS="));
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
     for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))
         result.cannot_fence = why.empty() ? "an unreachable machine cannot be fenced" : why;

@@ -4,12 +4,14 @@
 #include "daemon/json/value.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace fairway::daemon {
 
 using policies::Severity;
 using policies::Sighting;
 using policies::StoredIncident;
+using policies::SwitchNote;
 
 namespace {
 
@@ -52,6 +54,32 @@ template<class Texts> Texts recorded_texts(const JsonValue& list) {
     return texts;
 }
 
+constexpr auto fence_words = std::to_array<std::string_view>({"none", "fenced", "powered_off", "missed"});
+
+parts::Json switch_fields(const SwitchNote& n) {
+    return {{"service", n.service},
+            {"id", n.id},
+            {"at_ms", n.at.time_since_epoch().count()},
+            {"from", n.from},
+            {"to", n.to},
+            {"fence", fence_words.at(static_cast<std::size_t>(n.fence))},
+            {"done", n.done},
+            {"of_primary", n.of_primary}};
+}
+
+SwitchNote recorded_switch(const JsonValue& j) {
+    const auto* fence = std::ranges::find(fence_words, j.text("fence"));
+    return {.service = j.text("service"),
+            .id = j.text("id"),
+            .at = recorded_time(j, "at_ms"),
+            .from = j.text("from"),
+            .to = j.text("to"),
+            .fence =
+                static_cast<SwitchNote::Fence>(fence == fence_words.end() ? 0 : fence - fence_words.begin()),
+            .done = j.flag("done"),
+            .of_primary = j.flag("of_primary")};
+}
+
 parts::Json record_fields(const StoredIncident& i) {
     parts::Json j = incident_fields(i);
     j["since_ms"] = i.since.time_since_epoch().count();
@@ -68,6 +96,8 @@ parts::Json record_fields(const StoredIncident& i) {
                      {"revision", p->revision},
                      {"since_ms", p->since.time_since_epoch().count()},
                      {"instance", p->instance}};
+    if (i.page && i.page->update) j["page"]["update"] = true;
+    for (const SwitchNote& n : i.switches) j["switches"].push_back(switch_fields(n));
     return j;
 }
 
@@ -106,7 +136,9 @@ std::optional<StoredIncident> recorded_incident(const JsonValue& j) {
                   .revision = recorded_count(p, "revision", 1),
                   .since = recorded_time(p, "since_ms"),
                   .kind = policies::parse_incident_kind(p.text("id")),
-                  .instance = p.text("instance")};
+                  .instance = p.text("instance"),
+                  .update = p.flag("update")};
+    for (const JsonValue& n : j.at("switches").items()) i.switches.insert(recorded_switch(n));
     return i;
 }
 
@@ -117,11 +149,9 @@ parts::Json sighting_fields(const Sighting& s) {
                   {"site_down", s.site_down},
                   {"node_lost", s.node_lost}};
     if (const auto& t = s.text)
-        j["text"] = {{"summary", t->summary},
-                     {"description", t->description},
-                     {"command", t->command},
-                     {"status_url", t->status_url},
-                     {"runbook_url", t->runbook_url}};
+        j["text"] = {{"summary", t->summary},         {"description", t->description},
+                     {"command", t->command},         {"status_url", t->status_url},
+                     {"runbook_url", t->runbook_url}, {"resolution", t->resolution}};
     return j;
 }
 
@@ -134,8 +164,8 @@ Sighting recorded_sighting(const JsonValue& j) {
                .site_down = j.flag("site_down"),
                .node_lost = j.flag("node_lost")};
     if (const JsonValue t = j.at("text"); t.is_object())
-        s.text = {t.text("summary"), t.text("description"), t.text("command"), t.text("status_url"),
-                  t.text("runbook_url")};
+        s.text = {t.text("summary"),    t.text("description"), t.text("command"),
+                  t.text("status_url"), t.text("runbook_url"), t.text("resolution")};
     return s;
 }
 

@@ -66,16 +66,12 @@ Severity severity_of(const JournalEntry& e) {
     return said == "critical" ? Severity::critical : said == "warning" ? Severity::warning : Severity::info;
 }
 
-bool succeeded(const JournalEntry& e) { return JsonValue::parse(e.result).value_or(JsonValue()).flag("ok"); }
-
 std::vector<HistoryEntry> entries_of(const std::vector<JournalLine>& lines) {
     std::vector<HistoryEntry> all;
     for (const JournalLine& l : lines) {
         const JournalEntry& e = l.entry;
         if (e.kind == JournalEntry::Kind::transition)
             all.push_back({e.at, e.what, e.service, e.datacenter, severity_of(e)});
-        else if (e.kind == JournalEntry::Kind::hook && succeeded(e))
-            all.push_back({e.at, e.what, e.service, e.datacenter});
         else all.push_back({.at = e.at});
     }
     return all;

@@ -90,9 +90,10 @@ std::string tier(Readiness r) {
 }
 
 /// A second primary is wrong, however well its checks pass.
-std::string role(const ServiceReport& s, const EndpointReport& e) {
+std::string role(const EndpointReport& e) {
     if (!e.role) return "-";
-    return (is_second_primary(s, e)    ? state(Mood::bad, "second primary")
+    return (e.second_primary           ? state(Mood::bad, "second primary")
+            : e.replaced               ? "old primary"
             : *e.role == Role::primary ? "primary"
                                        : "standby") +
            (e.epoch ? "<small>epoch " + std::to_string(*e.epoch) + "</small>" : "");
@@ -111,7 +112,7 @@ std::string sites(const Facts& f, const ServiceReport& s) {
              e.observed_share
                  ? percents(*e.observed_share) + "<small>" + counted(e.answers, "answer") + "</small>"
                  : "no queries",
-             tier(e.application), s.has_database ? tier(e.stateful) : "", role(s, e),
+             tier(e.application), s.has_database ? tier(e.stateful) : "", role(e),
              e.lag ? brief(*e.lag) : "-",
              addresses(e.addresses) + (e.source.empty() ? "" : "<small>" + escape(e.source) + "</small>"),
              "<span class=\"why\">" + escape(as_sentence(e.reason)) + "</span>"});

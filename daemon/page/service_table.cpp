@@ -28,7 +28,8 @@ std::string detail_line(const std::string& html) {
 }
 
 std::string role_and_lag(const ServiceReport& s, const EndpointReport& e) {
-    if (is_second_primary(s, e)) return state(Mood::bad, "second primary");
+    if (e.second_primary) return state(Mood::bad, "second primary");
+    if (e.replaced) return "old primary";
     if (e.role == Role::primary) return "primary";
     if (!e.role && s.followed && s.followed->datacenter == e.datacenter) return "last known primary";
     std::string text = e.role ? "standby" : "";
@@ -64,6 +65,12 @@ std::string move_summary(const Facts& f, const ServiceReport& s) {
            (s.state == ServiceStatus::serving ? "" : ", " + escape(state_word(s)));
 }
 
+std::string readiness(const ServiceReport& s) {
+    if (!s.runs_runbook || s.approval_required) return {};
+    return s.automatic_off.empty() ? "automatic failover ready"
+                                   : state(Mood::warn, "automatic failover not ready");
+}
+
 std::string status_summary(const Facts& f, const ServiceReport& s, Attention attention) {
     const Now& now = f.report.at;
     if (attention == Attention::needs_operator)
@@ -75,7 +82,7 @@ std::string status_summary(const Facts& f, const ServiceReport& s, Attention att
         mood_of(s) == Mood::good ||
         (answers_normally(s.state) && parse_incident_kind(s.incident) == IncidentKind::datacenter);
     return (attention == Attention::moved ? move_summary(f, s) : escape(state_word(s))) +
-           (obvious && lacks_redundancy(s) ? ", no&nbsp;redundancy" : "") +
+           (obvious && lacks_redundancy(s) ? ", no&nbsp;redundancy" : "") + detail_line(readiness(s)) +
            detail_line(obvious ? hook_progress(f, s) : why(f, s));
 }
 
@@ -106,10 +113,6 @@ std::string group_rows(const Facts& f, const AttentionGroup& group,
 }
 
 } // namespace
-
-bool is_second_primary(const ServiceReport& s, const EndpointReport& e) {
-    return e.role == Role::primary && s.followed && s.followed->datacenter != e.datacenter;
-}
 
 std::string service_table(const Facts& f, std::span<const ServiceReport* const> shown) {
     const auto heading = [](const std::string& title) {

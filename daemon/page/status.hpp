@@ -69,7 +69,6 @@ std::string overrides(const Facts& f);                                    ///< w
 std::string service_table(const Facts& f, std::span<const policies::ServiceReport* const> shown);
 /// Sentences to append. The page has no authentication, so it shows only the percentage of a hook's report.
 std::string hook_progress(const Facts& f, const policies::ServiceReport& s);
-bool is_second_primary(const policies::ServiceReport& s, const policies::EndpointReport& e);
 std::string state_word(const policies::ServiceReport& s);
 std::string why(const Facts& f,
                 const policies::ServiceReport& s); ///< it is not well: the cause, in a sentence

@@ -157,7 +157,9 @@ class ReportBuilder {
         const auto [latest, fresh] = uncounted_.try_emplace(o.service, o, from_peer);
         auto& [known, known_from_peer] = latest->second;
         if (fresh) return;
-        if ((from_peer || known_from_peer) && overlap(known, o)) latest->second = {combined(known, o), true};
+        // An outage is recorded again when its data loss has become known.
+        if (known.began == o.began || ((from_peer || known_from_peer) && overlap(known, o)))
+            latest->second = {combined(known, o), from_peer || known_from_peer};
         else count(std::exchange(latest->second, {o, from_peer}).first);
     }
 

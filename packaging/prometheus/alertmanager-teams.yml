@@ -23,6 +23,8 @@ route:
       group_wait: 5s
       group_interval: 10s
       routes:
+        - matchers: ['page="alarm-lost_writes"']    # it lasts for a day, and needs no reminder
+          repeat_interval: 25h
         - matchers: ['job!=""']
           group_by: [page, incident_uid]
     - matchers: ['incident=""', 'severity="critical"']

@@ -27,6 +27,8 @@ route:
       # Fairway changes the labels of a page only when an operator has to be notified again.
       group_interval: 10s
       routes:
+        - matchers: ['page="alarm-lost_writes"']    # it lasts for a day, and needs no reminder
+          repeat_interval: 25h
         # Prometheus repeats a resolved alert for 15 minutes, which would notify again in the group of the next incident.
         - matchers: ['job!=""']
           group_by: [page, incident_uid]

@@ -143,6 +143,7 @@ fence_by_cut_off() { # CAUSE
         if declare -F cut_off >/dev/null; then cut_off "$from"; else "$cut_off" "$from"; fi || fail "${1%.}, and cut_off failed: $advice"
     fi
     echo "cut off $from"
+    echo "FAIRWAY_POWERED_OFF=$from"
     exit 0
 }
 

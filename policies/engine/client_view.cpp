@@ -1,6 +1,8 @@
 // Which datacenters of a service fail for its clients, and since when.
 #include "policies/engine/state.hpp"
 #include "policies/incidents/service_outage.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 
@@ -68,6 +70,35 @@ std::optional<Duration> loss_if_left(const ServiceState& s, const ServiceContext
     return quorum ? std::optional(Duration{}) : std::nullopt;
 }
 
+/// The services that may have moved the database of this one.
+std::vector<const ServiceState*> movers(const ServiceState& s, const ServiceContext& c) {
+    std::vector<const ServiceState*> all{&s};
+    if (!c.service.follows_primary()) return all;
+    for (const auto* some : {&c.users->switching, &c.users->switched})
+        for (const ServiceIndex other : *some)
+            if (other != s.index && share_database(s, c, c.all[other])) all.push_back(&c.all[other]);
+    return all;
+}
+
+Unobserved unobserved_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
+                             Instant failure) {
+    Unobserved worst = Unobserved::none;
+    const auto note = [&](const std::string& from, bool powered_off, bool unfenced) {
+        if (from != c.datacenter(e) || !(powered_off || unfenced)) return;
+        worst = std::max(worst, unfenced ? Unobserved::without_end : Unobserved::until_fence);
+    };
+    const auto note_open = [&](const Switch& w) {
+        note(w.from, w.fence.powered_off, w.promotion_begun && (w.fence.failed() || w.fence.skipped()));
+    };
+    if (const auto* other = switch_elsewhere(s, c)) note_open(other->is);
+    for (const ServiceState* mover : movers(s, c)) {
+        if (mover->running) note_open(*mover->running);
+        if (const auto& end = mover->last_switch; end && c.now.at(end->at) >= failure)
+            note(end->from, end->powered_off, end->unfenced);
+    }
+    return worst;
+}
+
 ClientView::Site site_for_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const Assessment& verdicts = s.endpoints[e].assessment;
     const auto application = application_failing_since(s, c, e), database = database_failing_since(s, c, e);
@@ -84,6 +115,7 @@ ClientView::Site site_for_clients(const ServiceState& s, const ServiceContext& c
     // A primary whose application has failed keeps replicating until it is fenced.
     if (c.service.stateful && (database || !c.service.follows_primary()))
         site.data_loss = loss_if_left(s, c, e, database.value_or(*site.failing_since));
+    if (c.service.stateful) site.unobserved_writes = unobserved_writes(s, c, e, *site.failing_since);
     return site;
 }
 
@@ -110,6 +142,9 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
         view.sites.back().simulated =
             c.drill && !view.joined_during_drill && c.datacenter(e) == c.drill->datacenter;
     }
+    for (const ServiceState* mover : movers(s, c))
+        if (mover->lost_writes && (!view.lost_writes || mover->lost_writes->at > view.lost_writes->at))
+            view.lost_writes = mover->lost_writes;
     view.no_answer =
         (s.all_down || s.all_excluded) && std::ranges::none_of(view.sites, &ClientView::Site::answered);
     if (c.drill && !c.drill->with_hooks) {

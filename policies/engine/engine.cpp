@@ -144,7 +144,8 @@ ServiceContext Engine::State::context(ServiceIndex s, Now now) const {
             &users,
             &tracks,
             &plans,
-            former_primaries};
+            former_primaries,
+            short_of_space};
 }
 
 void Engine::State::mark(ServiceIndex s) {
@@ -479,6 +480,13 @@ Effects Engine::store(bool writes, Now now) {
     return state_->step(now, [&](Effects&) {
         state_->forgetful = !writes;
         if (writes) state_->mark_all(); // a switch that waited for this alone may begin
+    });
+}
+
+Effects Engine::space(bool is_short, Now now) {
+    return state_->step(now, [&](Effects&) {
+        state_->short_of_space = is_short;
+        state_->votes.owes_announcement = true;
     });
 }
 

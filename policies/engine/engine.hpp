@@ -52,6 +52,10 @@ class Engine {
     Effects update(ModelPtr model, Now now);
     /// Whether what is decided can be stored. As long as it cannot, no switch starts by itself (L17).
     Effects store(bool writes, Now now);
+    /// Whether the state directory has less than `least_free_space`. That withdraws readiness, and stops no switch.
+    Effects space(bool is_short, Now now);
+    /// Notes which services are not ready for an automatic failover. It visits all, so call it at an interval.
+    void review_readiness(Now now);
 
     // ---- in a cluster (L22 to L26); Effects::message is what the others are to be told
     Effects told(NodeIndex from, const NodeMessage& message, Now now);

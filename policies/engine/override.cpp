@@ -2,6 +2,8 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
+#include "policies/service/runbook/prospect.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/steering.hpp"
 #include "policies/service/when.hpp"
 
@@ -139,6 +141,26 @@ std::optional<LostService> takes_last(const ServiceState& s, const ServiceContex
     return lost ? std::optional(LostService{name, ""}) : std::nullopt;
 }
 
+/// Whether the scope takes the last standby from a service that could fail over automatically.
+bool takes_last_standby(const ServiceState& s, const ServiceContext& c, const Scope& scope) {
+    if (!fails_over_automatically(c.service) || !scope.address.empty()) return false;
+    const std::string name = c.service.title();
+    bool takes = false;
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        if (e == seat(s, c) || !can_take_over(s, c, e)) continue;
+        if (!covers(scope, place_of(c.model, c.service, name, c.datacenter(e)))) return false;
+        takes = true;
+    }
+    return takes;
+}
+
+std::string failover_notice(const std::vector<std::string>& services) {
+    if (services.empty()) return {};
+    return ". This turns automatic failover off for " + services.front() +
+           (services.size() > 1 ? " and " + counted(services.size() - 1, "other service") : "") +
+           ", because no other standby can take over";
+}
+
 /// Would the end of this force-up leave the service nothing that it could be answered from? `left` are the
 /// overrides without it.
 bool rests_on(const ServiceState& s, const ServiceContext& c, const Override& forced,
@@ -262,10 +284,14 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     }
     if (!result.accepted || set.dry_run) return result;
     std::vector<LostService> losses;
+    std::vector<std::string> without_standby;
     if (set.kind < Override::Kind::force_up && o.kind != Override::Kind::partial_drain)
-        for (const ServiceIndex s : in_scope(o.scope))
+        for (const ServiceIndex s : in_scope(o.scope)) {
             if (auto loss = takes_last(services[s], context(s, now), o.scope))
                 losses.push_back(std::move(*loss));
+            else if (takes_last_standby(services[s], context(s, now), o.scope))
+                without_standby.push_back(model->services[s].title());
+        }
     if (!losses.empty() && !set.force) return refusal(losses);
     for (LostService& l : losses) result.details.push_back(std::move(l.service));
     o.since = now.wall;
@@ -286,7 +312,7 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
     out.overrides = true;
     discarded_weights.erase(o.id);
     if (result.message.empty()) result.message = done_to(o);
-    result.message += until_text(o, now.wall) + replaced + others_do(o);
+    result.message += until_text(o, now.wall) + replaced + others_do(o) + failover_notice(without_standby);
     log_override(o, Change::override_set, deed(o, o.scope.to_string(), now.wall), out, now);
     if (o.kind == Override::Kind::freeze) review_freezes(out, now);
     mark(o.scope);

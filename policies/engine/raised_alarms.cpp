@@ -11,6 +11,8 @@
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/lost_writes.hpp"
+#include "policies/service/runbook/prospect.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_end.hpp"
@@ -34,6 +36,14 @@ constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
 constexpr Duration site_boots = std::chrono::minutes(2);
 /// The nodes of a pair that start together are connected within this time.
 constexpr Duration abstention_may_pass = std::chrono::seconds(5);
+
+/// A start, a reload or the restart of another node interrupts readiness for less than this.
+constexpr Duration readiness_may_pause = std::chrono::seconds(10);
+
+/// Why a service that should fail over automatically would not; empty: it would, or it should not.
+std::string why_not_ready(const ServiceState& s, const ServiceContext& c) {
+    return fails_over_automatically(c.service) ? automatic_is_off(s, c, claims_of(s, c)).text : "";
+}
 
 /// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
 std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
@@ -82,8 +92,8 @@ class Alarms {
             add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *opening->never_passed);
         if (s_.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), s_.excluded_since);
         if (s_.no_primary || s_.no_primary_critical) {
-            Alarm& a =
-                add(AlarmId::no_primary, reason_text(s_, c_), s_.unclaimed_since.value_or(s_.plan_since));
+            Alarm& a = add_outage(AlarmId::no_primary, reason_text(s_, c_),
+                                  s_.unclaimed_since.value_or(s_.plan_since));
             if (s_.no_primary_critical) a.severity = Severity::critical;
         }
         if (const auto since = s_.pair.abstains_since; since && c_.now.mono - *since >= abstention_may_pass)
@@ -102,8 +112,8 @@ class Alarms {
         if (const auto rival = rival_of_unprobed(s_, c_))
             add(AlarmId::database_unreadable, rival->message, rival->since, dc(s_.followed->endpoint));
         if (s_.partial_failure)
-            add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
-                s_.partial_since, dc(s_.followed->endpoint));
+            add_outage(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
+                       s_.partial_since, dc(s_.followed->endpoint));
         if (has_not_started(s_)) {
             const EndpointIndex e = s_.followed->endpoint;
             Alarm& a = add(AlarmId::not_started, start_text(s_, c_), *s_.endpoints[e].starting_since, dc(e));
@@ -131,6 +141,10 @@ class Alarms {
                 s_.cannot_commit +
                     ". No failover starts for this, because the standby often has the same problem",
                 s_.cannot_commit_since, dc(*place));
+        if (auto lost = lost_writes_alarm(s_, c_)) out_.push_back(std::move(*lost));
+        if (const auto since = s_.not_ready_since; since && c_.now.mono - *since >= readiness_may_pause)
+            if (const std::string why = why_not_ready(s_, c_); !why.empty())
+                add(AlarmId::not_ready, "automatic failover is not ready: " + why, *since).quiet = true;
         if (!s_.relaxed.empty()) add(AlarmId::replication_relaxed, relaxed_text(s_), s_.relaxed_since);
         if (s_.diverging_since)
             add(AlarmId::diverging,
@@ -152,6 +166,15 @@ class Alarms {
     }
 
   private:
+    /// With the command that ends an override, if only that keeps the failover from starting.
+    Alarm& add_outage(AlarmId id, const std::string& text, Instant since,
+                      const std::string& datacenter = {}) {
+        const Override* o = override_against_failover(s_, c_);
+        if (!o) return add(id, text, since, datacenter);
+        Alarm& a = add(id, {text, {{"to allow the failover", end_command(*o)}}}, since, datacenter);
+        a.next = a.offers.front().command;
+        return a;
+    }
     void stale_claim(EndpointIndex e) {
         Alarm& a = add(AlarmId::stale_claim, stale_claim_text(s_, c_, e), s_.refused_since, dc(e));
         const Duration lasts = c_.now.mono - s_.refused_since;
@@ -394,6 +417,13 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
 }
 
 } // namespace
+
+void Engine::review_readiness(Now now) {
+    for (ServiceState& s : state_->services) {
+        if (why_not_ready(s, state_->context(s.index, now)).empty()) s.not_ready_since.reset();
+        else if (!s.not_ready_since) s.not_ready_since = now.mono;
+    }
+}
 
 std::vector<Alarm> Engine::alarms(Now now) const {
     const State& st = *state_;

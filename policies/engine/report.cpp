@@ -9,8 +9,10 @@
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/prospect.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/troubles.hpp"
@@ -90,6 +92,21 @@ std::vector<CheckLag> check_lags(const ServiceState& s, const ServiceContext& c,
     return all;
 }
 
+/// It has no figure that changes, because it becomes a label.
+std::string unmet_requirement(const MemberState& m) {
+    const Requirements& wanted = m.spec.check->requirements;
+    const Facts& facts = *m.health.last.facts;
+    if (wanted.role && facts.role != wanted.role)
+        return !facts.role                   ? "it reports no role"
+               : facts.role == Role::primary ? "it is a primary"
+                                             : "it is a standby";
+    if (facts.quorum == false && wanted.quorum) return "it has no quorum";
+    if (m.health.kept_up() == Readiness::unready && wanted.max_lag)
+        return std::string(facts.receives == false ? "it does not replicate, and " : "") +
+               "its lag exceeds max_lag (" + brief(*wanted.max_lag) + ")";
+    return facts.read_only == true ? "it is read-only" : "it does not meet the requirements of the check";
+}
+
 MemberReport report_of(const MemberState& m, Instant started) {
     const Check& check = *m.spec.check;
     MemberReport r{.id = m.id,
@@ -104,6 +121,8 @@ MemberReport report_of(const MemberState& m, Instant started) {
                    .fails = m.health.works.fails,
                    .since = m.health.since() == Instant{} ? started : m.health.since()};
     r.stateful = m.spec.stateful;
+    r.first_failed = std::min(m.health.first_failed.value_or(r.since), r.since);
+    if (r.requirements == Readiness::unready) r.unmet = unmet_requirement(m);
     r.failing_since = r.since;
     for (const Run* run : {&m.health.meets, &m.health.keeps_up})
         if (r.verdict != Readiness::unready && run->verdict == Readiness::unready)
@@ -172,6 +191,9 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
     }
     r.left_answer = state.left_answer;
     role_of(r, c.bound[e], c.members);
+    r.replaced = c.service.follows_primary() && is_replaced(s, c, e);
+    r.second_primary =
+        e != seat(s, c) && (std::ranges::count(s.primaries, e) + std::ranges::count(s.refused_claims, e) > 0);
     r.cold = state.cold;
     if (has_announced_drain(s, c, e)) r.drain_announced = state.since;
     r.lags = check_lags(s, c, e);
@@ -195,6 +217,9 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
+    r.coming_failover = coming_failover(s, c);
+    r.moved_by_another = s.no_primary && (switching_database(s, c) || switch_elsewhere(s, c));
+    r.rejoins = c.service.hooks.contains(Hook::Step::rejoin);
     r.has_unlinked_servers = c.service.has_unlinked_servers;
     r.has_database = c.service.stateful.has_value();
     r.approval_required = c.service.failover == Service::Failover::approval;
@@ -319,6 +344,7 @@ Report Engine::report(Now now) const {
     const State& st = *state_;
     Report r{.at = now, .doubt = st.doubt.active, .alarms = alarms(now), .overrides = st.overrides};
     if (st.drill) r.drill = st.drill->report;
+    if (const auto home = st.model->node.datacenter) r.node_datacenter = st.model->datacenters[*home].name;
     r.clients.files = st.model->clients->files;
     std::vector<ServiceContext> contexts;
     const RelevantOverrides relevant(st.overrides);

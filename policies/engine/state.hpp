@@ -90,6 +90,7 @@ struct Engine::State {
     };
     std::map<std::string, DiscardedWeights> discarded_weights; ///< by id: they have lost against others (L27)
     bool forgetful = false; ///< what is decided cannot be stored
+    bool short_of_space = false; ///< in the state directory
     PrimaryTracks tracks; ///< bounded by what the configuration probes
     Doubt doubt;
     std::vector<AboutToFall> about_to_fall;

@@ -2,6 +2,7 @@
 // come.
 #include "config/fingerprint.hpp"
 #include "policies/engine/record_sync.hpp"
+#include "policies/service/runbook/lost_writes.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 
 namespace fairway::policies {
@@ -35,6 +36,7 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
     for (SwitchEnd& end : ends_in(document.body)) {
         rename(end.from, engine_.other_names), rename(end.to, engine_.other_names);
         if (!keep_end(s.ends, end)) continue;
+        if (end.lost_writes) note_lost_writes(s, *end.lost_writes);
         if (!end.of_rejoin && end.serial >= latest) s.last_switch = std::make_shared<SwitchEnd>(end);
         Transition& t = add_transition(out_.transitions, context(index), Change::switch_recorded,
                                        Severity::info, account_of(end));

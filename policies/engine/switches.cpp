@@ -82,7 +82,8 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
 }
 
 Announcement Engine::State::announcement(Now now) const {
-    Announcement own{.sections = model->sections, .pair = votes.cluster.pair};
+    Announcement own{
+        .sections = model->sections, .pair = votes.cluster.pair, .short_of_space = short_of_space};
     if (votes.cluster.etcd) own.etcd = votes.records_answer;
     for (const ServiceState& s : services)
         if (const Service& service = model->services[s.index]; !service.hooks.empty())

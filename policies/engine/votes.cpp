@@ -539,7 +539,9 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     votes.heard = is.heard ? votes.heard | only(node) : votes.heard & ~only(node);
     votes.departed = departs ? votes.departed | only(node) : votes.departed & ~only(node);
     if (present != votes.is_present(node)) peer.since = now.mono;
-    if (present) // and no longer
+    if (departs) peer.stopped = now.mono;
+    else if (present) peer.stopped.reset(); // it is lost without a goodbye
+    if (present)                            // and no longer
         for (Poll& poll : votes.polls) poll.partitioned = 0;
     if (departs && votes.cluster.pair) // They would count again between its next hello and its new votes.
         for (Poll& poll : votes.polls) poll.casts[node] = Cast{.row = poll.casts[node].row};

@@ -16,6 +16,8 @@ namespace fairway::policies {
 
 namespace {
 
+constexpr Duration time_for_reboot = 5min;
+
 /// Targets of one datacenter that the same name servers do not reach, while others do.
 struct Split {
     std::size_t targets = 0;
@@ -108,6 +110,8 @@ void Engine::State::report_votes(Report& r, Now now) const {
         ClusterReport::Node& shown = r.cluster->nodes.back();
         const Assembly::Peer& peer = votes.peers[n];
         shown.stopped = heard && !votes.is_present(n);
+        const auto stop = n == votes.self() ? std::optional(started) : peer.stopped;
+        shown.rebooting = stop && now.mono - *stop < time_for_reboot;
         shown.version = peer.version;
         if (n == votes.self()) {
             shown.clock = Duration{};

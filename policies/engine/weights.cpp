@@ -217,8 +217,11 @@ CommandResult Engine::State::judge_weights(const Scope& scope, const Override::W
             if (weights[e] > 0 && services[s].start.served() && named(c.service, e, 1) &&
                 (!could_serve(services[s], c, e) || waits))
                 result.details.push_back(
-                    c.datacenter(e) + " is unhealthy or drained, and gets its share when it returns" +
-                    (could_serve(services[s], c, e) ? ", or at once if no other site is left." : "."));
+                    c.datacenter(e) +
+                    (could_serve(services[s], c, e)
+                         ? " is recovering, and gets its share when its hold-down or damping ends, or at "
+                           "once if no other site is left."
+                         : " is unhealthy or drained, and gets its share when it returns."));
         }
         std::ranges::move(other_shares(services[s], c, weights), std::back_inserter(result.details));
         if (std::string change = change_by_weights(services[s], c, weights); !change.empty())

@@ -97,9 +97,10 @@ Vote vote_of(const MemberHealth& health, Vote before, bool witnessed);
 /// What a node of a cluster knows of the others. Belongs to the engine.
 struct Assembly {
     struct Peer {
-        Instant since{};      ///< that it is heard, or is not
-        std::string why;      ///< it is not
-        bool runbook = false; ///< it says that it runs the hooks
+        Instant since{};                  ///< that it is heard, or is not
+        std::string why;                  ///< it is not
+        std::optional<Instant> stopped{}; ///< when it last said goodbye
+        bool runbook = false;             ///< it says that it runs the hooks
         std::string version{};
         std::optional<Duration> clock{};
         std::optional<Announcement> announced{}; ///< unset: it has an older version

@@ -20,8 +20,8 @@ enum class AlarmId : std::uint8_t {
     redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
     // Databases and failover
     no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
-    cannot_commit, missing_primary, only_standbys, not_promotable, diverging, approval, preflight, rejoin, unfenced, replication_relaxed,
-    not_started, lag_exceeded, abstains,
+    cannot_commit, missing_primary, only_standbys, not_promotable, diverging, approval, preflight, rejoin, unfenced, lost_writes, not_ready,
+    replication_relaxed, not_started, lag_exceeded, abstains,
     // Planned work
     frozen, hold_window, drill, weights_overdue, weights_conflict,
     // This name server
@@ -36,6 +36,24 @@ enum class AlarmId : std::uint8_t {
 };
 // clang-format on
 
+/// What the grouping into incidents and the text of a page have to know of an alarm.
+namespace alarm_class {
+enum : unsigned {
+    outage = 1U << 0,   ///< while it is critical, the clients of the service are failing
+    database = 1U << 1, ///< a fault of a database itself, even if its datacenter were healthy
+    unconfirmed =
+        1U << 2,          ///< an operator has to confirm the primary, so the incident has the alarm's command
+    switchover = 1U << 3, ///< every switchover raises it until the old primary has rejoined
+    standalone = 1U << 4, ///< it has its own incident, whatever else is wrong with the service
+    isolation = 1U << 5,  ///< a name server raises it when it loses its network
+    clusterwide = 1U << 6, ///< it names no service, and all nodes raise it for one cause
+    after_loss = 1U << 7,  ///< it follows from the loss or the return of a name server's machine
+    secondary = 1U << 8,   ///< it follows from most other faults of a service
+    blocking = 1U << 9,    ///< it names no service, and may keep all from failing over automatically
+    figures = 1U << 10,    ///< its text has measurements that change
+};
+} // namespace alarm_class
+
 struct AlarmKind {
     /// How the beginning or the end of an alarm is reported.
     struct Edge {
@@ -48,6 +66,7 @@ struct AlarmKind {
     AlarmId id;
     std::string_view name; ///< the released id; one that ends with `_` is followed by the name of a node
     Severity severity;     ///< unless `meaning` names a condition for another one
+    unsigned classes;      ///< of alarm_class
     std::string_view meaning, remedy;
     Edge raised{}, cleared{};
 };
@@ -56,6 +75,10 @@ std::span<const AlarmKind> alarm_kinds();
 const AlarmKind& alarm_kind(AlarmId id);
 /// Returns the row for the value of Alarm::id, or null.
 const AlarmKind* find_alarm_kind(std::string_view name);
+
+bool is_of_class(const Alarm& alarm, unsigned classes);
+/// Also for the alarms whose id ends with the name of a node.
+bool is_of_kind(const Alarm& alarm, AlarmId id);
 
 /// The value of Alarm::id. Only the alarms that exist once for each node take `node`.
 std::string alarm_name(AlarmId id, std::string_view node = {});

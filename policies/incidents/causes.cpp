@@ -1,6 +1,6 @@
 // Finds the cause of an alarm of a service: an override, a dead site, a target or its database.
 #include "config/sentence.hpp"
-#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/incidents/client_impact.hpp"
 #include "policies/incidents/grouping.hpp"
 #include "policies/service/overrides.hpp"
@@ -58,8 +58,8 @@ bool Grouping::is_being_started(const MemberReport& m) {
 Incident& Grouping::open(IncidentKind kind, const std::string& name, const std::string& text, Instant since,
                          const std::string& datacenter) {
     const std::string id = incident_id(kind, name);
-    const bool may_be_quiet =
-        kind == IncidentKind::check || kind == IncidentKind::datacenter || kind == IncidentKind::service;
+    const bool may_be_quiet = kind == IncidentKind::check || kind == IncidentKind::datacenter ||
+                              kind == IncidentKind::service || kind == IncidentKind::node;
     auto [at, fresh] = found_.try_emplace(id);
     if (fresh)
         at->second = {.id = id,
@@ -82,7 +82,7 @@ Incident& Grouping::in_site(Incident& i, const std::string& datacenter, bool unr
 Incident& Grouping::of_kind(Incident& i, const Alarm& a) {
     i.group = "alarm-" + a.id;
     const bool rejoins = a.id == AlarmId::stale_claim && i.kind == IncidentKind::service;
-    if (is_one_of(a, of_any_fault) || rejoins) i.follows = Incident::Follows::service;
+    if (is_of_class(a, alarm_class::secondary) || rejoins) i.follows = Incident::Follows::service;
     return i;
 }
 
@@ -141,6 +141,10 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
                                                    "long enough."
                                              : " has been down since " + begun + "."),
                   dead.since, datacenter);
+    if (dead.responds && !dead.returns)
+        known->text = "All checks in " + datacenter + " have been failing since " + begun + ".";
+    const auto is_fenced = [&](const MemberReport& m) { return m.fenced && m.datacenter == datacenter; };
+    if (std::ranges::any_of(r_.members, is_fenced)) known->follows = Incident::Follows::service;
     known->ending = dead.returns;
     known->planned = taken_out_before(datacenter, dead.since) ||
                      std::ranges::all_of(r_.members, [&](const MemberReport& m) {
@@ -151,12 +155,10 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
 }
 
 std::string Grouping::state_of(const MemberReport& m, const std::string& since) {
-    if (m.verdict != Readiness::unready && !m.recovers) {
-        Facts facts = m.last ? *m.last->facts : Facts{};
-        if (m.lag) facts.lag = m.lag; // A standby with a dead connection itself reports no lag.
-        return " has not met its requirements since " + since + (m.last ? ": " + facts.to_string() : "") +
-               ".";
-    }
+    if (m.verdict != Readiness::unready && !m.recovers)
+        return " has been failing since " + since + ": " + m.unmet + ".";
+    if (m.fenced && m.stateful && !m.recovers)
+        return " has been failing since Fairway fenced it at " + since + ".";
     if (!m.last || m.last->outcome != Outcome::fail)
         return " has been unhealthy since " + since + ", and is recovering.";
     return " has been failing since " + since + ": " + reason_with_id(m.last->reason, m.last->detail) + ".";
@@ -173,6 +175,7 @@ Incident& Grouping::target(const MemberReport& m) {
                   since, m.datacenter);
     known->planned = is_fenced_by_switchover(m, since);
     known->ending = m.recovers;
+    if (m.fenced) known->follows = Incident::Follows::service;
     // A standby still lags for a while after the private link of a pair has returned.
     if (m.stateful && m.verdict == Readiness::ready && m.lag && r_.cluster && r_.cluster->pair)
         known->follows = Incident::Follows::service;
@@ -271,7 +274,7 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
     if (Incident* link = a.id == AlarmId::cannot_commit ? broken_link(a.since) : nullptr) return *link;
     // While its rejoin is at work, an old primary is a part of the outage that it returns from.
     const bool rejoins = a.id == AlarmId::stale_claim && a.severity < Severity::critical;
-    if (is_one_of(a, of_database) && !rejoins) {
+    if (is_of_class(a, alarm_class::database) && !rejoins) {
         const std::string known = r.followed ? r.followed->system : "";
         std::string text = as_sentence(a.prose());
         constexpr std::string_view split_brain = "Split brain:";
@@ -292,15 +295,16 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
         return std::chrono::abs(m->since - a.since) < 1min;
     };
     const bool interrupted = a.id == AlarmId::preflight && std::ranges::any_of(s.failing, failed_meanwhile);
-    if (!is_one_of(a, of_runbook) || interrupted) {
+    if (!is_of_class(a, alarm_class::standalone) || interrupted) {
         const std::string& where = a.id == AlarmId::approval && r.running ? r.running->from : a.datacenter;
         if (Incident* cause = cause_in(s, where, is_urgent(r_, a, r))) return *cause;
         if (s.database) return *s.database;
     }
     Incident& i = open(IncidentKind::service, r.name + "-" + a.id, as_sentence(r.name + ": " + a.prose()),
                        a.since, a.datacenter);
-    i.planned =
-        is_one_of(a, of_switchover) && !is_urgent(r_, a, r) && !switchover_from(r_, r, a.since).empty();
+    i.patient = a.id == AlarmId::not_ready;
+    i.planned = is_of_class(a, alarm_class::switchover) && !is_urgent(r_, a, r) &&
+                !switchover_from(r_, r, a.since).empty();
     return of_kind(i, a);
 }
 

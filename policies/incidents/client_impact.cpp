@@ -1,6 +1,6 @@
 #include "policies/incidents/client_impact.hpp"
 
-#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/incidents/incidents.hpp"
 
 #include <algorithm>
@@ -42,7 +42,7 @@ bool serves_unhealthy(const Report& r, const Alarm& a, const ServiceReport& s) {
 bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {
     if (a.id == AlarmId::endpoint_unfit || a.id == AlarmId::braked) return serves_unhealthy(r, a, s);
     if (a.id == AlarmId::dead_address) return a.severity == Severity::critical;
-    if (!is_one_of(a, of_outage)) return false;
+    if (!is_of_class(a, alarm_class::outage)) return false;
     return a.severity == Severity::critical || lasts_too_long(r, a, s) ||
            switchover_from(r, s, a.since).empty();
 }
@@ -66,10 +66,10 @@ bool is_urgent(const Report& r, const Alarm& a, const ServiceReport& s) {
 }
 
 bool is_real_in_drill(const Report& r, const Alarm& a, const ServiceReport& s) {
-    if (is_one_of(a, of_database)) return a.id != AlarmId::diverging;
+    if (is_of_class(a, alarm_class::database)) return a.id != AlarmId::diverging;
     if (!is_urgent(r, a, s)) return false;
     if (s.running && s.running->waits()) return true;
-    return is_one_of(a, of_outage) && std::ranges::none_of(s.endpoints, &EndpointReport::in_plan);
+    return is_of_class(a, alarm_class::outage) && std::ranges::none_of(s.endpoints, &EndpointReport::in_plan);
 }
 
 } // namespace fairway::policies

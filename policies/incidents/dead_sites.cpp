@@ -49,8 +49,9 @@ bool was_bridged(const MemberReport& m, const EligibleSince& eligible) {
 struct SiteTargets {
     std::vector<Instant> gone, back; ///< since when; `back` answers again, and is not believed yet
     std::vector<const MemberReport*> up;
-    bool steady = false; ///< one works, or at least answers, and has done so for a while
-    bool any = false;    ///< one works
+    bool steady = false;  ///< one works, or at least answers, and has done so for a while
+    bool any = false;     ///< one works
+    bool refuses = false; ///< a machine there refuses connections
 };
 
 /// Once most targets are gone, a slow check that has not been repeated since then proves nothing.
@@ -62,6 +63,11 @@ void weigh_passing(SiteTargets& site, Instant now) {
         site.steady |= now - m->since > failed_together;
         site.any = true;
     }
+}
+
+bool has_name_server(const Report& r, std::string_view datacenter) {
+    const auto is_there = [&](const ClusterReport::Node& n) { return n.heard && n.datacenter == datacenter; };
+    return r.cluster ? std::ranges::any_of(r.cluster->nodes, is_there) : r.node_datacenter == datacenter;
 }
 
 } // namespace
@@ -85,7 +91,9 @@ std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
         if (!looks_itself(m) || !m.last || (m.last->outcome == Outcome::unknown && !m.last->about_us()))
             continue;
         SiteTargets& site = sites[m.datacenter];
-        if (is_gone(m)) site.gone.push_back(m.since);
+        site.refuses |= is_gone(m) && m.last->answered();
+        if (m.fenced && m.stateful) site.steady = true;
+        else if (is_gone(m)) site.gone.push_back(m.since);
         else if (m.verdict == Readiness::unready && m.last->outcome == Outcome::pass &&
                  !was_bridged(m, eligible))
             site.back.push_back(m.since);
@@ -106,7 +114,7 @@ std::map<std::string, DeadSite, std::less<>> find_dead_sites(const Report& r) {
         Instant since = last;
         for (const Instant t : all)
             if (last - t <= failed_together) since = std::min(since, t);
-        found.emplace(datacenter, DeadSite{since, !dead});
+        found.emplace(datacenter, DeadSite{since, !dead, site.refuses || has_name_server(r, datacenter)});
     }
     return found;
 }

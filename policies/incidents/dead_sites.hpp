@@ -12,7 +12,8 @@ inline constexpr Duration probe_round = std::chrono::seconds(3);
 
 struct DeadSite {
     Instant since;
-    bool returns = false; ///< it answers again
+    bool returns = false;  ///< it answers again
+    bool responds = false; ///< its name server does, or a machine refuses connections
 };
 
 /// Datacenters in which no probed target answers, or does so only again, by name.

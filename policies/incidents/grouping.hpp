@@ -23,12 +23,14 @@ class Grouping {
         ServiceReport* report;
         std::vector<const MemberReport*> failing{};
         Incident* database = nullptr;              ///< what is wrong with its database
+        Incident* troubled = nullptr;              ///< that of an alarm that may block its failover
         std::pair<int, Instant::duration> worst{}; ///< of its alarms: how bad, and how old
         bool state_known = false;                  ///< since when it is in its state
     };
 
     // ---- incidents.cpp
     void belongs(Alarm& a, Incident& i);
+    void place_not_ready(Alarm& a);
     std::string request_key(const Switch& w) const;
     void note_urgency(const Alarm& a, Incident& i, Standing* s) const;
     void note_forced_up(Standing& s);
@@ -63,6 +65,7 @@ class Grouping {
     Incident& cause_beside_services(const Alarm& a);
     Incident& open_beside_services(const Alarm& a, bool with_node);
     bool is_of_rollout(const Alarm& a) const;
+    bool is_of_reboot(const Alarm& a) const;
     bool is_alone() const;
     bool is_lost(const std::string& node) const;
     std::string datacenter_of_node(const std::string& name) const;
@@ -75,6 +78,7 @@ class Grouping {
     std::unordered_map<const MemberReport*, Incident*> targets_;
     std::map<std::string, Incident*> unreadable_; ///< by datacenter: a primary that rejects the probes
     std::optional<bool> link_is_broken_;          ///< of a pair; unset: not determined yet
+    Incident* blocking_ = nullptr;                ///< that of an alarm of the class `blocking`
     std::map<std::string, Incident> found_;       ///< by id
 };
 

@@ -4,6 +4,7 @@
 #include "policies/transition.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,22 @@ struct Incident {
     bool own = false;         ///< it concerns only this name server, even in a cluster
     bool of_delivery = false; ///< notifications fail
     bool quiet = false;       ///< a warning that pages nobody yet
+    /// It is quiet until no other incident has explained it for IncidentTracker::patience.
+    bool patient = false;
+    std::string cautions{}; ///< the part of `outcome` that does not count services
+};
+
+/// A switch that no operator asked for, as its incident remembers it.
+struct SwitchNote {
+    enum class Fence : std::uint8_t { none, fenced, powered_off, missed };
+    std::string service, id;
+    WallTime at{}; ///< its end
+    std::string from{}, to{};
+    Fence fence = Fence::none;
+    bool done = false;
+    bool of_primary = false; ///< the service follows a primary
+
+    auto operator<=>(const SwitchNote&) const = default;
 };
 
 struct PageText {
@@ -68,6 +85,7 @@ struct PageText {
     std::string description; ///< several lines; each command stands on its own
     std::string command;     ///< the next one to run; never one that accepts a risk without showing it
     std::string status_url, runbook_url;
+    std::string resolution{}; ///< what its resolution repeats: a summary, and details in further lines
 };
 
 /// The alert that pages for a stored incident. Its labels do not change within a revision.
@@ -93,6 +111,9 @@ struct IncidentPage {
     bool shared = false;                       ///< its incident is that of a cluster
     Delivery delivery = Delivery::always;
     std::optional<PageText> borrowed{}; ///< the text of another node, which knows more of the incident
+    bool update = false;                ///< this revision only reports switches
+    std::set<SwitchNote> switches{};
+    bool outdated = false; ///< the next revision is due, and its text must not be sent before it
 };
 
 } // namespace fairway::policies

@@ -212,6 +212,7 @@ void IncidentTracker::catch_up(Entry& e, const IncidentNews::Open& told, Instant
     }
     for (const StoredIncident* each : {&before, &is}) {
         e.is.causes.insert(each->causes.begin(), each->causes.end());
+        e.is.switches.insert(each->switches.begin(), each->switches.end());
         e.is.services.insert(each->services.begin(), each->services.end());
         e.is.severity = std::max(e.is.severity, each->severity);
         e.is.announced |= each->announced;
@@ -230,6 +231,7 @@ void IncidentTracker::catch_up(Entry& e, const IncidentNews::Open& told, Instant
 }
 
 void IncidentTracker::merge(Entry& into, const Entry& e) {
+    into.is.switches.insert(e.is.switches.begin(), e.is.switches.end());
     into.causes_seen.insert(e.causes_seen.begin(), e.causes_seen.end());
     if (e.is.announced && e.confirmed) into.is.severity = std::max(into.is.severity, e.is.severity);
     into.site_down = std::max(into.site_down, e.site_down);

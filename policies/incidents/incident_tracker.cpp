@@ -2,6 +2,7 @@
 
 #include "policies/incidents/alarm_book.hpp"
 #include "policies/incidents/page_text.hpp"
+#include "policies/incidents/switch_notes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -26,6 +27,11 @@ bool is_recent(const std::optional<Instant>& t, Instant now) {
     return t && now - *t < IncidentTracker::absorbs;
 }
 
+/// The key of Sighting::urgent that reports the switch.
+std::string key_of(const SwitchNote& n) {
+    return n.service + " switched " + n.id + " " + fairway::to_string(n.at);
+}
+
 /// "20261120-154307" of 2026-11-20T15:43:07.120Z.
 std::string uid_stamp(WallTime t) {
     std::string stamp;
@@ -36,6 +42,20 @@ std::string uid_stamp(WallTime t) {
 
 } // namespace
 
+/// The switches of one report that no operator asked for, by service.
+struct IncidentTracker::Switches {
+    std::map<std::string_view, SwitchNote> just_ended;
+    std::set<std::string_view> at_work;
+
+    explicit Switches(const Report& r) {
+        for (const ServiceReport& s : r.services) {
+            if (s.running && !s.running->requested() && !s.running->waits()) at_work.insert(s.name);
+            if (auto note = unrequested_switch(s); note && r.at.wall - note->at < absorbs)
+                just_ended.emplace(s.name, std::move(*note));
+        }
+    }
+};
+
 /// The causes of one stored incident in one report, taken together.
 struct IncidentTracker::View {
     const Incident* lead = nullptr;    ///< the dead datacenter, or else the worst cause
@@ -44,6 +64,7 @@ struct IncidentTracker::View {
     bool planned = true, unreachable = false, pages = false, ending = true, own = true;
     std::set<std::string> services, failing, waiting;
     std::vector<std::string> next;
+    std::set<std::string> switched; ///< the keys of `seen.urgent` that report switches
     Sighting seen{.level = Sighting::Level::quiet};
 
     void add(const Incident& i) {
@@ -169,7 +190,7 @@ IncidentTracker::Entry& IncidentTracker::open(const Incident& cause, Now now) {
             .datacenter = cause.datacenter,
             .planned = cause.planned,
             .text = cause.text,
-            .since = now.wall_at(cause.since),
+            .since = cause.patient ? now.wall : now.wall_at(cause.since),
             .kind = cause.kind,
             .shared = membership_.nodes > 1 && !cause.own};
     return e;
@@ -189,6 +210,27 @@ void IncidentTracker::absorb(Entry& e, const Incident& cause, Now now) {
     }
 }
 
+/// Adds the switches that have just left the failed site, and returns whether one is new. They are reported
+/// together, when no other is at work.
+bool IncidentTracker::note_switches(Entry& e, View* view, const Switches& switches, Now now) {
+    const std::size_t known = e.is.switches.size();
+    for (const auto& [service, note] : switches.just_ended) {
+        if (e.is.planned || !e.is.services.contains(note.service) || note.at < e.is.since) continue;
+        const bool was_down = std::ranges::binary_search(e.is.failing, note.service);
+        if (was_down || (view && e.is.group == "site-" + note.from)) e.is.switches.insert(note);
+    }
+    const auto is_affected = [&](std::string_view service) {
+        return e.is.services.contains(std::string(service));
+    };
+    const bool complete = std::ranges::none_of(switches.at_work, is_affected);
+    for (const SwitchNote& note : view ? e.is.switches : std::set<SwitchNote>()) {
+        const std::string key = key_of(note);
+        const bool due = complete || now.wall - note.at >= absorbs;
+        if (due || e.is.paged.contains(key)) view->seen.urgent.insert(key), view->switched.insert(key);
+    }
+    return e.is.switches.size() > known;
+}
+
 IncidentTracker::Views IncidentTracker::assign(Report& report, Changes& out) {
     // What follows from a lost node comes last, so that it finds that incident.
     for (const bool follows : {false, true})
@@ -199,6 +241,7 @@ IncidentTracker::Views IncidentTracker::assign(Report& report, Changes& out) {
             Entry& e = known ? *known : open(cause, report.at);
             absorb(e, cause, report.at);
             cause.uid = e.is.uid;
+            if (cause.patient) cause.quiet = report.at.wall - e.is.since < patience;
         }
     Views views;
     for (const Incident& cause : report.incidents) views[cause.uid].add(cause);
@@ -227,6 +270,9 @@ bool IncidentTracker::is_due(Entry& e, const View& view, Instant now) const {
                now - *e.urgent_since >= (further ? further_limit : urgent_limit);
     }
     if (restored_ && e.is.announced) return false;
+    // The cause of a consequence, such as the lag of a standby, may take longer to show.
+    const bool awaits_cause = view.lead->follows == Incident::Follows::service && !e.is.announced;
+    if (awaits_cause && now - *e.unreported < further_limit) return false;
     const bool may_be_dying = view.unreachable && !is_whole_site(*view.lead) && !e.is.page;
     return now - e.changed >= (may_be_dying ? site_settles : settles) || now - *e.unreported >= warning_limit;
 }
@@ -235,16 +281,21 @@ bool IncidentTracker::is_due(Entry& e, const View& view, Instant now) const {
 bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) const {
     std::optional<IncidentPage>& page = e.is.page;
     const bool spread = std::exchange(e.spread, false);
-    const bool urgent = !std::ranges::includes(e.is.paged, view.seen.urgent);
+    std::vector<std::string> news;
+    std::ranges::set_difference(view.seen.urgent, e.is.paged, std::back_inserter(news));
+    const bool urgent = !news.empty();
+    const bool only_switches = urgent && std::ranges::includes(view.switched, news);
     e.is.paged.insert(view.seen.urgent.begin(), view.seen.urgent.end());
     if (!view.pages)
         return level_elsewhere(e) < Sighting::Level::warning && std::exchange(page, std::nullopt).has_value();
-    if (e.is.shared && view.is_ending() && !view.calms(e, now.mono)) return false;
-    const bool whole_site = page && is_whole_site(*view.lead) && !is_whole_site(*page);
+    if (view.is_ending() && !only_switches && !view.calms(e, now.mono)) return false;
+    const bool whole_site = page && is_whole_site(*view.lead) && !is_whole_site(*page) &&
+                            view.lead->follows == Incident::Follows::nothing;
     if (page && !urgent && !spread && !view.calms(e, now.mono) && view.severity <= page->severity &&
         !(whole_site && page->severity < Severity::critical))
         return false;
     e.decided_alone = !e.confirmed;
+    const bool update = page && only_switches && view.severity <= page->severity;
     page = {.uid = e.is.uid,
             .id = e.is.id,
             .group = e.is.group,
@@ -254,7 +305,8 @@ bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) const {
             .revision = page ? page->revision + 1 : 1,
             .since = now.wall,
             .kind = e.is.kind,
-            .instance = e.is.shared && e.confirmed ? membership_.cluster : ""};
+            .instance = e.is.shared && e.confirmed ? membership_.cluster : "",
+            .update = update};
     return true;
 }
 
@@ -265,7 +317,7 @@ void IncidentTracker::advance(Entry& e, const View& view, Now now, Changes& out)
     std::erase_if(e.urgent_seen, is_old);
     std::erase_if(e.is.paged, [&](const std::string& key) { return !e.urgent_seen.contains(key); });
     const bool unwanted = e.is.page && !view.pages && level_elsewhere(e) < Sighting::Level::warning;
-    const bool withdrawn = !e.is.page && view.pages && !(e.is.shared && view.is_ending());
+    const bool withdrawn = !e.is.page && view.pages && !view.is_ending();
     if (unwanted || withdrawn || (view.pages && view.calms(e, now.mono))) e.reported.clear();
     if (!is_due(e, view, now.mono)) return;
 
@@ -273,7 +325,7 @@ void IncidentTracker::advance(Entry& e, const View& view, Now now, Changes& out)
     const bool of_site = e.is.announced && is_whole_site(e.is);
     const bool recovers = of_site && (view.lead->ending || !is_whole_site(*view.lead));
     const std::string text = recovers ? e.is.text : view.lead->text;
-    const std::string outcome = recovers && view.seen.urgent.empty() ? e.is.outcome : view.outcome();
+    const std::string outcome = recovers && view.seen.urgent == view.switched ? e.is.outcome : view.outcome();
     const bool same = e.is.outcome == outcome && e.is.next == view.next && e.is.text == text &&
                       e.is.planned == view.planned && e.is.severity >= view.severity;
     if (!of_site) {
@@ -338,6 +390,9 @@ void IncidentTracker::list_pages(Report& report, const Views& views) const {
         page.text = view ? view->lead->text : e.is.text;
         page.outcome = view ? view->outcome() : e.is.outcome;
         page.shared = e.is.shared;
+        page.switches = e.is.switches;
+        page.outdated = view && !std::ranges::includes(e.is.paged, view->seen.urgent);
+        for (const SwitchNote& note : e.is.switches) page.outdated |= !e.is.paged.contains(key_of(note));
         page.delivery = delivery_of(e);
         if (e.of_delivery && page.delivery == IncidentPage::Delivery::always)
             page.delivery = IncidentPage::Delivery::when_steady;
@@ -355,13 +410,15 @@ void IncidentTracker::list_pages(Report& report, const Views& views) const {
 IncidentTracker::Changes IncidentTracker::update(Report& report) {
     const Now now = report.at;
     Changes out = std::exchange(heard_, {});
-    const Views views = assign(report, out);
+    Views views = assign(report, out);
+    const Switches switches(report);
     std::set<std::string> dead_sites;
     for (const Incident& cause : report.incidents)
         if (is_whole_site(cause)) dead_sites.insert(cause.group);
     for (auto& [uid, e] : open_) {
         const auto found = views.find(uid);
-        const View* view = found == views.end() ? nullptr : &found->second;
+        View* view = found == views.end() ? nullptr : &found->second;
+        out.store = note_switches(e, view, switches, now) || out.store;
         // An earlier failure in a site is only hidden while the whole site is down.
         const bool hidden = e.is.announced && dead_sites.contains(e.is.group) && !is_whole_site(e.is);
         // The other nodes have to wait for what only this node can detect again.

@@ -34,6 +34,9 @@ class IncidentTracker {
     /// After a start or a reconnection, the verdicts of a node are complete at the latest after this time.
     static constexpr Duration first_verdicts = std::chrono::seconds(15);
 
+    /// How long a patient cause may last before it pages.
+    static constexpr Duration patience = std::chrono::minutes(5);
+
     struct Event {
         enum class Kind : std::uint8_t { began, changed, ended };
         Kind kind{};
@@ -90,11 +93,13 @@ class IncidentTracker {
         std::vector<IncidentPage> replaced{};     ///< pages that have given way to those of other nodes
     };
     struct View;
+    struct Switches;
     using Views = std::map<std::string, View>;
 
     Views assign(Report& report, Changes& out);
     Entry* entry_of(const Incident& cause, Instant now);
     Entry& open(const Incident& cause, Now now);
+    static bool note_switches(Entry& e, View* view, const Switches& switches, Now now);
     static void absorb(Entry& e, const Incident& cause, Now now);
     static void remember(Entry& e, const Sighting& seen, Instant now);
     bool is_due(Entry& e, const View& view, Instant now) const;

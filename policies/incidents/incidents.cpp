@@ -2,8 +2,9 @@
 
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
-#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/incidents/client_impact.hpp"
+#include "policies/incidents/fenced_targets.hpp"
 #include "policies/incidents/grouping.hpp"
 #include "policies/incidents/outcome.hpp"
 
@@ -30,6 +31,13 @@ bool is_of_state(const Alarm& a, ServiceStatus state) {
     }
 }
 
+bool may_block_failover(const Alarm& a) {
+    using namespace alarm_class;
+    if (a.id == AlarmId::approval || a.id == AlarmId::frozen) return true;
+    return a.id != AlarmId::lost_writes &&
+           is_of_class(a, outage | database | unconfirmed | standalone | secondary);
+}
+
 } // namespace
 
 Grouping::Grouping(Report& r) : r_(r), dead_(find_dead_sites(r)), acts_(r.overrides.size()) {
@@ -51,9 +59,11 @@ Grouping::Grouping(Report& r) : r_(r), dead_(find_dead_sites(r)), acts_(r.overri
 
 std::vector<Incident> Grouping::all() {
     for (Alarm& a : r_.alarms) // first, since the service's other alarms may come of them
-        if (is_one_of(a, of_database)) belongs(a, cause_of(a));
+        if (is_of_class(a, alarm_class::database)) belongs(a, cause_of(a));
     for (Alarm& a : r_.alarms)
-        if (!is_one_of(a, of_database)) belongs(a, cause_of(a));
+        if (!is_of_class(a, alarm_class::database) && a.id != AlarmId::not_ready) belongs(a, cause_of(a));
+    for (Alarm& a : r_.alarms) // last, since any other may explain them
+        if (a.id == AlarmId::not_ready) place_not_ready(a);
     if (std::ranges::count(r_.overrides, Override::Kind::force_up, &Override::kind) > 0)
         for (auto& [name, s] : services_) note_forced_up(s);
     std::vector<Incident> list;
@@ -67,7 +77,9 @@ std::vector<Incident> Grouping::all() {
         std::erase_if(i.next, [&](const std::string& command) { return !commands.insert(command).second; });
         std::vector<const ServiceReport*> affected;
         for (const std::string& name : i.services) affected.push_back(standing(name)->report);
-        i.outcome = outcome_of(i, affected, r_);
+        i.cautions = cautions_of(i, affected, r_);
+        i.outcome = fate_of(i, affected);
+        add_sentence(i.outcome, i.cautions);
         list.push_back(std::move(i));
     }
     // A failure to deliver does not hide what could not be delivered.
@@ -81,15 +93,30 @@ std::vector<Incident> Grouping::all() {
 void Grouping::belongs(Alarm& a, Incident& i) {
     a.incident = i.id;
     a.planned = i.planned;
+    a.quiet = a.quiet || is_of_reboot(a);
     i.quiet = i.quiet && (a.quiet || a.severity == Severity::info);
     Standing* s = standing(a.service);
     if (!i.planned) note_urgency(a, i, s);
+    if (!s && is_of_class(a, alarm_class::blocking)) blocking_ = &i;
     if (!s) return;
+    if (may_block_failover(a)) s->troubled = &i;
     if (i.services.empty() || i.services.back() != a.service) i.services.push_back(a.service);
     if (a.id == AlarmId::approval && s->report->stake) next_act(i, *s->report->stake);
-    if (is_one_of(a, of_unconfirmed_primary) && i.offers.empty()) i.offers = a.offers;
+    if (is_of_class(a, alarm_class::unconfirmed) && i.offers.empty()) i.offers = a.offers;
     if (!a.next.empty()) i.next.push_back(a.next);
     weigh(*s, a);
+}
+
+/// An override or another incident that explains it gets no further service or severity from it.
+void Grouping::place_not_ready(Alarm& a) {
+    Standing& s = *standing(a.service);
+    Incident* explains = s.troubled ? s.troubled : blocking_;
+    for (const EndpointReport& e : s.report->endpoints)
+        if (!explains && e.excluded) explains = act_on(e);
+    if (!explains) return belongs(a, cause_of(a));
+    a.incident = explains->id;
+    a.planned = explains->planned;
+    weigh(s, a);
 }
 
 /// A switch that waits again after a failed step needs a new approval. The nodes of a cluster each have
@@ -168,7 +195,10 @@ bool is_down(const ServiceReport& s) {
 
 bool waits_for_approval(const ServiceReport& s) { return s.running && s.running->waits(); }
 
-void group_incidents(Report& report) { report.incidents = Grouping(report).all(); }
+void group_incidents(Report& report) {
+    mark_fenced_targets(report);
+    report.incidents = Grouping(report).all();
+}
 
 std::string headline(const Report& r) {
     if (r.services.empty()) return "No service is configured.";

@@ -23,7 +23,7 @@ struct Telling {
     bool of_services; ///< each service counts once
 };
 
-constexpr std::array<Telling, 10> tellings{
+constexpr std::array<Telling, 8> tellings{
     {{{"member-down"}, "check fails", "checks fail", false},
      {{"member-up"}, "check passes", "checks pass", false},
      {{"plan-changed", "failover", "failback"},
@@ -32,14 +32,16 @@ constexpr std::array<Telling, 10> tellings{
       true},
      {{"all-down"}, "service has no site left", "services have no site left", true},
      {{"no-primary"}, "service has no primary", "services have no primary", true},
-     {{"switch-waiting"}, "service needs approval", "services need approval", true},
-     {{"switch-done"}, "switch is done", "switches are done", true},
      {{"two-primaries", "stale-claim"},
       "service has a second database that accepts writes",
       "services have a second database that accepts writes",
       true},
      {{"redundancy-back"}, "service has its redundancy again", "services have their redundancy again", true},
      {{"alarm-raised"}, "other alarm is raised", "other alarms are raised", false}}};
+
+bool stands_alone(const HistoryEntry& h) {
+    return h.what.empty() || h.what.starts_with("switch-") || h.what.starts_with("rejoin-");
+}
 
 std::string told(std::span<const HistoryEntry> all) {
     std::string text;
@@ -67,7 +69,7 @@ std::vector<Moment> moments_of(std::span<const HistoryEntry> all) {
     std::vector<Moment> moments;
     for (std::size_t first = 0; first < all.size();) {
         std::size_t end = first + 1;
-        while (!all[first].what.empty() && end < all.size() && !all[end].what.empty() &&
+        while (!stands_alone(all[first]) && end < all.size() && !stands_alone(all[end]) &&
                std::chrono::abs(all[end].at - all[end - 1].at) < one_fault &&
                std::chrono::abs(all[end].at - all[first].at) < longest)
             ++end;

@@ -9,8 +9,8 @@
 
 namespace fairway::policies {
 
-/// A transition as the journal has it, or a hook that succeeded. Without `what` it stands alone: what
-/// somebody ordered, and what failed.
+/// A transition as the journal has it. A command or a hook has no `what`. These and the steps of a switch
+/// stand alone.
 struct HistoryEntry {
     WallTime at{};
     std::string what{}, service{}, datacenter{};

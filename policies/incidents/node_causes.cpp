@@ -1,6 +1,6 @@
 // Finds the cause of an alarm that names no service. Most are about this name server or its cluster.
 #include "config/sentence.hpp"
-#include "policies/incidents/alarm_classes.hpp"
+#include "policies/incidents/alarms.hpp"
 #include "policies/incidents/grouping.hpp"
 
 #include <algorithm>
@@ -43,7 +43,7 @@ Incident& Grouping::cause_beside_services(const Alarm& a) {
         return *primary->second;
     Incident& i = open_beside_services(a, with_node);
     if (i.text.find(as_sentence(a.prose())) == i.text.npos &&
-        (!a.subject.empty() || is_one_of(a, of_cluster)))
+        (!a.subject.empty() || is_of_class(a, alarm_class::clusterwide)))
         add_sentence(i.text, a.prose());
     for (const Offer& offer : a.offers) {
         if (std::ranges::count(i.offers, offer.command, &Offer::command) > 0) continue;
@@ -52,13 +52,13 @@ Incident& Grouping::cause_beside_services(const Alarm& a) {
     }
     i.node_lost = with_node;
     i.of_delivery = a.id == AlarmId::notifications;
-    if (a.id == AlarmId::own_fault) i.quiet = a.quiet;
-    if (!with_node && is_one_of(a, of_lost_node)) i.follows = Incident::Follows::loss;
+    if (!with_node && is_of_class(a, alarm_class::after_loss)) i.follows = Incident::Follows::loss;
     // A name server that is lost with its datacenter is a part of that outage, also in its own view.
-    if (is_one_of(a, of_isolation) && is_alone()) in_site(i, datacenter_of_node(r_.cluster->self), true);
+    if (is_of_class(a, alarm_class::isolation) && is_alone())
+        in_site(i, datacenter_of_node(r_.cluster->self), true);
     else if (!home.empty() && !i.unreachable) in_site(i, home, true);
     else if (i.group != "site-" + home) i.group = i.id, i.in_site = false;
-    i.own = i.kind == IncidentKind::node && !i.in_site && !is_one_of(a, of_cluster);
+    i.own = i.kind == IncidentKind::node && !i.in_site && !is_of_class(a, alarm_class::clusterwide);
     return i;
 }
 
@@ -77,7 +77,7 @@ Incident& Grouping::open_beside_services(const Alarm& a, bool with_node) {
         if (!i.planned) i.severity = Severity::warning;
         return i;
     }
-    if (is_one_of(a, std::array{AlarmId::answers_differ})) return open_as(node, "answers_differ");
+    if (is_of_kind(a, AlarmId::answers_differ)) return open_as(node, "answers_differ");
     if (a.datacenter.empty() || a.id == AlarmId::etcd_member)
         return open_as(node, a.id, a.id == AlarmId::hold_window);
     if (a.id == AlarmId::flaky_target) return open_as(check, a.id + "-" + a.datacenter);
@@ -92,8 +92,17 @@ bool Grouping::is_of_rollout(const Alarm& a) const {
     const auto explains = [&](const ClusterReport::Node& n) {
         return a.id == alarm_name(AlarmId::answers_differ, n.name) && n.differs && !n.differs->empty();
     };
-    return is_one_of(a, std::array{AlarmId::checks_differ}) ||
+    return is_of_kind(a, AlarmId::checks_differ) ||
            (r_.cluster && std::ranges::any_of(r_.cluster->nodes, explains));
+}
+
+/// A warning about a name server that was stopped cleanly a moment ago, or about what runs on its machine.
+bool Grouping::is_of_reboot(const Alarm& a) const {
+    if (!r_.cluster || a.severity == Severity::critical) return false;
+    const bool of_node = a.id == AlarmId::node_lost || a.id == AlarmId::etcd_member;
+    return std::ranges::any_of(r_.cluster->nodes, [&](const ClusterReport::Node& n) {
+        return n.rebooting && (of_node ? n.name == a.subject : a.id == AlarmId::notifications);
+    });
 }
 
 /// Whether this node reaches none of several others, or neither its peer nor a reference, so that the fault

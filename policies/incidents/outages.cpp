@@ -10,6 +10,10 @@ namespace fairway::policies {
 
 namespace {
 
+/// An outage begins with its first failed probe. With the default interval, the failure is at most this much
+/// older.
+constexpr Duration failure_unnoticed = std::chrono::seconds(3);
+
 WallTime end_of_outage(const ServiceOutage& o) {
     return o.end == ServiceOutage::End::open ? WallTime::max() : o.ended;
 }
@@ -64,6 +68,7 @@ bool OutageTracker::note_failure(Tracked& t, const ClientView& view, Now now) {
     if (!t.open) {
         t.began = std::min(std::max(*since, t.previous_end), now.mono);
         t.reported = false;
+        t.unobserved_writes = Unobserved::none;
         t.open = ServiceOutage{.service = view.service,
                                .datacenter = failed ? failed->datacenter : "",
                                .cause = failed ? failed->cause : ServiceOutage::Cause::no_answer,
@@ -76,6 +81,7 @@ bool OutageTracker::note_failure(Tracked& t, const ClientView& view, Now now) {
     }
     ServiceOutage& o = *t.open;
     t.last_failing = now.mono;
+    if (failed) t.unobserved_writes = std::max(t.unobserved_writes, failed->unobserved_writes);
     if (o.partial && !some_work) o.partial = t.reported = false;
     if (o.drill && view.needs_hooks && !o.needs_hooks) o.needs_hooks = true, t.reported = false;
     if (failed && failed->data_loss && !o.data_loss) o.data_loss = failed->data_loss, t.reported = false;
@@ -103,6 +109,22 @@ ServiceOutage OutageTracker::close_working(Tracked& t, const ClientView& view, N
     std::vector<std::string> names;
     for (const auto& [name, since] : t.answer) names.push_back(name);
     o.to = listed(names);
+    if (stayed || o.drill || t.unobserved_writes == Unobserved::none) return o;
+    t.uncounted = o;
+    t.uncounted->data_loss.reset();
+    if (o.data_loss && t.unobserved_writes == Unobserved::until_fence)
+        t.uncounted->data_loss = *o.data_loss + (o.ended - o.began) + failure_unnoticed;
+    o.data_loss.reset();
+    return o;
+}
+
+/// The last outage once more, when the rejoin hook has reported what it has lost.
+std::optional<ServiceOutage> OutageTracker::count_loss(Tracked& t, const ClientView& view) {
+    const auto& lost = view.lost_writes;
+    if (!t.uncounted || !lost || lost->datacenter != t.uncounted->datacenter || lost->at < t.uncounted->began)
+        return std::nullopt;
+    ServiceOutage o = *std::exchange(t.uncounted, std::nullopt);
+    if (!lost->possible()) o.data_loss = Duration{};
     return o;
 }
 
@@ -116,11 +138,12 @@ OutageTracker::Changes OutageTracker::conclude(Tracked& t, const ClientView& vie
     const bool fails = note_failure(t, view, now);
     if (t.open && !fails && !any_answered(&ClientView::Site::undecided))
         changes.push_back(close_working(t, view, now));
+    if (auto counted = count_loss(t, view)) changes.push_back(std::move(*counted));
     if (t.open && !std::exchange(t.reported, true)) {
         t.open->began = now.wall_at(t.began);
         changes.push_back(*t.open);
     }
-    if (t.open || any_answered(&ClientView::Site::unhealthy)) watched_.insert(view.service);
+    if (t.open || t.uncounted || any_answered(&ClientView::Site::unhealthy)) watched_.insert(view.service);
     else watched_.erase(view.service);
     return changes;
 }

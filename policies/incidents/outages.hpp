@@ -46,6 +46,9 @@ class OutageTracker {
         Duration ttl{};
         Instant cached_until{}; ///< when the last of the earlier answers expires
         std::optional<ServiceOutage> open;
+        Unobserved unobserved_writes = Unobserved::none; ///< of `open`
+        /// It has ended with such writes, and awaits the rejoin hook's count. `data_loss` is the upper bound.
+        std::optional<ServiceOutage> uncounted;
         bool reported = false; ///< `open` has been returned as it is
         Instant began{}, last_failing{};
         Instant previous_end = Instant::min();
@@ -53,6 +56,7 @@ class OutageTracker {
     static bool note_failure(Tracked& t, const ClientView& view, Now now);
     static ServiceOutage close(Tracked& t, ServiceOutage::End end, Instant at, Now now);
     static ServiceOutage close_working(Tracked& t, const ClientView& view, Now now);
+    static std::optional<ServiceOutage> count_loss(Tracked& t, const ClientView& view);
     Changes conclude(Tracked& t, const ClientView& view, Now now);
 
     std::map<std::string, Tracked> services_;

@@ -84,7 +84,7 @@ void add_first_acts(std::string& text, const Incident& i, AffectedServices affec
 std::string automatic_failover_outcome(const Report& r) {
     std::vector<const ServiceReport*> off;
     for (const ServiceReport& s : r.services)
-        if (!s.automatic_off.empty() && !s.approval_required) off.push_back(&s);
+        if (!s.automatic_off.empty() && !s.approval_required && !s.running) off.push_back(&s);
     if (off.empty()) return {};
     return "automatic failover is off for " + off.front()->name +
            (off.size() > 1 ? " and " + counted(off.size() - 1, "other service") : "") + ": " +
@@ -93,10 +93,14 @@ std::string automatic_failover_outcome(const Report& r) {
 
 } // namespace
 
-std::string outcome_of(const Incident& i, std::span<const ServiceReport* const> affected,
-                       const Report& report) {
-    if (i.kind == IncidentKind::failback) return failback_outcome(i);
-    std::string text = fate_of_services(i, affected);
+std::string fate_of(const Incident& i, std::span<const ServiceReport* const> affected) {
+    return i.kind == IncidentKind::failback ? failback_outcome(i) : fate_of_services(i, affected);
+}
+
+std::string cautions_of(const Incident& i, std::span<const ServiceReport* const> affected,
+                        const Report& report) {
+    std::string text;
+    if (i.kind == IncidentKind::failback) return text;
     std::set<std::string> fences;
     for (const ServiceReport* s : affected)
         if (s->running) fences.insert(fence_text(*s->running));

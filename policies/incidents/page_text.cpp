@@ -2,6 +2,8 @@
 
 #include "config/sentence.hpp"
 #include "policies/incidents/alarms.hpp"
+#include "policies/incidents/incidents.hpp"
+#include "policies/incidents/switch_notes.hpp"
 
 #include <algorithm>
 #include <set>
@@ -20,15 +22,9 @@ struct PageContent {
     std::vector<const Incident*> causes;
     std::vector<const Alarm*> alarms; ///< the most important first
     std::set<std::string> failing, waiting, critical, others;
-    std::set<std::string> acts; ///< what has to be done before an approval
+    std::set<std::string> acts;                 ///< what has to be done before an approval
+    std::vector<const ServiceReport*> services; ///< the most urgent first
 };
-
-std::string some_names(const std::vector<std::string>& names, std::size_t most) {
-    if (names.size() <= most) return listed(names);
-    std::vector<std::string> some(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(most));
-    some.push_back(std::to_string(names.size() - most) + " more");
-    return listed(some);
-}
 
 /// The services of a page, the most urgent first.
 std::vector<std::string> services_by_urgency(const PageContent& c) {
@@ -50,16 +46,43 @@ int importance_of(const Alarm& a) {
     return a.severity == Severity::warning ? 1 : 0;
 }
 
+std::string prose_of(const Alarm& a, Figures figures) {
+    const bool changes = figures == Figures::omitted && is_of_class(a, alarm_class::figures);
+    return changes ? std::string(find_alarm_kind(a.id)->meaning) : a.prose();
+}
+
 /// Each command stands below its condition.
-std::string lines_of(const Alarm& a) {
-    std::string text = a.prose();
+std::string lines_of(const Alarm& a, Figures figures) {
+    std::string text = prose_of(a, figures);
     for (const Offer& offer : a.offers)
         text += (a.offers.size() > 1 ? "\n" : " ") + with_capital(offer.condition) + ":\n" + offer.command;
     return text;
 }
 
+/// Leaves out the alarms that say nothing beside the rows and the summary.
+void drop_repetitions(PageContent& c, const IncidentPage& page, const SiteRows& rows) {
+    std::set<std::string_view> not_ready, without_primary;
+    for (const Alarm* a : c.alarms) {
+        if (a->id == AlarmId::not_ready) not_ready.insert(a->service);
+        if (a->id == AlarmId::no_primary || a->id == AlarmId::partial_failure)
+            without_primary.insert(a->service);
+    }
+    const bool of_node = c.services.empty() && std::ranges::any_of(c.causes, &Incident::node_lost);
+    std::erase_if(c.alarms, [&](const Alarm* a) {
+        if (a->id == AlarmId::endpoint_unfit)
+            return a->next.empty() && rows.explains(a->service, a->datacenter);
+        if (a->id == AlarmId::node_lost && !c.services.empty()) return true;
+        if (a->id == AlarmId::no_primary && c.waiting.contains(a->service)) return true;
+        if (a->id == AlarmId::not_ready && (of_node || without_primary.contains(a->service))) return true;
+        if (a->id == AlarmId::redundancy_lost &&
+            (not_ready.contains(a->service) || without_primary.contains(a->service)))
+            return true;
+        return a->offers.empty() && page.text.find(a->prose()) != std::string::npos;
+    });
+}
+
 /// Every critical alarm up to the limit, and beyond it one alarm of each kind.
-void add_details(std::string& text, const PageContent& c) {
+void add_details(std::string& text, const PageContent& c, Figures figures) {
     std::map<std::string_view, std::size_t> shown, left_out;
     std::size_t critical = 0;
     for (const Alarm* a : c.alarms) {
@@ -68,7 +91,7 @@ void add_details(std::string& text, const PageContent& c) {
             ++left_out[a->id];
             continue;
         }
-        text += (a->service.empty() ? "" : a->service + ": ") + lines_of(*a) + "\n";
+        text += (a->service.empty() ? "" : a->service + ": ") + lines_of(*a, figures) + "\n";
     }
     std::vector<std::string> rest;
     rest.reserve(left_out.size());
@@ -76,12 +99,11 @@ void add_details(std::string& text, const PageContent& c) {
     if (!rest.empty()) text += "Further alarms: " + listed(rest) + ".\n";
 }
 
-std::string description_of(const PageContent& c) {
-    std::string text;
+std::string description_of(const PageContent& c, std::string text, Figures figures) {
     std::size_t lines = 0;
     for (const std::string& act : c.acts)
         if (++lines <= most_acts) text += act + "\n";
-    add_details(text, c);
+    add_details(text, c, figures);
     std::vector<std::string> commands;
     for (const Incident* cause : c.causes)
         for (const std::string& command : cause->next)
@@ -96,7 +118,8 @@ std::string description_of(const PageContent& c) {
         std::vector<std::string> fresh;
         for (const std::string& name : *names)
             if (named.insert(name).second) fresh.push_back(name);
-        if (!fresh.empty()) text += title + some_names(fresh, most_names) + ".\n";
+        if (!fresh.empty() && c.services.size() > most_in_summary)
+            text += title + some_names(fresh, most_names) + ".\n";
     }
     if (!text.empty()) text.pop_back();
     return text;
@@ -115,40 +138,120 @@ std::string command_of(const IncidentPage& page, const PageContent& c,
     return "fairwayctl status" + (page.kind == IncidentKind::datacenter ? " " + page.datacenter : "");
 }
 
-PageText text_of_page(const Report& r, const IncidentPage& page, PageContent& c) {
+std::string clock_time(WallTime t) { return fairway::to_string(t).substr(11, 8) + " UTC"; }
+
+/// "Clients of shop are failing. www is served from west."
+std::string client_experience(const PageContent& c) {
+    std::vector<std::string> failing;
+    std::map<std::string, std::vector<std::string>> served; // by their sites
+    for (const ServiceReport* s : c.services) {
+        std::vector<std::string> sites;
+        for (const EndpointReport& e : s->endpoints)
+            if (e.in_plan && e.share > 0) sites.push_back(e.datacenter);
+        if (s->failing || is_down(*s)) failing.push_back(s->name);
+        else if (!sites.empty()) served[some_names(sites, most_in_summary)].push_back(s->name);
+    }
+    std::string text;
+    if (!failing.empty()) text = "Clients of " + some_names(failing, most_in_summary) + " are failing.";
+    std::size_t told = 0;
+    for (const auto& [sites, names] : served)
+        if (++told <= most_in_summary)
+            text += (text.empty() ? "" : " ") + some_names(names, most_in_summary) +
+                    (names.size() == 1 ? " is" : " are") + " served from " + sites + ".";
+    return text;
+}
+
+/// Whether a failover will start, and when. Empty: the service needs none.
+std::string prospect_of(const ServiceReport& s, Now now) {
+    if (s.running)
+        return "to " + s.running->to + (s.running->waits() ? " needs approval" : " is in progress");
+    if (const auto& next = s.coming_failover)
+        return "to " + next->to + " starts at " + clock_time(now.wall_at(next->starts)) + " if this lasts";
+    if (!s.followed || !s.failing || s.moved_by_another) return {};
+    // The alarm `no_primary` has its own reason.
+    const bool has_reason = s.state == ServiceStatus::partial_failure && !s.automatic_off.empty();
+    return "does not start automatically" + (has_reason ? ": " + s.automatic_off : "");
+}
+
+std::string failover_prospects(const PageContent& c, Now now) {
+    std::map<std::string, std::vector<std::string>> prospects;
+    for (const ServiceReport* s : c.services)
+        if (const std::string prospect = prospect_of(*s, now); !prospect.empty())
+            prospects[prospect].push_back(s->name);
+    std::string text;
+    std::size_t told = 0;
+    for (const auto& [prospect, names] : prospects) {
+        const std::string whose =
+            c.services.size() > 1 ? "of " + some_names(names, most_in_summary) + " " : "";
+        if (++told <= most_in_summary)
+            add_sentence(text, std::string("A failover ").append(whose).append(prospect));
+    }
+    return text;
+}
+
+std::string summary_of(const Report& r, const IncidentPage& page, const PageContent& c, Figures figures) {
+    std::string cause = page.text;
+    for (const Alarm* a : c.alarms)
+        if (const auto at = cause.find(a->prose()); at != cause.npos)
+            cause.replace(at, a->prose().size(), prose_of(*a, figures));
+    std::vector<std::string> parts;
+    if (page.update) parts.emplace_back("Update:");
+    if (page.kind == IncidentKind::node && !r.node.empty()) parts.push_back(r.node + ":");
+    if (!c.alarms.empty() && is_split_brain(*c.alarms.front()) && !cause.starts_with("Split brain"))
+        parts.push_back("Split brain in " + c.alarms.front()->service + ".");
+    if (page.kind != IncidentKind::service || !c.failing.empty()) parts.push_back(client_experience(c));
+    parts.push_back(cause.ends_with('.') ? cause : cause + ".");
+    parts.push_back(switches_text(page.switches, r.at.wall, most_in_summary));
+    parts.push_back(failover_prospects(c, r.at));
+    std::set<std::string_view> told;
+    for (const Incident* i : c.causes) {
+        if (i->node_lost && !c.services.empty()) continue; // the rows name the node
+        if (told.size() < most_in_summary && told.insert(i->cautions).second) parts.push_back(i->cautions);
+    }
+    if (c.causes.empty()) parts.push_back(page.outcome); // the previous process has seen them
+    std::string text;
+    for (const std::string& part : parts) text += (text.empty() || part.empty() ? "" : " ") + part;
+    std::ranges::replace(text, '\n', ' ');
+    return text;
+}
+
+/// The summary names only the first services of each kind of switch.
+std::string all_switches(const IncidentPage& page, WallTime now) {
+    return page.switches.size() > most_in_summary ? switches_text(page.switches, now, most_names) + "\n" : "";
+}
+
+PageText text_of_page(const Report& r, const IncidentPage& page, PageContent& c, const SiteRows& rows,
+                      Figures figures) {
     std::ranges::stable_sort(c.alarms, std::greater<>(), [](const Alarm* a) { return importance_of(*a); });
-    const std::vector<std::string> services = services_by_urgency(c);
-    PageText t{.summary = page.kind == IncidentKind::node && !r.node.empty() ? r.node + ": " : "",
-               .description = description_of(c),
+    std::vector<std::string> services;
+    for (const ServiceReport* s : c.services) services.push_back(s->name);
+    PageText t{.summary = summary_of(r, page, c, figures),
                .command = command_of(page, c, services),
                .status_url = r.status_url,
                .runbook_url = r.status_url + "docs/alarms.md"};
-    if (!c.alarms.empty() && is_split_brain(*c.alarms.front()) && !page.text.starts_with("Split brain"))
-        t.summary += "Split brain in " + c.alarms.front()->service + ". ";
-    t.summary += page.text;
-    if (!t.summary.ends_with('.')) t.summary += '.';
-    if (!page.outcome.empty()) t.summary += " " + page.outcome;
-    if (!services.empty() && !(services.size() == 1 && page.text.starts_with(services.front())))
-        t.summary += (services.size() == 1 ? " Service: " : " Services: ") +
-                     some_names(services, most_in_summary) + ".";
-    std::ranges::replace(t.summary, '\n', ' ');
+    if (!page.switches.empty())
+        t.resolution = switches_text(page.switches, r.at.wall, most_in_summary) + "\n" +
+                       all_switches(page, r.at.wall) + way_back(page.switches);
     if (services.size() == 1 && !t.status_url.empty())
         t.status_url += "?find=" + services.front().substr(0, services.front().find(' '));
     if (const AlarmKind* kind = c.alarms.empty() ? nullptr : find_alarm_kind(c.alarms.front()->id))
         t.runbook_url += "#" + std::string(kind->name.substr(0, kind->name.find_last_not_of('_') + 1));
+    drop_repetitions(c, page, rows);
+    t.description = description_of(c, rows.of(c.services) + work_left(page.switches, r), figures);
+    if (const std::string all = all_switches(page, r.at.wall); !all.empty())
+        t.description += "\n" + all.substr(0, all.size() - 1);
     return t;
 }
 
 } // namespace
 
-std::map<std::string, PageText> page_texts(const Report& r) {
+std::map<std::string, PageText> page_texts(const Report& r, Figures figures) {
     std::map<std::string, PageText> texts;
     if (r.pages.empty()) return texts;
     std::map<std::string_view, PageContent> by_uid;
     std::unordered_map<std::string_view, PageContent*> by_cause;
-    std::unordered_map<std::string_view, const Stake*> stakes;
-    for (const ServiceReport& s : r.services)
-        if (s.stake && !s.stake->first.empty()) stakes[s.name] = &*s.stake;
+    std::unordered_map<std::string_view, const ServiceReport*> services;
+    for (const ServiceReport& s : r.services) services[s.name] = &s;
     for (const Incident& i : r.incidents) {
         PageContent& c = by_uid[i.uid];
         by_cause[i.id] = &c;
@@ -157,7 +260,8 @@ std::map<std::string, PageText> page_texts(const Report& r) {
         c.waiting.insert(i.waiting.begin(), i.waiting.end());
         c.others.insert(i.services.begin(), i.services.end());
         for (const std::string& name : i.waiting)
-            if (stakes.contains(name)) c.acts.insert(as_sentence(name + ": first " + stakes[name]->first));
+            if (const auto& stake = services.at(name)->stake; stake && !stake->first.empty())
+                c.acts.insert(as_sentence(name + ": first " + stake->first));
     }
     for (const Alarm& a : r.alarms) {
         const auto c = by_cause.find(a.incident);
@@ -165,9 +269,13 @@ std::map<std::string, PageText> page_texts(const Report& r) {
         c->second->alarms.push_back(&a);
         if (a.severity == Severity::critical && !a.service.empty()) c->second->critical.insert(a.service);
     }
+    for (auto& [uid, c] : by_uid)
+        for (const std::string& name : services_by_urgency(c)) c.services.push_back(services.at(name));
+    const SiteRows rows(r, figures);
     for (const IncidentPage& page : r.pages)
         if (!texts.contains(page.uid))
-            texts[page.uid] = page.borrowed ? *page.borrowed : text_of_page(r, page, by_uid[page.uid]);
+            texts[page.uid] =
+                page.borrowed ? *page.borrowed : text_of_page(r, page, by_uid[page.uid], rows, figures);
     return texts;
 }
 

@@ -1,7 +1,8 @@
-// The text of a page. It stands in for all alarms of its incident, so it names what they name.
+// The text of a page: what clients experience, a row for each affected site, and what stands in the way with
+// its command.
 #pragma once
 
-#include "policies/incidents/report.hpp"
+#include "policies/incidents/site_rows.hpp"
 
 #include <map>
 #include <string>
@@ -9,6 +10,6 @@
 namespace fairway::policies {
 
 /// The texts of Report::pages, by uid.
-std::map<std::string, PageText> page_texts(const Report& report);
+std::map<std::string, PageText> page_texts(const Report& report, Figures figures = Figures::shown);
 
 } // namespace fairway::policies

@@ -33,6 +33,9 @@ struct MemberReport {
     bool cold = false;         ///< it is in a cold standby, where it may be down
     bool stateful = false;
     Instant failing_since{};   ///< `since`, or since when it has not met its requirements
+    Instant first_failed{};    ///< the first probe of its failure, which precedes the verdict
+    std::string unmet{};       ///< the requirement that it misses, in words: "it is a standby"
+    bool fenced = false;       ///< the fence of a failover has stopped it (policies/incidents/fenced_targets.hpp)
 };
 
 /// The name servers that decide together (L22), as this one knows them.
@@ -44,6 +47,7 @@ struct ClusterReport {
         Instant since{};
         std::string why{}; ///< it is not heard
         bool stopped = false; ///< it has said goodbye
+        bool rebooting = false; ///< it did so a few minutes ago, or it is this node and has just started
         std::string version{};
         std::optional<Duration> clock{};                    ///< how far it is ahead of this node's
         std::optional<bool> etcd{};                         ///< it can write there; unset: not known, or none
@@ -121,6 +125,14 @@ struct EndpointReport {
     bool held_down = false; ///< it is served, has passed `rise` probes, and only waits for `hold_down`
     CapCause cap = CapCause::none;
     std::optional<Instant> drain_announced{}; ///< since when its agent requests no traffic
+    bool replaced = false;       ///< Fairway has replaced its primary, which has not rejoined yet
+    bool second_primary = false; ///< its database accepts writes, and does not get the traffic
+};
+
+/// A failover that starts by itself if the outage lasts.
+struct ComingFailover {
+    std::string to;
+    Instant starts{};
 };
 
 /// After a switchover, the old primary has this long to become a healthy standby.
@@ -137,6 +149,9 @@ struct ServiceReport {
     std::vector<EndpointReport> endpoints;
     std::optional<Switch> running;
     std::optional<Stake> stake{}; ///< of `running`, while it waits for approval
+    std::optional<ComingFailover> coming_failover{};
+    bool moved_by_another = false; ///< another service has a switch that moves its database
+    bool rejoins = false;          ///< it has a rejoin hook
     std::string rejoin_progress{}; ///< as a running rejoin hook has reported it
     std::string running_on{}; ///< the other name server that has it; empty: this one
     std::optional<SwitchEnd> last_switch{};
@@ -235,6 +250,7 @@ struct Report {
     bool redetecting = false; ///< incidents of the previous process have yet to be detected again
     std::string node{}, status_url{}; ///< the URL ends with a slash; empty: there is no status page
     Instant configured{};             ///< when the configuration came into force
+    std::string node_datacenter{};    ///< empty: not configured
     std::vector<IgnoredObject> ignored{};
     std::vector<std::string> awaited_clusters{}; ///< readiness waits for their first list
 };

@@ -1,7 +1,7 @@
 // An outage: a period in which the published answer of a service did not work for its clients.
 #pragma once
 
-#include "config/model.hpp"
+#include "policies/switch.hpp"
 
 #include <optional>
 #include <string>
@@ -24,12 +24,19 @@ struct ServiceOutage {
     Duration ttl{};          ///< how long after the end a resolver may have kept the failing answer
     Objectives objectives{}; ///< as configured when it began
     bool has_database = false;
-    std::optional<Duration> data_loss{}; ///< the replication lag at the failure; unset: unknown
+    std::optional<Duration> data_loss{}; ///< unset: unknown
     bool partial = false;                ///< the answer also had a datacenter that worked
     bool planned = false;                ///< a switchover had stopped the primary
     bool spans_restart = false;          ///< nothing was probed for a part of it
     bool drill = false;
     bool needs_hooks = false; ///< the drill did not run the hooks or get the approval that a failover needs
+};
+
+/// For how long an old primary may have accepted writes that no probe has seen.
+enum class Unobserved : std::uint8_t {
+    none,
+    until_fence, ///< it was powered off
+    without_end, ///< it was not fenced
 };
 
 /// What the clients of one service get from the current decision (Engine::client_view).
@@ -44,6 +51,7 @@ struct ClientView {
         bool unhealthy = false;              ///< it can start to fail again without a new verdict
         std::optional<Duration> data_loss{}; ///< if it is left now
         bool simulated = false;              ///< a drill is simulating its loss
+        Unobserved unobserved_writes = Unobserved::none;
     };
     std::string service;
     std::vector<Site> sites{};
@@ -55,6 +63,7 @@ struct ClientView {
     bool switchover = false;  ///< a switch that may lose no write is running
     bool needs_hooks = false; ///< as in ServiceOutage
     bool joined_during_drill = false;
+    std::optional<LostWrites> lost_writes{};
 };
 
 } // namespace fairway::policies

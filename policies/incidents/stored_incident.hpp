@@ -24,6 +24,7 @@ struct StoredIncident {
     bool shared = false;                       ///< all nodes of the cluster have it
     unsigned version = 0;                      ///< counts its events, on whichever node
     unsigned page_version = 0;                 ///< counts the beginnings, revisions and withdrawals of `page`
+    std::set<SwitchNote> switches{};
 };
 
 /// What one node sees of an incident now.

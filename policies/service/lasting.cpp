@@ -72,6 +72,7 @@ template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {
     a("wait_cause", s.wait_cause);
     a("wait_blocker", s.wait_blocker);
     a("wait_node", s.wait_node);
+    a("powered_off", s.powered_off);
 }
 
 template<class A, Is<Switch> S> void describe(A& a, S& s) {
@@ -85,6 +86,13 @@ template<class A, Is<Switch> S> void describe(A& a, S& s) {
         const SwitchRecord record = record_of(s);
         describe(a, record);
     }
+}
+
+template<class A, Is<LostWrites> S> void describe(A& a, S& s) {
+    a("commits", s.commits);
+    a("path", s.path);
+    a("datacenter", s.datacenter);
+    a("at", s.at);
 }
 
 template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
@@ -107,6 +115,9 @@ template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
     a("node", s.node);
     a("serial", s.serial);
     a("unfenced", s.unfenced);
+    a("powered_off", s.powered_off);
+    a("no_loss", s.no_loss);
+    a("lost_writes", s.lost_writes);
 }
 
 template<class A, Is<ProvisionalMove> S> void describe(A& a, S& s) {
@@ -349,6 +360,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
                one("cannot_fence", e.cannot_fence);
                one("promotes", e.promotes);
            });
+    a("lost_writes", s.lost_writes);
     a("relaxed", s.relaxed);
     a("relaxed_since", since_if(!s.relaxed.empty(), s.relaxed_since),
       [&](auto t) { s.relaxed_since = t.value_or(Instant{}); });

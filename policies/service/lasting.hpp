@@ -85,7 +85,8 @@ struct Lasting {
     std::optional<Switch> running;
     std::vector<SwitchEnd> ends;  ///< in a cluster: of the latest switches of all nodes, oldest first
     std::optional<Rejoin> rejoin; ///< is waited for, or failed
-    std::string relaxed;          ///< the promote hook's warning, until the old primary has rejoined
+    std::optional<LostWrites> lost_writes; ///< the latest report of a rejoin hook
+    std::string relaxed;                   ///< the promote hook's warning, until the old primary has rejoined
     Instant relaxed_since{};
     std::optional<WallTime> diverging_since; ///< both sides of an eventual store are written, and cut off
     std::optional<FaultRecord> fault;        ///< the last one, and the data it put at risk

@@ -134,6 +134,8 @@ struct ServiceState : Lasting {
     std::string cannot_commit;     ///< what was reported of the primary; empty: it completes writes
     Instant cannot_commit_since{};
 
+    std::optional<Instant> not_ready_since; ///< for an automatic failover, as of Engine::review_readiness()
+
     bool rejoin_running = false;              ///< its hook
     std::string rejoin_progress;              ///< as that hook has reported it last
     Instant rejoin_pause{};                   ///< until when a hook that found the server away is not run again
@@ -151,6 +153,7 @@ struct ServiceState : Lasting {
 struct DatabaseUsers {
     std::vector<std::set<ServiceIndex>> served; ///< by datacenter: no application of theirs fails there
     std::set<ServiceIndex> switching;           ///< had a switch, or a rejoin hook, at their last turn
+    std::set<ServiceIndex> switched;            ///< knew of a power-off, a missing fence or lost writes
     std::set<ServiceIndex> moved;               ///< knew of a primary that Fairway has replaced
     /// By stateful member: they follow a primary, and could not be served from the member's datacenter.
     std::map<MemberSlot, std::set<ServiceIndex>> stranded;
@@ -175,6 +178,7 @@ struct ServiceContext {
     const PrimaryTracks* tracks = nullptr; ///< set where `all` is
     PlanCache* plans = nullptr;            ///< set where `all` is
     std::span<const SharedClaim> former_primaries{}; ///< that removed services have followed
+    bool short_of_space = false;                     ///< in the state directory
 
     const std::string& datacenter(EndpointIndex e) const { return model.datacenter_of(service, e).name; }
     std::optional<EndpointIndex> endpoint_in(std::string_view datacenter) const {

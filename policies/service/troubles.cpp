@@ -2,80 +2,13 @@
 
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
-#include "policies/service/runbook/gate.hpp"
-#include "policies/service/runbook/runner.hpp"
-#include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/trigger.hpp"
+#include "policies/service/overrides.hpp"
+#include "policies/service/runbook/prospect.hpp"
 #include "policies/service/steering.hpp"
 
 #include <algorithm>
 
 namespace fairway::policies {
-
-namespace {
-
-std::string sites_of(std::span<const EndpointIndex> endpoints, const ServiceContext& c) {
-    std::vector<std::string> names;
-    for (const EndpointIndex e : endpoints) names.push_back(c.datacenter(e));
-    return listed(names);
-}
-
-std::string switch_progress(const Switch& w, const std::string& whose = "") {
-    return "a switch to " + w.to + whose +
-           (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step)) + ")");
-}
-
-/// Another service of the same database that has a switch, or null.
-const ServiceState* sharer_with_switch(const ServiceState& s, const ServiceContext& c) {
-    if (!c.users) return nullptr;
-    for (const ServiceIndex index : c.users->switching)
-        if (const ServiceState& o = c.all[index]; o.running && share_database(s, c, o)) return &o;
-    return nullptr;
-}
-
-/// Whether the gate would ask an operator if the failover started now.
-bool failover_would_ask(const ServiceState& s, const ServiceContext& c) {
-    const auto to = best_standby(s, c);
-    if (!s.followed || !to) return false;
-    const auto claims = claims_of(s, c);
-    const Outage outage = outage_of(s, c, claims);
-    const Switch draft{.cause = SwitchCause::primary_gone,
-                       .from = c.datacenter(s.followed->endpoint),
-                       .to = c.datacenter(*to)};
-    return !needs_operator(blockers(GateStep::start, draft, {s, c, claims, outage.person})).empty();
-}
-
-/// Who could take over, and what it waits for (L15).
-std::string who_could(const ServiceState& s, const ServiceContext& c) {
-    std::vector<EndpointIndex> ready;
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-        if (can_take_over(s, c, e) && !(s.followed && s.followed->endpoint == e)) ready.push_back(e);
-    const std::string who = sites_of(ready, c);
-    const bool promotes = c.service.hooks.contains(Hook::Step::promote);
-    const bool asks = promotes && failover_would_ask(s, c);
-    // A switch that only awaits approval does not hold back a service that can fail over automatically.
-    const ServiceState* other = promotes && !asks ? switching_database(s, c) : sharer_with_switch(s, c);
-    if (other)
-        return switch_progress(*other->running, " for " + c.model.services[other->index].title() +
-                                                    ", which shares the database,");
-    if (const auto* elsewhere = c.votes ? switch_elsewhere(s, c) : nullptr)
-        return switch_progress(elsewhere->is, " on " + c.votes->cluster.nodes[elsewhere->node].name);
-    if (!promotes)
-        return "promote " + (ready.empty() ? "a standby" : "the standby in " + who) +
-               ", and traffic follows it";
-    if (ready.empty()) return "no standby can take over yet";
-    if (!s.drill_held.empty()) return who + " could take over, but a drill promotes nothing";
-    if (s.frozen) return who + " could take over, but the service is frozen";
-    if (asks && !(c.users && first_sharer(s, c, c.users->outlook.starting(c))))
-        return who + " could take over, but not without approval";
-    // No hold runs for a database that only times out while its application passes.
-    if (asks || s.no_primary_critical || !s.followed || !s.site.database_down)
-        return who + " could take over";
-    return who + " takes over if this lasts for " + brief(c.service.no_primary_hold) + " (no_primary_hold)";
-}
-
-} // namespace
 
 std::string database_targets(const ServiceContext& c, EndpointIndex e) {
     std::vector<std::string> all, primaries;
@@ -148,7 +81,7 @@ Offer accept_claim_offer(std::string condition, const ServiceContext& c, Endpoin
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
     std::string text = "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
-    add_sentence(text, s.running ? switch_progress(*s.running) : who_could(s, c));
+    add_sentence(text, s.running ? switch_progress(*s.running) : who_could_take_over(s, c));
     return text;
 }
 

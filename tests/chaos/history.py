@@ -149,6 +149,16 @@ class Page:
     summary: str = ""
     revisions: tuple[tuple[str, str, int], ...] = ()  # `instance`, `incident_uid` and `revision` of its firing alerts
 
+    @property
+    def is_update(self) -> bool:
+        """It only reports a completed switch."""
+        return ": Update: " in self.summary
+
+    @property
+    def is_of_lost_writes(self) -> bool:
+        """It stays open for a day."""
+        return "alarm-lost_writes" in self.group
+
 
 @dataclass
 class Request:

@@ -31,7 +31,7 @@ class Emergency:
 
 
 def open_pages(history: History, at: float) -> list[Page]:
-    return [page for page in {p.group: p for p in history.pages if p.at <= at}.values() if page.severity]
+    return [page for page in {p.group: p for p in history.pages if p.at <= at}.values() if page.severity and not page.is_of_lost_writes]
 
 
 def shows(history: History, at: float, approval: bool) -> bool:
@@ -87,7 +87,7 @@ def _causes(history: History) -> list[float]:
 
 def pages_are_few(history: History) -> Iterator[Violation]:
     """Each cause may open one incident at the pager, and send one more message when that gets worse."""
-    causes, firing = _causes(history), [p for p in history.pages if p.severity]
+    causes, firing = _causes(history), [p for p in history.pages if p.severity and not (p.is_update or p.is_of_lost_writes)]
     opened = 0
     for sent, page in enumerate(firing, 1):
         opened += all(earlier.group != page.group for earlier in open_pages(history, math.nextafter(page.at, 0)))
@@ -121,7 +121,7 @@ def single_faults_page_once(history: History) -> Iterator[Violation]:
     """In a cluster. The repeats that docs/incidents.md lists are the revisions of the page, and the page of a node that was cut off."""
     for fault, until in _single_faults(history) if history.machines else ():
         cut_off = {node for node, site in history.machines.items() if site == fault.site and fault.kind == "partition" and fault.end - fault.start >= ALONE}
-        pages = [page for page in history.pages if fault.start < page.at < until]
+        pages = [page for page in history.pages if fault.start < page.at < until and not page.is_of_lost_writes]
         seen: set[tuple[str, str, int]] = set()
         for number, page in enumerate(pages):
             new = set(page.revisions) - seen

@@ -73,7 +73,7 @@ def _(world: World) -> None:
 @story("a site dies: one incident with its begin, and what came of it; the decision that waits has its stake and its command", stop=True)
 def _(world: World) -> None:
     world.east.kill()
-    world.settled("the headline tells it", rf"east has been down since {SINCE}\. 2 services are down, 1 needs approval, 9 failed over\.")
+    world.settled("the headline tells it", rf"All checks in east have been failing since {SINCE}\. 2 services are down, 1 needs approval, 9 failed over\.")
     page, cli = world.look("2-site-dead", "bad")
     check(cli.startswith(page.headline), f"status says the same: {cli}")
     troubles = [i["id"] for i in world.fairway.status()["incidents"] if not i["planned"]]
@@ -90,7 +90,7 @@ def _(world: World) -> None:
     check("checks fail in east" in told and len(told.splitlines()) < 25, f"the history tells it in a line:\n{told}")
     wait_until("the log tells the incident in a line", lambda: len(world.logged("incident-began", "datacenter-east")) == 1, 10)
     began, = world.logged("incident-began", "datacenter-east")
-    check("east has been down since" in began and approve in began, began)
+    check("All checks in east have been failing since" in began and approve in began, began)
 
 
 @story("whoever types the approval is shown what could be lost, and is asked; no means no")
@@ -115,7 +115,7 @@ def _(world: World) -> None:
 def _(world: World) -> None:
     world.run(world.page().commands()[0])
     wait_until("west answers", lambda: world.fairway.addresses(SHOP) == [world.west.address] == world.fairway.addresses(ORDERS), 60)
-    world.settled("the headline tells it", rf"east has been down since {SINCE}\. 1 service is down, 11 failed over\.")
+    world.settled("the headline tells it", rf"All checks in east have been failing since {SINCE}\. 1 service is down, 11 failed over\.")
     page, _ = world.look("3-approved", "bad")
     check("Possible data loss" not in page.text and ADMIN in page.text, page.text)
 

@@ -438,12 +438,12 @@ def _(w: World) -> None:
     w.hooks.run("rejoin", "east", "west", 1, "could not be copied", more=more + 'backup[west]+=wrong')
     check(-777 in w.rows("east") and not w.accepts_write("east") and not any((spare / "incoming").iterdir()), "a failed copy changes nothing")
     with w.writer("west") as writer:
-        w.hooks.run("rejoin", "east", "west", says=f"{spare}/diverged-", more=more)
+        w.hooks.run("rejoin", "east", "west", says=f"FAIRWAY_LOST_COMMITS=1 {spare}/diverged-", more=more)
         writer.progress()
     w.settle("west", "east")
     w.has("east", writer)
     check(-777 not in w.rows("east") and not w.accepts_write("east", "plain"), "east is a read-only copy of west")
-    saved = subprocess.run(["mariadb-binlog", "--no-defaults", "-v", *sorted(spare.glob("diverged-*/binlog.0*"))], capture_output=True, check=True)
+    saved = subprocess.run(["mariadb-binlog", "--no-defaults", "-v", *sorted(spare.glob("diverged-*/binlog.0*[0-9]"))], capture_output=True, check=True)
     check(b"-777" in saved.stdout, "the old binary log has the errant row")
 
 

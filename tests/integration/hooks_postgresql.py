@@ -30,6 +30,7 @@ def saved_commits(output: str) -> int:
     assert found, f"the hook names no copy of the WAL:\n{output}"
     check("data/" not in found[2], "the copy is outside the data directory")
     dump = subprocess.run([f"{BIN}/pg_waldump", "-p", found[2], "-s", found[1], "-r", "Transaction"], capture_output=True, text=True)
+    check(f"FAIRWAY_LOST_COMMITS={dump.stdout.count('COMMIT')} {found[2]}\n" in output, f"the hook reports their number:\n{output}")
     return dump.stdout.count("COMMIT")
 
 
@@ -82,7 +83,7 @@ def cut_off_forms(world: World) -> None:
         check(not world.cut.exists(), "preflight cuts nothing off")
         (world.lab.directory / "off-east").touch()
         world.hook("fence", east, west, 1, "cut_off failed", conf="unset -f cut_off; cut_off=/bin/false")
-        world.hook("fence", east, west, 0, "cut off east", conf=as_program)
+        world.hook("fence", east, west, 0, "cut off east\nFAIRWAY_POWERED_OFF=east", conf=as_program)
         equal(world.cut.read_text(), "east\n", "the program's arguments")
     finally:
         world.windows = False

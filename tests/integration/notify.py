@@ -120,7 +120,7 @@ def _(world):
 def _(world):
     fairway, hook = world.fairway, world.hook
     wait_until("the webhook knows of east", lambda: {"member-down", "endpoint-unfit", "endpoint-fit"} <= set(hook.changes()), 20)
-    check(("datacenter-east", "east has been down") in hook.incidents, f"and what it comes to: {hook.incidents}")
+    check(("datacenter-east", "All checks in east have been failing") in hook.incidents, f"and what it comes to: {hook.incidents}")
     hook.fails = True
     fairway.ctl("drain", "--datacenter", "west", "--reason", "to tell of")
     wait_until("it is refused", lambda: hook.refused, 20)
@@ -205,7 +205,7 @@ def _(world):
     [page] = pager.told[0]["alerts"]
     equal([page["labels"][key] for key in ("alertname", "incident", "severity")], ["FairwayIncident", "datacenter-east", "warning"], "its labels")
     text = page["annotations"]
-    check(text["summary"].startswith("east has been down since ") and text["summary"].endswith(f"1 service failed over. Service: {WWW}."), text)
+    check(text["summary"].startswith(f"{WWW} is served from west. All checks in east have been failing since "), text)
     equal((text["command"], text["runbook_url"]), (f"fairwayctl status {WWW}", "https://gtm.example.com/ns1/docs/alarms.md#endpoint_unfit"), "the next step")
     check(text["summary"] in chat.told[0]["text"] and f"\n{text['command']}\n" in chat.told[0]["text"], chat.told[0])
     check(("FairwayDatacenterDown", "", "east") in world.alerts(second.address), "the datacenter has an alert of its own")

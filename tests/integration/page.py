@@ -110,7 +110,7 @@ def _(world):
     page = world.page("/")
     icon = next(a["href"] for a in page.all("link") if a["rel"] == "icon")
     check(icon in ("/icon.svg?state=bad", "/icon.svg?state=warn") and world.fairway.get(icon) != world.fairway.get("/icon.svg"), icon)
-    check("<title>▲ east has been down since" in world.fairway.get("/") or "<title>✕ east has been down since" in world.fairway.get("/"), "the title")
+    check(any(f"<title>{mark} All checks in east have been failing since" in world.fairway.get("/") for mark in "▲✕"), "the title")
 
 
 @story("the table shows where traffic is, and a service counts as moved until its traffic has returned")

@@ -31,6 +31,19 @@ def _(lab: Lab) -> None:
     check(result.returncode == 0, result.stdout + result.stderr)
 
 
+@story("no count is 0 while no name server reports")
+def _(lab: Lab) -> None:
+    counts = [number for number, panel in PANELS.items() if " or 0 * count(fairway_build_info" in panel["targets"][0]["expr"]]
+    equal(len(counts), 7, "the counts")
+    running = [{"series": 'fairway_build_info{instance="ns1"}', "values": "1"}]
+    tests = [{"interval": "1m", "input_series": series, "promql_expr_test": [query(number, ".*", {"{}": 0} if series else {}) for number in counts]}
+             for series in ([], running)]
+    file = lab.directory / "counts.yml"
+    file.write_text(json.dumps({"tests": tests}))
+    result = subprocess.run(["promtool", "test", "rules", file], capture_output=True, text=True, timeout=120)
+    check(result.returncode == 0, result.stdout + result.stderr)
+
+
 @story("every panel links to the status page, by a variable that the dashboard has")
 def _(lab: Lab) -> None:
     variables = {variable["name"] for variable in DASHBOARD["templating"]["list"]}

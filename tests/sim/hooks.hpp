@@ -22,9 +22,10 @@ struct Program {
     std::string cannot_fence;    ///< likewise, by a preflight
     std::string cannot_fence_on; ///< the only node that prints it; empty: all
     std::string fails_on{};      ///< `failure` applies to this node alone; empty: to all
-    bool hangs = false;          ///< until it is killed at its timeout
-    bool gets_lost = false;      ///< it does its work, and the process that runs it dies before it reports
-    bool lies = false;           ///< it reports success and does nothing
+    std::optional<policies::LostWrites> lost_writes{}; ///< reported by a rejoin
+    bool hangs = false;                                ///< until it is killed at its timeout
+    bool gets_lost = false; ///< it does its work, and the process that runs it dies before it reports
+    bool lies = false;      ///< it reports success and does nothing
 };
 
 /// The name server that runs a program.

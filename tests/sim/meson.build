@@ -52,6 +52,9 @@ if get_option('unity') != 'off'
 endif
 test('sim', executable('sim', scenarios, dependencies: [drill_dep, unit_dep]), suite: 'sim', timeout: 1200)
 
+test('transcripts', executable('transcripts', 'cluster/transcripts.cpp',
+  cpp_args: '-DFAIRWAY_SOURCE="' + meson.project_source_root() + '"', dependencies: [drill_dep, unit_dep]), suite: 'sim', timeout: 600)
+
 test('swarm', executable('swarm', 'swarm/main.cpp', cpp_args: no_doctest, dependencies: swarm_dep), suite: 'sim', timeout: 1200)
 test('swarm_test', executable('swarm_test', 'swarm/coverage_test.cpp', 'swarm/judges_test.cpp', 'swarm/shrink_test.cpp',
   cpp_args: '-DFAIRWAY_DOCS="' + meson.project_source_root() / 'docs"', dependencies: [swarm_dep, drill_dep, unit_dep]), suite: 'sim', timeout: 1200)

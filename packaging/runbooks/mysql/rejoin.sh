@@ -27,6 +27,27 @@ copy_backup() {
         "${remote[@]}" "${host[$from]}" "$limit mbstream --extract --directory=$incoming"
 }
 
+# MariaDB numbers the transactions of a domain consecutively, so those after the last common one are lost. MySQL's are not counted.
+count_errant() {
+    [[ ${fact[$from.history]} != *:* ]] || { echo unknown; return; }
+    awk -v old="${fact[$from.history]}" -v new="${fact[$to.history]}" '
+        function read(list, last,   n, gtids, part) {
+            for (n = split(list, gtids, ","); n; n--)
+                if (split(gtids[n], part, "-") == 3 && part[3] + 0 > last[part[1] "-" part[2]]) last[part[1] "-" part[2]] = part[3] + 0
+        }
+        BEGIN {
+            read(old, ours); read(new, theirs)
+            for (writer in ours) {
+                domain = writer; sub(/-.*/, "", domain)
+                both = ours[writer] < theirs[writer] + 0 ? ours[writer] : theirs[writer] + 0
+                if (ours[writer] > end[domain]) end[domain] = ours[writer]
+                if (both > common[domain]) common[domain] = both
+            }
+            for (domain in end) count += end[domain] - common[domain]
+            print count ? count : "unknown"
+        }'
+}
+
 rebuild() { # PROBLEM
     local log
     at "$from" 60 prepare_rebuild || fail "$1. It cannot be rebuilt: $said"
@@ -37,6 +58,7 @@ rebuild() { # PROBLEM
     fi
     at "$from" "$(at_most 3600 30)" replace_data || fail "$1. It could not be rebuilt: $said"
     echo "FAIRWAY_WARNING=$from had transactions that $to lacks, and was rebuilt. They are in the binary log of $said."
+    echo "FAIRWAY_LOST_COMMITS=$lost $said"
     start_at_position
 }
 
@@ -81,13 +103,17 @@ if is_replica "$from"; then
     at "$from" 75 drain 60 || echo "$said"
     look "$from" || fail "$said"
 fi
-has_all_of "$to" "$from" || {
+if has_all_of "$to" "$from"; then
+    echo FAIRWAY_LOST_COMMITS=0
+else
     (($? == 3)) || fail "$said"
+    lost=$(count_errant)
+    echo "FAIRWAY_LOST_COMMITS=$lost"
     errant="$from has errant transactions that $to lacks ($said) and stays fenced"
     [[ ${spare[$from]:-} && ${backup[$to]:-} ]] || fail "$errant: save them from its binary log, then restore it from a backup of $to"
     rebuild "$errant"
     has_all_of "$to" "$from" || fail "$from was rebuilt, but has transactions that $to lacks: $said"
-}
+fi
 
 semi=''
 if is "$to" semi ON || is "$to" semi_wanted ON; then semi=ON; fi

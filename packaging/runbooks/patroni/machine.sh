@@ -107,7 +107,7 @@ switch_points() { awk '$1 ~ /^[0-9]+$/ { print $1, $2 }'; }
 # Copies the WAL from the point where this server's history leaves the primary's. Prints "needs a copy" if pg_rewind cannot
 # work, because this server has a timeline whose number the primary has used as well.
 save_wal() { # HOST PORT FENCED
-    local system timeline theirs='' own=1 ours='' file line fork='' foreign='' saved size first
+    local system timeline theirs='' own=1 ours='' file line fork='' foreign='' saved size first commits=unknown
     [ ! -e "$copy.complete" ] || { echo "$machine needs a copy"; return 0; }
     line=$(walsender "$1" "$2" IDENTIFY_SYSTEM 2>&1) || fail "$line"
     IFS='|' read -r system timeline _ < <(echo "$line")
@@ -146,6 +146,12 @@ save_wal() { # HOST PORT FENCED
     done
     { sync -f "$data.diverged-partial" && mv -T "$data.diverged-partial" "$saved"; } || fail "cannot save the divergent WAL in $saved"
     echo "the divergent WAL of $machine is in $saved${foreign:+; it needs a copy}"
+    # pg_waldump reads one timeline.
+    if [[ ! $foreign && $fork && -e $saved/$(printf %08X "$own")$first ]]; then
+        commits=$(LC_ALL=C "$bin/pg_waldump" -p "$saved" -t "$own" -s "$(printf %X/%X $((fork >> 32)) $((fork & 0xFFFFFFFF)))" -r Transaction 2>/dev/null |
+            grep -c ' desc: COMMIT' || true)
+    fi
+    echo "FAIRWAY_LOST_COMMITS=$commits $saved"
 }
 
 # pg_rewind stops halfway at a file that it cannot write, such as a TLS key with mode 0400. It replaces or removes such a file, so a

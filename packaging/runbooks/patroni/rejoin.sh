@@ -61,6 +61,8 @@ if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
             at_all "$from" 60 make_writable || fail "$said; $from stays fenced"
         fi
         [ -z "$said" ] || echo "$said"
+    else
+        echo FAIRWAY_LOST_COMMITS=0
     fi
     { look "$from" && point_at "$from" "$to"; } || fail "cannot change the configuration of $from: $said"
 fi

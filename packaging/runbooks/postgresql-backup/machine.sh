@@ -185,6 +185,7 @@ rejoin() { # SUPERSEDED
     shut_down "$before"
     take_backup "the first backup" '' || fail "The first backup of the new primary failed: $said"
     set_state cold
-    [[ $before != fenced ]] ||
-        echo "FAIRWAY_WARNING=$data in $site may have writes that the restored backup lacked. The next restore renames it."
+    [[ $before == fenced ]] || return 0
+    echo "FAIRWAY_WARNING=$data in $site may have writes that the restored backup lacked. The next restore renames it."
+    echo "FAIRWAY_LOST_COMMITS=unknown $data"
 }

@@ -9,4 +9,7 @@ require_both_sites
 at "$from" step_down "${FAIRWAY_SUPERSEDED:-}" || fail "$problem"
 at "$to" take_snapshot || fail "$problem"
 at "$from" follow "${fact[snapshot]}" || fail "$problem${fact[saved]:+ The diverged image is saved as ${fact[saved]}.}"
-[[ ! ${fact[saved]:-} ]] || echo "FAIRWAY_WARNING=The image in $from had diverged. It is saved there as ${fact[saved]}."
+if [[ ${fact[saved]:-} ]]; then
+    echo "FAIRWAY_WARNING=The image in $from had diverged. It is saved there as ${fact[saved]}."
+    echo "FAIRWAY_LOST_COMMITS=unknown ${fact[saved]}"
+fi

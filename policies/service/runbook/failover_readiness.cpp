@@ -1,4 +1,5 @@
 // Whether an automatic failover would complete if the followed datacenter were lost now (G6).
+#include "config/sentence.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/lock.hpp"
@@ -35,6 +36,21 @@ static std::string left_behind_by_another(const ServiceState& s, const ServiceCo
     return {};
 }
 
+/// The disk of a node may also hold a member of etcd, so every node counts. Empty: all have room.
+static std::string lack_of_space(const ServiceContext& c) {
+    std::vector<std::string> nodes;
+    if (c.short_of_space && !c.votes) nodes.push_back(c.model.node.name);
+    for (NodeIndex n = 0; c.votes && n < c.votes->peers.size(); ++n) {
+        const auto& announced = c.votes->peers[n].announced;
+        if (n == c.votes->self() ? c.short_of_space
+                                 : c.votes->is_present(n) && announced && announced->short_of_space)
+            nodes.push_back(c.votes->cluster.nodes[n].name);
+    }
+    if (nodes.empty()) return {};
+    return "less than " + std::to_string(least_free_space >> 20) + " MB is free in the state directory of " +
+           listed(nodes);
+}
+
 NotAutomatic automatic_is_off(const ServiceState& s, const ServiceContext& c,
                               std::span<const SiteClaim> claims) {
     if (!c.service.hooks.contains(Hook::Step::promote)) return {"no promote hook is configured"};
@@ -50,8 +66,9 @@ NotAutomatic automatic_is_off(const ServiceState& s, const ServiceContext& c,
     // A loss is detected later, when the window is open.
     if (const auto window = hold_window(c.model.rules, c.now.wall + 1min, Held::failover))
         return {window->text()};
-    const std::string lock = held_lock(s, c);
-    return {lock.empty() ? left_behind_by_another(s, c) : lock};
+    if (std::string lock = held_lock(s, c); !lock.empty()) return {std::move(lock)};
+    if (std::string other = left_behind_by_another(s, c); !other.empty()) return {std::move(other)};
+    return {lack_of_space(c)};
 }
 
 } // namespace fairway::policies

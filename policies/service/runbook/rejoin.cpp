@@ -5,6 +5,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/lost_writes.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -266,6 +267,8 @@ Transition rejoin_ended(ServiceState& s, const Service& service, const HookResul
                           std::string(result.barred ? "did not begin: " : "failed: ") + result.detail,
                 .decided = now.mono};
     }
+    const auto lost = lost_writes_in(result, s, now.wall);
+    if (lost) note_lost_writes(s, *lost);
     Transition said{.change = result.ok ? Change::rejoin_ended : Change::rejoin_failed,
                     .severity = result.ok ? Severity::info : Severity::critical,
                     .service = service.title(),
@@ -290,7 +293,8 @@ Transition rejoin_ended(ServiceState& s, const Service& service, const HookResul
                                  .of_rejoin = true,
                                  .instance = s.rejoin->instance,
                                  .from = s.rejoin->datacenter,
-                                 .at = now.wall});
+                                 .at = now.wall,
+                                 .lost_writes = s.lost_writes});
     if (result.ok) s.rejoin.reset();
     else s.rejoin->failure = result.detail.empty() ? "it failed" : result.detail;
     return said;

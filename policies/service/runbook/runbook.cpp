@@ -383,7 +383,9 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     ++s.progress;
     for (const std::string& warning : result.warnings)
         if (std::ranges::count(s.warnings, warning) == 0) s.warnings.push_back(warning);
-    if (fence && result.ok) s.fence = {.state = Fence::State::done, .ended = view.now.wall};
+    if (fence && result.ok) 
+        s.fence = {.state = Fence::State::done,
+ .ended = view.now.wall, .powered_off = result.powered_off || s.fence.powered_off};
     if (fence && !s.fence.done())
         s.fence = {.state = Fence::State::failed, .failure = "the fence hook failed: " + as_clause(result)};
     Walk walk(s, hook_running, view);

@@ -87,6 +87,8 @@ void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContex
         else those.erase(s.index);
     };
     note(users.switching, s.running || s.rejoin_running);
+    const bool unobserved = s.last_switch && (s.last_switch->powered_off || s.last_switch->unfenced);
+    note(users.switched, unobserved || s.lost_writes);
     note(users.moved, std::ranges::any_of(s.endpoints, [](auto& e) { return e.superseded || e.rejoined; }));
     for (EndpointIndex e = 0; c.service.follows_primary() && e < c.bound.size(); ++e)
         for (const BoundCheck& b : c.bound[e].stateful)

@@ -101,7 +101,10 @@ class SiteFigures {
                     members.push_back(&c_.members[slot]);
             if (!members.empty() && !needs_all)
                 members = to_be_promoted(databases_[index], std::move(members));
-            for (const MemberState* m : members) chosen.emplace_back(index, m);
+            // The database of a cold standby is stopped, and only the check of its copy has `max_lag` (L16a).
+            const bool has_copy = c_.service.has_cold_standbys() && databases_[index].max_lag;
+            for (const MemberState* m : members)
+                if (!has_copy || m->spec.check->requirements.max_lag) chosen.emplace_back(index, m);
         }
         return chosen;
     }

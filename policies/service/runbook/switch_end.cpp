@@ -53,7 +53,9 @@ SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
             .started = w.started,
             .at = now,
             .trail = w.trail,
-            .unfenced = w.step == SwitchStep::done && !fence_text(w).empty()};
+            .unfenced = w.step == SwitchStep::done && !fence_text(w).empty(),
+            .powered_off = w.fence.powered_off,
+            .no_loss = w.no_loss()};
 }
 
 bool left_unfenced(const ServiceState& s, const std::string& datacenter) {

@@ -90,7 +90,7 @@ Wait wait_of(const SwitchRecord& r) {
 
 Fence fence_of(const SwitchRecord& r) {
     using State = Fence::State;
-    if (r.fenced) return {.state = State::done, .ended = *r.fenced};
+    if (r.fenced) return {.state = State::done, .ended = *r.fenced, .powered_off = r.powered_off};
     if (r.fence_begun && r.unfenced) return {.state = State::undone};
     Fence fence{.failure = r.fence_failure};
     if (r.fence_begun) fence.state = r.fence_failure.empty() ? State::begun : State::failed;
@@ -156,6 +156,7 @@ SwitchRecord record_of(const Switch& s) {
     r.fence_begun = s.fence.begun();
     r.fence_skipped = s.fence.skipped();
     r.fence_failure = s.fence.failure;
+    r.powered_off = s.fence.powered_off;
     if (s.fence.done()) r.fenced = s.fence.ended;
     r.unfenced = s.rolled_back() || s.fence.state == Fence::State::undone;
     if (s.rollback) r.given_up = s.rollback->why;

@@ -37,6 +37,8 @@ struct SwitchRecord {
     std::optional<std::uint64_t> epoch;
     std::optional<HookRun> last_hook;
     std::string wait_cause, wait_blocker, wait_node;
+
+    bool powered_off = false; ///< format 7
 };
 
 SwitchRecord record_of(const Switch& s);

@@ -24,8 +24,9 @@ def expect_resolution(scenario: "Scenario", what: str) -> None:
 
 
 def expect_pages(scenario: "Scenario", what: str, since: float, count: int) -> None:
-    """Every message but a resolution counts, also a revision of an open page."""
-    pages = [page.summary for page in scenario.history.pages if page.severity and page.at > since]
+    """A revision of an open page counts, too. A resolution does not, nor the report of a switch or of lost writes."""
+    pages = [page.summary for page in scenario.history.pages
+             if page.severity and page.at > since and not (page.is_update or page.is_of_lost_writes)]
     scenario.expect("PAGES", f"the number of pages for {what} is {count} (received: {pages})", lambda: len(pages) == count, 0)
 
 

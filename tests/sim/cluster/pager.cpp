@@ -68,7 +68,8 @@ void Pager::receive(const std::string& body, WallTime sent) {
         const std::string key = labels.contains("page") ? labels.at("page") : labels.at("incident");
         const Moment ends = story_.now() + (daemon::stored_time(alert.text("endsAt")).value_or(sent) - sent);
         groups_.try_emplace(key, Group{story_.now() + 5s}).first->second.alerts[labels] = {
-            ends, alert.at("annotations").text("summary"), alert.at("annotations").text("description")};
+            ends, alert.at("annotations").text("summary"), alert.at("annotations").text("description"),
+            alert.at("annotations").text("command")};
     }
 }
 
@@ -76,11 +77,13 @@ void Pager::flush(const std::string& key, Group& group) {
     group.flush = story_.now() + 10s;
     Notified is;
     std::string state = "resolved", summary;
+    Stored shown;
     for (const auto& [labels, alert] : group.alerts) {
         const bool fires = alert.ends > story_.now();
         (fires ? is.firing : is.resolved).insert(labels);
         if (state == "critical" || (!fires && !summary.empty())) continue;
         if (fires) state = labels.at("severity"), description_ = alert.description;
+        shown = alert;
         summary = labels.at("instance") + " " + labels.at("incident_uid") + " " + alert.summary;
     }
     std::erase_if(group.alerts, [&](const auto& alert) { return is.resolved.contains(alert.first); });
@@ -90,6 +93,8 @@ void Pager::flush(const std::string& key, Group& group) {
                                               !std::ranges::includes(last.resolved, is.resolved);
     if (!news) return;
     last = std::move(is);
+    notifications_.push_back({story_.now(), state, shown.summary, shown.description, shown.command});
+    if (shown.summary.starts_with("Update: ") && state != "resolved") state = "update";
     messages_ += (messages_.empty() ? "" : ", ") + state + " " + key;
     note("PAGER " + state + " " + key + ": " + summary);
 }

@@ -24,7 +24,12 @@ class Pager {
     /// The node reaches no Alertmanager.
     std::set<std::string> cut_off;
 
-    /// The notifications since the last call: "critical site-east, resolved site-east".
+    struct Notification {
+        Moment at;
+        std::string state, summary, description, command;
+    };
+    const std::vector<Notification>& notifications() const { return notifications_; }
+    /// The notifications since the last call: "critical site-east, update site-east, resolved site-east".
     std::string take();
     /// The same with their times and texts, and the events of the incidents, since the start.
     std::string log() const { return log_; }
@@ -41,7 +46,7 @@ class Pager {
     };
     struct Stored {
         Moment ends;
-        std::string summary, description;
+        std::string summary, description, command;
     };
     struct Group {
         Moment flush;
@@ -60,6 +65,7 @@ class Pager {
     std::map<std::string, Group> groups_;
     std::map<std::string, Notified> notified_;
     std::map<std::string, std::string> histories_;
+    std::vector<Notification> notifications_;
     std::string messages_, log_, description_;
 };
 

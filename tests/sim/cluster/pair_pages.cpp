@@ -55,7 +55,7 @@ TEST_CASE("pages: a pair warns of a dead node, and not of a switchover") {
     c.story.power_off("ns1");
     c.pager.runs(1min);
     CHECK(c.pager.take().starts_with("warning"));
-    CHECK(mentions(c.pager.last_description(), "ns1"));
+    CHECK(mentions(c.pager.notifications().back().summary, "The name server ns1"));
 }
 
 TEST_CASE("pages: the loss of a pair's private link is one warning") {

@@ -34,7 +34,7 @@ TEST_CASE("incidents: clients of a primary that only waits for its hold-down are
     }
 }
 
-TEST_CASE("incidents: a lagging standby is reported with its lag, and then as recovering") {
+TEST_CASE("incidents: a lagging standby is reported as such, and then as recovering") {
     Drill s{sites(2, {{"shop", automatic}})};
     s.runs(1min);
     s.target(db_west, saying::nothing());
@@ -46,8 +46,7 @@ TEST_CASE("incidents: a lagging standby is reported with its lag, and then as re
     s.runs(40s);
     const std::string lagging = headline(s.report());
     CAPTURE(lagging);
-    CHECK(lagging.find(" lag=") != std::string::npos);
-    CHECK(lagging.find(" lag=0s") == std::string::npos);
+    CHECK(lagging.find("it does not replicate, and its lag exceeds max_lag") != std::string::npos);
     for (const Change change : {Change::member_down, Change::endpoint_unfit}) {
         REQUIRE(s.count(change, begin) == 1);
         CHECK(s.all(change, begin).front().what.transition.evidence.empty()); // not the earlier timeouts
@@ -78,5 +77,6 @@ TEST_CASE("incidents: the summary of a page names a split brain, whatever else h
     REQUIRE(report.pages.size() == 1);
     const std::string summary = page_texts(report).begin()->second.summary;
     CAPTURE(summary);
-    CHECK(summary.starts_with("Split brain in shop.gtm.example.com. west has been down since"));
+    CHECK(summary.starts_with("Split brain in shop.gtm.example.com. "));
+    CHECK(summary.find("All checks in west have been failing since") != std::string::npos);
 }

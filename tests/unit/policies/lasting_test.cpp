@@ -68,6 +68,7 @@ ServiceState eventful(const Model& m) {
         .trail = {"a step"},
         .last_hook = HookRun{SwitchStep::fence, now.wall - 55s, HookRun::Result::lost}};
     s.rejoin = Rejoin{"shop/2/east", "west", "east", now.wall - 2h, "exit status 2", true};
+    s.lost_writes = LostWrites{3, "/saved", "east", now.wall - 1h};
     s.relaxed = "no standby confirms";
     s.relaxed_since = now.mono - 4min;
     s.endpoints[0].superseded = now.mono - 5min;

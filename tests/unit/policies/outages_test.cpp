@@ -60,6 +60,30 @@ TEST_CASE("an outage lasts from the first failed probe until the new answer is p
     CHECK(t.tracker.watched().empty());
 }
 
+TEST_CASE(
+    "the data loss of a primary that may have gone on writing is unknown until its commits are counted") {
+    const auto loss = [](Unobserved writes, std::optional<std::uint64_t> commits) {
+        Tracked t;
+        t.east().failing_since = second(100).mono;
+        t.east().data_loss = 1s;
+        t.east().unobserved_writes = writes;
+        t.view.lost_writes = {.commits = 0, .datacenter = "east", .at = second(50).wall};
+        const auto changes = t.move_west(120);
+        REQUIRE(changes.size() == 1);
+        CHECK_FALSE(changes[0].data_loss);
+        CHECK(t.tracker.watched().contains("shop"));
+        t.view.lost_writes = {.commits = commits, .datacenter = "east", .at = second(500).wall};
+        const ServiceOutage counted = t.tracker.review(t.view, second(501)).at(0);
+        CHECK(t.tracker.review(t.view, second(502)).empty());
+        return combined(changes[0], counted).data_loss;
+    };
+    CHECK(loss(Unobserved::until_fence, 0) == 0s);
+    CHECK(loss(Unobserved::until_fence, 50) >= 21s);
+    CHECK(loss(Unobserved::until_fence, std::nullopt) >= 21s);
+    CHECK(loss(Unobserved::without_end, 0) == 0s);
+    CHECK_FALSE(loss(Unobserved::without_end, 50));
+}
+
 TEST_CASE("neither a drain nor the failure of a standby is an outage") {
     Tracked t;
     CHECK(t.move_west(50).empty());

@@ -226,9 +226,9 @@ TEST_CASE(
     tracker.update(r);
     REQUIRE(r.pages.size() == 1);
     const PageText text = page_texts(r).at(r.pages.front().uid);
-    CHECK(text.summary ==
-          "shop.test: The fence hook failed. 1 service needs approval. First stop 10.1.0.7:5432 (east).");
-    CHECK(text.description.find("To continue:\nfairwayctl approve shop.test:e1:west\n") != std::string::npos);
+    CHECK(text.summary == "shop.test: The fence hook failed. A failover to west needs approval. First stop "
+                          "10.1.0.7:5432 (east).");
+    CHECK(text.description.ends_with("To continue:\nfairwayctl approve shop.test:e1:west"));
     CHECK(text.command == "fairwayctl status shop.test");
     CHECK(text.status_url == "http://ns1/?find=shop.test");
     CHECK(text.runbook_url == "http://ns1/docs/alarms.md#approval");
@@ -332,7 +332,7 @@ TEST_CASE("paging: a failure to deliver is never the headline of an outage") {
     r.alarms.push_back(make_alarm(AlarmId::notifications, "no Alertmanager accepts"));
     r.alarms.back().severity = Severity::critical;
     group_incidents(r);
-    CHECK(headline(r).starts_with(site_name(0) + " has been down since"));
+    CHECK(headline(r).starts_with("All checks in " + site_name(0) + " have been failing since"));
 }
 
 TEST_CASE("paging: only a service that has left the datacenter has failed over") {

@@ -82,6 +82,7 @@ rejoin() { # PRIMARY... SUPERSEDED
             reload
         fi
     else
+        if superseded && ! diverged; then say FAIRWAY_LOST_COMMITS=0; fi
         rewind_if_diverged
         [[ $postmaster ]] || stop_server
         if [[ $leader_slot ]]; then # the new primary used a slot when it was a standby

@@ -29,10 +29,17 @@ save_wal() {
     printf -v copy '%s/%(%Y%m%dT%H%M%S)T-timeline-%s' "$saved_wal" -1 "$timeline"
     report doing "saving the divergent WAL"
     { (umask 077 && mkdir -p "$copy/pg_wal" "$copy/configuration") && cp "${files[@]}" "$data"/pg_wal/*.history "$copy/pg_wal" &&
-        cp -a "${own[@]}" "$copy/configuration" && ln -sfn "$copy" "$saved_wal/unfinished" &&
+        count_commits >"$copy/commits" && cp -a "${own[@]}" "$copy/configuration" && ln -sfn "$copy" "$saved_wal/unfinished" &&
         find "$saved_wal" "$copy" "$copy"/{pg_wal,configuration} -maxdepth 1 \( -type f -o -type d \) -exec sync {} +; } ||
         fail "the divergent WAL cannot be copied to $saved_wal. The server stays fenced. Make room there or set saved_wal, and run rejoin again."
 }
+
+# A crash may have cut the last record short, so pg_waldump always ends with an error.
+count_commits() {
+    LC_ALL=C "$bin/pg_waldump" -p "$data/pg_wal" -t "$timeline" -s "$(lsn "$fork")" -r Transaction 2>/dev/null | grep -c ' desc: COMMIT' || true
+}
+
+report_lost_commits() { say "FAIRWAY_LOST_COMMITS=$(cat "$copy/commits" 2>/dev/null || echo unknown) $copy/pg_wal"; }
 
 replayed_all() { read_control; [[ $state == 'in archive recovery' ]] || stopped; }
 
@@ -79,6 +86,7 @@ make_writable() {
 rewind() {
     save_wal
     say "the WAL that only $site had, from $(lsn "$fork") on, is saved in $copy/pg_wal"
+    report_lost_commits
     recover
     report doing "running pg_rewind"
     run_pg_rewind --dry-run || fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or use pg_basebackup."
@@ -91,6 +99,7 @@ rewind() {
 resume_rewind() {
     copy=$(readlink "$saved_wal/unfinished")
     say "continuing an interrupted rewind; the WAL that only $site had is saved in $copy/pg_wal"
+    report_lost_commits
     if [[ $state == 'shut down'* ]]; then
         make_writable
         # pg_rewind empties a file long before it writes the new content. run_pg_rewind fetches the segments that it then lacks.

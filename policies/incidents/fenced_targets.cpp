@@ -1,0 +1,48 @@
+#include "policies/incidents/fenced_targets.hpp"
+
+#include <algorithm>
+#include <unordered_map>
+
+namespace fairway::policies {
+
+namespace {
+
+struct Fencing {
+    std::string_view datacenter;
+    WallTime since, until; ///< of the failures that it explains
+    bool of_working_database, powered_off;
+};
+
+/// The fence of the open failover, or else of the last one.
+std::optional<Fencing> fencing_of(const ServiceReport& s) {
+    if (const auto& w = s.running; w && !w->requested() && w->fence.begun())
+        return Fencing{w->from, w->started, WallTime::max(), w->cause == SwitchCause::application_down,
+                       w->fence.powered_off};
+    const auto& end = s.last_switch;
+    if (!end || end->cause >= SwitchCause::requested_failover || !end->fence_begun || end->unfenced)
+        return std::nullopt;
+    return Fencing{end->from, end->started, end->at + std::chrono::minutes(1),
+                   end->cause == SwitchCause::application_down, end->powered_off};
+}
+
+} // namespace
+
+void mark_fenced_targets(Report& report) {
+    std::unordered_map<std::string_view, Fencing> fences;
+    for (const ServiceReport& s : report.services)
+        if (const auto fencing = fencing_of(s)) fences.emplace(s.name, *fencing);
+    if (fences.empty()) return;
+    for (MemberReport& m : report.members) {
+        if (m.verdict != Readiness::unready) continue;
+        m.fenced = std::ranges::any_of(m.services, [&](const std::string& service) {
+            const auto found = fences.find(service);
+            if (found == fences.end()) return false;
+            const Fencing& f = found->second;
+            const WallTime failed = report.at.wall_at(m.first_failed);
+            return f.datacenter == m.datacenter && failed >= f.since && failed <= f.until &&
+                   (m.stateful ? f.of_working_database : f.powered_off);
+        });
+    }
+}
+
+} // namespace fairway::policies

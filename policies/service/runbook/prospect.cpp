@@ -1,0 +1,108 @@
+#include "policies/service/runbook/prospect.hpp"
+
+#include "policies/service/cold.hpp"
+#include "policies/service/overrides.hpp"
+#include "policies/service/runbook/gate.hpp"
+#include "policies/service/runbook/runner.hpp"
+#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/superseded.hpp"
+#include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
+
+namespace fairway::policies {
+
+namespace {
+
+/// Another service of the same database that has a switch, or null.
+const ServiceState* sharer_with_switch(const ServiceState& s, const ServiceContext& c) {
+    if (!c.users) return nullptr;
+    for (const ServiceIndex index : c.users->switching)
+        if (const ServiceState& o = c.all[index]; o.running && share_database(s, c, o)) return &o;
+    return nullptr;
+}
+
+/// Whether the gate would ask an operator if the failover started now.
+bool failover_would_ask(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    if (!s.followed) return false;
+    const auto claims = claims_of(s, c);
+    const Outage outage = outage_of(s, c, claims);
+    const bool application = outage.kind == Outage::Kind::application_down;
+    const Switch draft{.cause = application ? SwitchCause::application_down : SwitchCause::primary_gone,
+                       .from = c.datacenter(s.followed->endpoint),
+                       .to = c.datacenter(to)};
+    return !needs_operator(blockers(GateStep::start, draft, {s, c, claims, outage.person})).empty();
+}
+
+/// The first standby that only an override keeps from taking over.
+std::optional<EndpointIndex> excluded_standby(const ServiceState& s, const ServiceContext& c) {
+    for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order) {
+        if (e == seat(s, c) || !excludes(ruling_override(c, e)) || is_replaced(s, c, e)) continue;
+        const bool stands_by =
+            c.service.has_cold_standbys()
+                ? copy_verdict(c, e) == Readiness::ready
+                : has_standby_database(s, c, e) && proven_application(s.endpoints[e]) == Readiness::ready;
+        if (stands_by) return e;
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+bool fails_over_automatically(const Service& service) {
+    return service.follows_primary() && service.hooks.contains(Hook::Step::promote) &&
+           service.failover == Service::Failover::automatic && !service.hooks_run_elsewhere;
+}
+
+const Override* override_against_failover(const ServiceState& s, const ServiceContext& c) {
+    if (s.running || switch_elsewhere(s, c)) return nullptr;
+    if (best_standby(s, c)) return s.frozen ? freezing_override(c) : nullptr;
+    const auto standby = excluded_standby(s, c);
+    if (!standby) return nullptr;
+    return s.frozen ? freezing_override(c) : ruling_override(c, *standby);
+}
+
+std::optional<ComingFailover> coming_failover(const ServiceState& s, const ServiceContext& c) {
+    if (!(s.no_primary || s.partial_failure) || !s.followed || !fails_over_automatically(c.service))
+        return std::nullopt;
+    if (s.frozen || s.running || switch_elsewhere(s, c) || !s.drill_held.empty()) return std::nullopt;
+    const Outage outage = outage_of(s, c, claims_of(s, c));
+    const auto to = best_standby(s, c);
+    if (outage.kind == Outage::Kind::none || !to || failover_would_ask(s, c, *to)) return std::nullopt;
+    return ComingFailover{c.datacenter(*to), outage.starts};
+}
+
+std::string switch_progress(const Switch& w, const std::string& whose) {
+    return "a switch to " + w.to + whose +
+           (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step)) + ")");
+}
+
+std::string who_could_take_over(const ServiceState& s, const ServiceContext& c) {
+    const auto best = best_standby(s, c);
+    const std::string who = best ? c.datacenter(*best) : "";
+    const bool promotes = c.service.hooks.contains(Hook::Step::promote);
+    const bool asks = promotes && best && failover_would_ask(s, c, *best);
+    // A switch that only awaits approval does not hold back a service that can fail over automatically.
+    const ServiceState* other = promotes && !asks ? switching_database(s, c) : sharer_with_switch(s, c);
+    if (other)
+        return switch_progress(*other->running, " for " + c.model.services[other->index].title() +
+                                                    ", which shares the database,");
+    if (const auto* elsewhere = c.votes ? switch_elsewhere(s, c) : nullptr)
+        return switch_progress(elsewhere->is, " on " + c.votes->cluster.nodes[elsewhere->node].name);
+    if (const auto held = best ? std::nullopt : excluded_standby(s, c))
+        return c.datacenter(*held) + " could take over, but " +
+               deed(*ruling_override(c, *held), "it", c.now.wall);
+    if (!promotes)
+        return "promote " + (best ? "the standby in " + who : "a standby") + ", and traffic follows it";
+    if (!best) return "no standby can take over";
+    if (!s.drill_held.empty()) return who + " could take over, but a drill promotes nothing";
+    if (s.frozen) return who + " could take over, but the service is frozen";
+    if (asks && !(c.users && first_sharer(s, c, c.users->outlook.starting(c))))
+        return who + " could take over, but not without approval";
+    // No hold runs for a database that only times out while its application passes.
+    if (asks || s.no_primary_critical || !s.followed || !s.site.database_down)
+        return who + " could take over";
+    return who + " takes over if this lasts for " + brief(c.service.no_primary_hold) + " (no_primary_hold)";
+}
+
+} // namespace fairway::policies
