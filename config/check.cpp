@@ -164,7 +164,8 @@ void add_kind(KeyText& key, const PrometheusCheck& c) {
 }
 
 void add_kind(KeyText& key, const PostgresCheck& c) {
-    const auto& [user, dbname, password_file, tls, ca_file] = c;
+    const auto& [user, dbname, password_file, tls, ca_file, write_test] = c;
+    if (write_test) key.add("write_test", std::uint64_t{1});
     key.add("user", user);
     key.add("dbname", dbname);
     key.add("password_file", password_file);

@@ -136,6 +136,7 @@ struct PostgresCheck {
     std::string password_file; ///< its first line is the password; empty: none
     Tls tls = Tls::prefer;
     std::string ca_file;
+    bool write_test = false;
     bool operator==(const PostgresCheck&) const = default;
 };
 

@@ -91,7 +91,7 @@ Instant Monitor::finish(Finding found, Instant queued) {
                      .cause_open = found.cause_open};
     seen.delayed = begun_ - queued > check_->timing.interval / 2;
     looking_ = false;
-    if (ticket_) ticket_->finished();
+    if (ticket_) ticket_->finished(found.abandoned);
     const Instant due = next_start(seen);
     report_(std::move(seen));
     return due;

@@ -35,7 +35,9 @@ Finding timed_out(Duration behind, Duration length, Reason silence) {
 } // namespace
 
 Finding behind_by(Duration late) {
-    return because(Reason::local_limit, "this node was " + brief(late) + " behind");
+    Finding found = because(Reason::local_limit, "this node was " + brief(late) + " behind");
+    found.abandoned = true;
+    return found;
 }
 
 Task<Finding> limit_probe(Loop& loop, Task<Finding> probe, ProbeTimeout timeout, const Reason& silence) {

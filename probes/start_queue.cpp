@@ -15,6 +15,9 @@ constexpr double highest_utilization = 0.9;
 constexpr Duration calibration_work = 50ms;
 /// Probes that fail early are cheap, and the thread has other work at times. Neither predicts the next cost.
 constexpr double lowest_scale = 0.25, highest_scale = 8;
+/// While probes are abandoned, the spacing doubles every `slows_every`. It halves after each `recovers_every`
+/// without one.
+constexpr Duration least_spacing = 1ms, most_spacing = 512ms, slows_every = 1s, recovers_every = 5s;
 /// Of this many starts each lower priority gets one, so that it cannot starve.
 constexpr unsigned fairness_period = 16;
 
@@ -35,8 +38,8 @@ bool StartQueue::empty() const { return std::ranges::all_of(lines_, &Line::empty
 bool StartQueue::spend(Duration estimated_cost) {
     const Instant now = loop_.now().mono;
     if (busy_until_ >= now + work_ahead) return false;
-    busy_until_ = std::max(busy_until_, now) +
-                  std::chrono::duration_cast<Duration>(estimated_cost * scale_ / highest_utilization);
+    const auto cost = std::chrono::duration_cast<Duration>(estimated_cost * scale_ / highest_utilization);
+    busy_until_ = std::max(busy_until_, now) + std::max(cost, spacing_);
     return true;
 }
 
@@ -73,6 +76,18 @@ void StartQueue::schedule() {
     // Early enough that the responses to one batch do not delay the next until the thread is idle.
     const Instant when = busy_until_ - work_ahead * 2 / 3;
     timer_ = loop_.at(std::max(when, loop_.now().mono), [this] { start_waiting(); });
+}
+
+void StartQueue::adjust_spacing(bool abandoned) {
+    const Instant now = loop_.now().mono;
+    if (abandoned) last_abandoned_ = now;
+    if (abandoned && now - spaced_ >= slows_every) {
+        spacing_ = std::clamp(2 * spacing_, least_spacing, most_spacing);
+        spaced_ = now;
+    } else if (spacing_ > Duration{} && now - std::max(spaced_, last_abandoned_) >= recovers_every) {
+        spacing_ = spacing_ > least_spacing ? spacing_ / 2 : Duration{};
+        spaced_ = now;
+    }
 }
 
 void StartQueue::calibrate(Duration estimated_cost) {

@@ -42,7 +42,11 @@ class StartQueue {
 
         /// Has no effect unless it is waiting with a lower priority.
         void raise_to(Priority priority);
-        void finished() { queue_.calibrate(cost_); }
+        /// `abandoned`: the thread was too far behind to judge the probe's timeout.
+        void finished(bool abandoned) {
+            queue_.calibrate(cost_);
+            queue_.adjust_spacing(abandoned);
+        }
 
       private:
         friend class StartQueue;
@@ -66,6 +70,7 @@ class StartQueue {
     void start_waiting();
     void schedule();
     void calibrate(Duration estimated_cost);
+    void adjust_spacing(bool abandoned);
 
     Loop& loop_;
     std::function<Duration()> cpu_time_;
@@ -76,6 +81,10 @@ class StartQueue {
     double scale_ = 1;     ///< measured over estimated cost
     Duration estimated_{}; ///< of the probes that have finished since `cpu_before_` was read
     Duration cpu_before_{};
+    /// The least time between two starts. A thread that gets little CPU time also uses little, so `scale_`
+    /// does not show that.
+    Duration spacing_{};
+    Instant spaced_{}, last_abandoned_{};
     Loop::HandlePtr timer_;
 };
 

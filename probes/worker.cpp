@@ -46,6 +46,14 @@ Duration first_look(MemberId member, const Check& check) {
     return std::chrono::duration_cast<Duration>(std::min(check.timing.interval, longest_start) * part);
 }
 
+/// Clients need new connections, so a kept one proves too little. Each member has its own phase, which spreads the handshakes.
+Instant next_reconnection(MemberId member, const Check& check, Instant now) {
+    const Duration period = 1min - check.timing.interval;
+    if (period <= Duration{}) return now;
+    const auto phase = std::chrono::duration_cast<Duration>(period * std::fmod(member * 0.6180339887498949, 1.0));
+    return now + period - (now.time_since_epoch() + phase) % period;
+}
+
 std::size_t target_hash(const ProbeSpec& spec) { return std::hash<std::string>()(spec.target_text()); }
 
 Duration thread_cpu_time() {
@@ -190,7 +198,7 @@ class ProbeWorker::ProbeThread {
         std::uint32_t addresses = 0; ///< as in Observation
         std::unique_ptr<Monitor> monitor;
         std::unique_ptr<Watch> watch; ///< null unless the check asks for one
-        bool timed_out = false;       ///< its last probe
+        Instant reconnect_at{};       ///< from then on, a probe must not use a kept connection
     };
     void drop_all_but(const std::vector<Assignment>& wanted);
     void take(const Assignment& a);
@@ -319,7 +327,7 @@ Task<Finding> ProbeWorker::ProbeThread::look_at_name(Member& m, Reason& silence)
 
 Task<Finding> ProbeWorker::ProbeThread::look_at_address(const Member& m, SocketAddress address,
                                                         Reason& silence) {
-    return probes::look(Look{tools_, address, m.spec, silence, m.timed_out});
+    return probes::look(Look{tools_, address, m.spec, silence, loop_.now().mono >= m.reconnect_at});
 }
 
 /// All of a name's addresses at once; the worst is what is told.
@@ -368,7 +376,8 @@ Task<bool> ProbeWorker::ProbeThread::hold(const Member& m, SocketAddress address
 }
 
 void ProbeWorker::ProbeThread::report(Member& m, Observation seen) {
-    m.timed_out = is_silence(seen.reason);
+    if (seen.outcome == Outcome::fail) m.reconnect_at = {};
+    else if (seen.begun >= m.reconnect_at) m.reconnect_at = next_reconnection(seen.member, *m.spec.check, seen.begun);
     if (m.watch) m.watch->seen(seen.outcome, m.address);
     if (!newcomers_.empty()) newcomers_.seen(seen.member);
     seen.addresses = m.addresses;

@@ -40,6 +40,7 @@ constexpr Belongs belongs[] = {
     {"value", "prometheus"},
     {"user", "postgres | mysql | redis | etcd | rabbitmq | cassandra | kafka"},
     {"dbname", "postgres | mysql"},
+    {"write_test", "postgres"},
     {"password_file", "postgres | mysql | redis | etcd | rabbitmq | cassandra | kafka"},
     {"tokens", "push"},
     {"ttl", "push"},

@@ -122,6 +122,9 @@ constexpr Key checks_keys[] = {
      "`postgres`, `mysql`, `redis`, `etcd`, `rabbitmq`, `cassandra`, `kafka`: the user name to log in with."},
     {"checks.*.dbname", text, "`postgres` for postgres, none for mysql",
      "`postgres`, `mysql`: the database to connect to."},
+    {"checks.*.write_test", boolean, "false",
+     "`postgres`: whether a primary has to write a temporary table every 30 s. If its disk is full, it "
+     "cannot commit."},
     {"checks.*.password_file", path, "", "A file whose first line is the password for the database login."},
     Key{"checks.*.mode", word, "server",
         "`redis`: whether the target is a single server, a Sentinel or a node of a Redis Cluster."}

@@ -61,6 +61,7 @@ PostgresCheck read_postgres(const Mapping& m) {
     PostgresCheck c;
     c.user = "fairway";
     c.dbname = "postgres";
+    m.read("write_test", c.write_test);
     m.read("user", c.user);
     m.read("dbname", c.dbname);
     read_secret_file(m, "password_file", c.password_file);

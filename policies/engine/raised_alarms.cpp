@@ -366,9 +366,18 @@ bool lacks_ipv6_route(const MemberState& m) {
 }
 
 template<class ContextOf>
-void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Now now,
-                    ContextOf context_of) {
+void report_members(std::span<const MemberState> members, std::vector<Alarm>& alarms, Instant started,
+                    Now now, ContextOf context_of) {
+    std::set<std::string_view> incomplete; // datacenters
     for (const MemberState& m : members) {
+        const Observation& last = m.health.last;
+        const bool works = last.outcome == Outcome::pass || last.outcome == Outcome::degraded;
+        if (m.spec.stateful && works && last.reason == Reason::bad_response &&
+            incomplete.insert(m.spec.datacenter).second)
+            alarms.push_back(make_alarm(AlarmId::incomplete_check,
+                                        "the check " + m.spec.check->name + " of " + m.spec.target_text() +
+                                            " is incomplete: " + foreign_text(last.detail),
+                                        std::max(m.health.since(), started), "", m.spec.datacenter));
         if (!m.health.rejected_since) continue;
         // The role may be known from other nodes, or unreadable since before a restart.
         const Instant since =
@@ -444,7 +453,7 @@ std::vector<Alarm> Engine::alarms(Now now) const {
     for (const ServiceState& s : st.services) Alarms(r.alarms, s, st.context(s.index, now)).collect();
     st.report_aliases(r);
     st.report_weights(r, now);
-    report_members(st.members, r.alarms, now, [&](ServiceIndex s) { return st.context(s, now); });
+    report_members(st.members, r.alarms, st.started, now, [&](ServiceIndex s) { return st.context(s, now); });
     std::ranges::move(flaky_target_alarms(*st.model, st.members, st.services, now.mono),
                       std::back_inserter(r.alarms));
     std::ranges::move(certificate_alarms(st.members, st.started, now), std::back_inserter(r.alarms));

@@ -114,6 +114,10 @@ std::span<const AlarmKind> alarm_kinds() {
      "A database responds, but rejects the probe. Its last known state stays.",
      "Fix the cause that the alarm names, such as the login.",
      {{C::database_unreadable}}, {{C::database_readable}}},
+    {A::incomplete_check, "incomplete_check", warning, {},
+     "A stateful check works, but cannot test all that it should: a listed topic is missing, no topic is visible, or the write test"
+     " is refused.",
+     "Correct the check, or the privileges of its user."},
     {A::partial_failure, "partial_failure", critical, outage,
      "The application is unhealthy in the datacenter of the primary. Traffic stays there.",
      "Repair the application, or move the primary with `fairwayctl failover`.", {{C::partial_failure}}},

@@ -19,7 +19,7 @@ enum class AlarmId : std::uint8_t {
     target_certificate, alias, cname, kubernetes,
     redundancy_lost, objectives, group_held, awaiting_failback, overloaded, shedding, load_unknown, internal_fault,
     // Databases and failover
-    no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, partial_failure,
+    no_primary, two_primaries, stale_claim, another_history, database_unreadable, unreadable, incomplete_check, partial_failure,
     cannot_commit, missing_primary, only_standbys, not_promotable, diverging, approval, preflight, rejoin, unfenced, lost_writes, not_ready,
     replication_relaxed, not_started, lag_exceeded, abstains,
     // Planned work

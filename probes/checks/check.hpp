@@ -24,6 +24,7 @@ struct Finding {
     bool perhaps_ours = false; ///< as in Observation
     std::optional<WallTime> clock{};
     bool cause_open = false; ///< as in Observation
+    bool abandoned = false;  ///< its thread was too far behind to judge its timeout
 };
 
 Finding pass(std::string detail = {}, Facts facts = {});
@@ -52,8 +53,8 @@ struct Look {
     Tools& tools;
     SocketAddress address;
     const ProbeSpec& spec;
-    Reason& silence; ///< what a timeout would mean now; kept up to date by the check, phase by phase
-    bool after_timeout = false; ///< the previous probe timed out, so a kept connection may be dead
+    Reason& silence;         ///< what a timeout would mean now; kept up to date by the check, phase by phase
+    bool reconnects = false; ///< it must not use a kept connection
 
     Loop& loop() const;
     std::optional<IpAddress> source() const; ///< where to come from

@@ -51,7 +51,7 @@ HttpRequest request_of(const HttpCheck& check, const Look& at, std::string url) 
     r.http2 = check.http2;
     const Route& own = r.route; // which a kept connection may not have
     r.reuse = check.reuse && !own.source && !own.proxy && !own.proxy_protocol;
-    r.fresh = at.after_timeout;
+    r.fresh = at.reconnects;
     r.body_limit = check.body_window;
     r.keep = {"date", "age"};
     r.judge = [&check](int status) { return judge(check, status); };
@@ -180,10 +180,11 @@ Finding judge_exchange(const HttpCheck& check, const HttpAnswer& answer, unsigne
 } // namespace
 
 Task<Finding> look(const HttpCheck& check, Look at) {
-    std::string url = at.url(check.tls, at.spec.sni, check.path);
+    std::string url = at.url(check.tls, at.spec.sni, url_encoded(check.path));
     for (unsigned followed = 0;; ++followed) {
-        Task<HttpAnswer> asking = at.tools.ask(request_of(check, at, std::move(url)), at.silence);
+        Task<HttpAnswer> asking = at.tools.ask(request_of(check, at, url), at.silence);
         HttpAnswer answer = co_await asking;
+        if (!answer.location.empty()) answer.location = resolved_location(answer.location, url);
         decode_body(check, answer);
         const auto next = followed < check.redirects ? here(check, at, answer) : std::nullopt;
         if (!next) co_return judge_exchange(check, answer, followed, at.loop());

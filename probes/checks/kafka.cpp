@@ -9,7 +9,7 @@
 #include "probes/checks/api.hpp"
 #include "probes/checks/kafka_session.hpp"
 #include "probes/checks/password.hpp"
-#include "probes/checks/waits.hpp"
+#include "probes/checks/tools.hpp"
 
 #include <algorithm>
 #include <array>
@@ -29,11 +29,13 @@ constexpr std::array kafka_known{
                 "partitions of `topics`, or without it at least half of all, have no leader or fewer "
                 "replicas in sync than min.insync.replicas",
                 Speaks::of_no_service, Reason::no_quorum},
-    KnownAnswer{
-        "no controller",
-        "for more than 10 s no controller has responded, or a majority of the voters has not followed it",
-        Speaks::of_no_service, Reason::no_quorum},
-    KnownAnswer{"3", "UNKNOWN_TOPIC_OR_PARTITION: there is none of this name in `topics`", Speaks::of_us,
+    KnownAnswer{"no controller",
+                "no controller has responded for 45 s, or for 10 s there is none that a majority of the "
+                "voters follows",
+                Speaks::of_no_service, Reason::no_quorum},
+    KnownAnswer{"no ZooKeeper", "DescribeConfigs is overdue, so the broker is cut off from ZooKeeper",
+                Speaks::of_no_service, Reason::no_quorum},
+    KnownAnswer{"3", "UNKNOWN_TOPIC_OR_PARTITION: no topic of `topics` exists", Speaks::of_us,
                 Reason::bad_response},
     KnownAnswer{"29", "TOPIC_AUTHORIZATION_FAILED: the user needs Describe and DescribeConfigs on it",
                 Speaks::of_us, Reason::auth_failure},
@@ -56,7 +58,9 @@ constexpr std::array kafka_known{
 constexpr std::int16_t unknown_topic = 3, listener_not_found = 72;
 constexpr std::size_t most_minima = 100; // topics whose min.insync.replicas is asked for in one look
 constexpr Duration spared_for = 10min;
-constexpr Duration longest_election = 10s;   // it takes some 3 s with Kafka's defaults
+constexpr Duration longest_election = 10s; // it takes some 3 s with Kafka's defaults
+/// A broker forwards to a controller whose machine is lost for 30 s (controller.socket.timeout.ms).
+constexpr Duration longest_silence = 45s;
 constexpr Duration least_forwarding = 100ms; // allowed from the broker to the controller and back
 constexpr std::int64_t voter_silence = 5000; // ms; a live voter fetches at least twice a second
 
@@ -91,6 +95,8 @@ struct Cluster {
     std::map<std::string, std::vector<KafkaPartition>>
         behind; ///< topic: partitions with replicas out of sync
     std::string any_topic;
+    std::vector<std::string> missing;  ///< of `topics`
+    bool controller_is_silent = false; ///< the broker cannot tell whether there is one
     std::optional<std::int32_t> controller;
     std::string no_controller = "no controller"; ///< for people
     Facts facts;
@@ -130,16 +136,65 @@ std::vector<std::string> topics_to_compare(const Cluster& c) {
     return topics;
 }
 
-std::optional<Finding> hear(const std::vector<KafkaMinimum>& minima, Cluster& c) {
-    for (const KafkaMinimum& m : minima) {
-        if (m.error == unknown_topic) continue; // deleted since
-        if (m.error != 0) return of_kafka_error(m.error, "the topic " + m.topic, c.facts);
-        const auto found = c.behind.find(m.topic);
-        if (found == c.behind.end()) continue;
-        for (const KafkaPartition& p : found->second)
-            if (p.in_sync.size() < m.replicas) note(c, c.few, m.topic, p);
+/// While it is set, a probe that is destroyed leaves its connection to KafkaBrokers.
+class OutstandingRequest {
+  public:
+    OutstandingRequest(KafkaSession& session, const Look& at) : session_(&session), at_(at) {
+        at.tools.kafka.asked(at.address);
     }
-    return std::nullopt;
+    ~OutstandingRequest() {
+        if (session_) at_.tools.kafka.await_response(at_.address, session_->hand_over());
+    }
+    OutstandingRequest(const OutstandingRequest&) = delete;
+    OutstandingRequest& operator=(const OutstandingRequest&) = delete;
+
+    void ended() {
+        session_ = nullptr;
+        at_.tools.kafka.released(at_.address);
+    }
+
+  private:
+    KafkaSession* session_;
+    const Look& at_;
+};
+
+Task<std::optional<Finding>> read_minima(KafkaSession& session, Look at, std::vector<std::string> topics,
+                                         Facts facts) {
+    const std::int16_t version = session.version(KafkaApi::describe_configs);
+    OutstandingRequest request(session, at);
+    Task<KafkaAnswer> asking = session.ask(KafkaApi::describe_configs, kafka_minima(version, topics));
+    const KafkaAnswer answer = co_await asking;
+    request.ended();
+    if (answer.problem) co_return answer.problem;
+    const auto minima = kafka_minima_in(version, answer.body);
+    if (!minima) co_return not_understood("no answer to DescribeConfigs");
+    for (const KafkaMinimum& m : *minima) {
+        if (m.error == 0) at.tools.kafka.note_minimum(at.address, m.topic, m.replicas);
+        else if (m.error != unknown_topic) co_return of_kafka_error(m.error, "the topic " + m.topic, facts);
+    }
+    co_return std::nullopt;
+}
+
+/// With ZooKeeper it asks in each probe, because only this request shows a broker that is cut off: its
+/// metadata stay as they were.
+Task<std::optional<Finding>> compare_minima(KafkaSession& session, Look at, Cluster& c) {
+    const KafkaBrokers& brokers = at.tools.kafka;
+    const bool with_zookeeper = !session.offers(KafkaApi::describe_quorum);
+    std::vector<std::string> wanted = topics_to_compare(c);
+    if (!with_zookeeper)
+        std::erase_if(wanted, [&](auto& topic) { return brokers.minimum(at.address, topic).has_value(); });
+    if (!wanted.empty() && brokers.may_ask(at.address)) {
+        Task<std::optional<Finding>> reading = read_minima(session, at, std::move(wanted), c.facts);
+        std::optional<Finding> problem = co_await reading;
+        if (problem) co_return problem;
+    } else if (with_zookeeper && brokers.overdue(at.address) >= at.spec.check->timing.timeout * 3 / 4) {
+        co_return by_table(kafka_answers, "no ZooKeeper",
+                           "DescribeConfigs is overdue, so the broker does not reach ZooKeeper", c.facts);
+    }
+    for (const auto& [topic, partitions] : c.behind)
+        for (const KafkaPartition& p : partitions)
+            if (p.in_sync.size() < brokers.minimum(at.address, topic).value_or(0)) note(c, c.few, topic, p);
+    co_return std::nullopt;
 }
 
 std::string described(const Cluster& c) {
@@ -152,23 +207,38 @@ std::string described(const Cluster& c) {
     return c.closed() ? text + " (" + c.example + ")" : text;
 }
 
+/// Whether the cluster has been without a controller for longer than an election or a broker's patience
+/// takes.
+bool has_lost_controller(const Cluster& c, const Look& at) {
+    const auto lasted = [&](const char* what, bool holds) {
+        const std::string target = at.spec.check->name + ' ' + at.address.to_string() + ' ' + what;
+        return at.tools.waits.longest(target,
+                                      holds ? std::vector<std::string>{what} : std::vector<std::string>{},
+                                      at.loop().now().mono);
+    };
+    const Duration unknown = lasted("unknown", !c.controller),
+                   absent = lasted("absent", !c.controller && !c.controller_is_silent);
+    return unknown > longest_silence || absent > longest_election;
+}
+
 Finding judge(Cluster c, const KafkaCheck& check, const Look& at) {
-    const Duration leaderless =
-        note_waits(at, c.controller ? std::vector<std::string>{} : std::vector<std::string>{"controller"});
-    const std::string text =
+    const bool lost = has_lost_controller(c, at);
+    std::string text =
         c.controller ? described(c) : c.no_controller + ": the state of brokers and partitions is unknown";
-    if (c.seen_all)
-        c.facts.quorum =
-            check.topics.empty() ? 2 * c.closed() < c.partitions || c.partitions == 0 : c.closed() == 0;
-    if (c.facts.quorum == false) return by_table(kafka_answers, "partitions", text, std::move(c.facts));
-    if (!c.controller) {
-        c.facts.quorum.reset();
-        if (leaderless <= longest_election) return degraded(Reason::no_quorum, text, std::move(c.facts));
-        c.facts.quorum = false;
-        return by_table(kafka_answers, "no controller", text, std::move(c.facts));
-    }
-    if (c.closed() > 0) return degraded(Reason::no_quorum, text, std::move(c.facts));
-    return pass(text, std::move(c.facts));
+    if (c.seen_all && c.partitions > 0)
+        c.facts.quorum = check.topics.empty() ? 2 * c.closed() < c.partitions : c.closed() == 0;
+    const bool unwritable = c.facts.quorum == false;
+    if (!c.controller && !unwritable) c.facts.quorum = lost ? std::optional(false) : std::nullopt;
+    if (c.facts.quorum == false && at.spec.check->requirements.quorum)
+        return by_table(kafka_answers, unwritable ? "partitions" : "no controller", text, std::move(c.facts));
+    if (!c.controller || c.closed() > 0) return degraded(Reason::no_quorum, text, std::move(c.facts));
+    if (!c.missing.empty())
+        return degraded(Reason::bad_response, "the topic " + c.missing.front() + " does not exist; " + text,
+                        std::move(c.facts));
+    if (c.partitions > 0 || !c.seen_all) return pass(text, std::move(c.facts));
+    Finding found = pass("the user sees no topic; " + text, std::move(c.facts));
+    found.reason = Reason::bad_response;
+    return found;
 }
 
 /// The leader and the voters that have fetched from it lately; all of them if no times are reported. A leader
@@ -191,12 +261,14 @@ Task<std::optional<Finding>> find_controller(KafkaSession& session, Cluster& c, 
     Task<KafkaAnswer> asking = session.ask(KafkaApi::describe_quorum, kafka_quorum());
     Task<std::optional<KafkaAnswer>> limited = with_deadline(loop, limit, std::move(asking));
     const std::optional<KafkaAnswer> a = co_await limited;
+    c.controller_is_silent = !a;
     if (!a) co_return std::nullopt;
     if (a->problem) co_return a->problem;
     const std::optional<KafkaQuorum> q = kafka_quorum_in(a->version, a->body);
     if (!q) co_return not_understood("no answer to DescribeQuorum");
     if (q->error != 0 && !controller_is_away(q->error))
         co_return of_kafka_error(q->error, "DescribeQuorum", c.facts);
+    c.controller_is_silent = q->error != 0;
     if (q->error != 0 || q->leader < 0) co_return std::nullopt;
     if (const std::size_t live = live_voters(*q); live < q->voters.size() && 2 * live <= q->voters.size()) {
         c.no_controller = "no controller quorum, voters alive: " + std::to_string(live) + " of " +
@@ -224,20 +296,17 @@ Task<std::optional<Finding>> converse(KafkaSession& session, const KafkaCheck& c
     if (metadata->brokers.empty())
         co_return by_table(kafka_answers, "brokers: 0", "it knows of no broker yet, itself included");
     hear(*metadata, c);
-    for (const KafkaTopic& t : metadata->topics)
-        if (t.error != 0 && !check.topics.empty())
+    for (const KafkaTopic& t : metadata->topics) {
+        if (t.error == 0 || check.topics.empty()) continue;
+        if (t.error == unknown_topic) c.missing.push_back(t.name);
+        if (t.error != unknown_topic || c.missing.size() == metadata->topics.size())
             co_return of_kafka_error(t.error, "the topic " + t.name, c.facts);
+    }
 
-    const std::vector<std::string> compared = topics_to_compare(c);
-    if (!compared.empty() && session.offers(KafkaApi::describe_configs)) {
-        const std::int16_t version = session.version(KafkaApi::describe_configs);
-        Task<KafkaAnswer> comparing =
-            session.ask(KafkaApi::describe_configs, kafka_minima(version, compared));
-        const KafkaAnswer answer = co_await comparing;
-        if (answer.problem) co_return answer.problem;
-        const auto minima = kafka_minima_in(version, answer.body);
-        if (!minima) co_return not_understood("no answer to DescribeConfigs");
-        if (std::optional<Finding> problem = hear(*minima, c)) co_return problem;
+    if (session.offers(KafkaApi::describe_configs)) {
+        Task<std::optional<Finding>> comparing = compare_minima(session, at, c);
+        std::optional<Finding> problem = co_await comparing;
+        if (problem) co_return problem;
     }
     if (session.offers(KafkaApi::describe_quorum)) {
         Task<std::optional<Finding>> finding = find_controller(session, c, at.loop(), limit);
@@ -269,6 +338,7 @@ Task<Finding> look(const KafkaCheck& check, Look at) {
         KafkaSession session(check, *password, at);
         Task<KafkaAnswer> opening = session.open();
         const KafkaAnswer opened = co_await opening;
+        if (opened.problem && opened.problem->reason == Reason::refused) at.tools.kafka.released(at.address);
         if (opened.problem) co_return *opened.problem;
         Task<std::optional<Finding>> talking = converse(session, check, at, all, limit);
         std::optional<Finding> found = co_await talking;

@@ -28,6 +28,7 @@ class KafkaSession {
     std::int16_t version(KafkaApi api) const { return offer_.version(api).value_or(0); }
     Task<KafkaAnswer> ask(KafkaApi api, std::string body); ///< only once open
     Finding leave(Finding found);                          ///< as conclude()
+    Stream hand_over() { return std::move(*stream_); }     ///< only once open; the session ends
     Duration round_trip() const { return round_trip_; }    ///< the shortest so far; only once open
 
   private:

@@ -6,8 +6,7 @@
 #include "probes/checks/answers.hpp"
 #include "probes/checks/facts.hpp"
 #include "probes/checks/password.hpp"
-#include "probes/checks/waits.hpp"
-#include "probes/glue/pq.hpp"
+#include "probes/checks/tools.hpp"
 
 #include <algorithm>
 #include <array>
@@ -272,8 +271,9 @@ constinit const AnswerTable postgres_answers{"postgres", postgres_known};
 Task<Finding> look(const PostgresCheck& check, Look at) {
     std::optional<PgQuestion> q = question_of(check, at);
     if (!q) co_return because(Reason::internal, "cannot read " + check.password_file);
+    const Instant deadline = at.loop().now().mono + at.spec.check->timing.timeout * 3 / 4;
     if (is_asked_less(at)) q->sql = simpler_question;
-    Task<PgAnswer> asking = ask(at.loop(), std::move(*q), at.silence);
+    Task<PgAnswer> asking = ask(at.loop(), *q, at.silence);
     PgAnswer answer = co_await asking;
 
     if (answer.reason != Reason::ok) co_return problem_of(answer);
@@ -285,9 +285,17 @@ Task<Finding> look(const PostgresCheck& check, Look at) {
     if (facts.role == Role::primary)
         facts.standbys = static_cast<unsigned>(number(answer.row[wal_senders]).value_or(0));
     facts.cannot_commit = why_no_commit(answer.row, facts, at);
-    const char* role = facts.role == Role::primary ? "primary" : "standby";
-    co_return beside_certificate(pass(role, std::move(facts)), answer.certificate_ends, TlsSettings{},
-                                 at.loop());
+    WriteTests::Result writes;
+    if (check.write_test && facts.role == Role::primary && facts.read_only == false) {
+        Task<WriteTests::Result> testing = at.tools.write_tests.of(at.loop(), std::move(*q), deadline);
+        writes = co_await testing;
+    }
+    if (!writes.failure.empty()) facts.cannot_commit = writes.failure;
+    const std::string role = facts.role == Role::primary ? "primary" : "standby";
+    Finding found = pass(writes.refusal.empty() ? role : "the write test is refused: " + writes.refusal,
+                         std::move(facts));
+    if (!writes.refusal.empty()) found.reason = Reason::bad_response;
+    co_return beside_certificate(std::move(found), answer.certificate_ends, TlsSettings{}, at.loop());
 }
 
 Task<void> hold(const PostgresCheck& check, Look at) {

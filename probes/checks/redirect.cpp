@@ -2,7 +2,10 @@
 
 #include "config/text.hpp"
 
+#include <curl/curl.h>
+
 #include <algorithm>
+#include <memory>
 
 namespace fairway::probes {
 
@@ -23,6 +26,30 @@ Authority authority_of(std::string_view text) {
 }
 
 } // namespace
+
+std::string url_encoded(std::string_view text) {
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    std::string encoded;
+    for (const char c : text) {
+        const auto octet = static_cast<unsigned char>(c);
+        if (octet > ' ' && octet < 0x7f) encoded += c;
+        else encoded.append({'%', digits[octet / 16], digits[octet % 16]});
+    }
+    return encoded;
+}
+
+std::string resolved_location(std::string_view location, const std::string& base) {
+    location = location.substr(0, location.find_last_not_of(" \t") + 1);
+    std::string target = url_encoded(location);
+    const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url(curl_url(), curl_url_cleanup);
+    char* text = nullptr;
+    if (target.empty() || !url || curl_url_set(url.get(), CURLUPART_URL, base.c_str(), 0) != CURLUE_OK ||
+        curl_url_set(url.get(), CURLUPART_URL, target.c_str(), CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK ||
+        curl_url_get(url.get(), CURLUPART_URL, &text, 0) != CURLUE_OK)
+        return target;
+    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
+    return text;
+}
 
 std::optional<std::string> path_at_target(std::string_view location, bool tls,
                                           std::span<const std::string> names, std::uint16_t port) {

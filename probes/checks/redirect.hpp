@@ -1,4 +1,4 @@
-// Whether a redirect stays at the target that was probed.
+// Where a redirect leads, and whether that is the target that was probed.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,12 @@
 #include <string_view>
 
 namespace fairway::probes {
+
+/// With percent signs for spaces, control characters and all that is not ASCII, as browsers send them.
+std::string url_encoded(std::string_view text);
+
+/// The absolute URL of a Location header (RFC 3986 section 5.2), or the header itself if it is none.
+std::string resolved_location(std::string_view location, const std::string& base);
 
 /// Returns the path and query of an absolute `location` if it keeps the scheme, names one of `names`, and
 /// names no port or one that the request asked for. `names` are HOST or HOST:PORT, as the request used them.

@@ -4,6 +4,8 @@
 #include "probes/address_book.hpp"
 #include "probes/async/group.hpp"
 #include "probes/async/slots.hpp"
+#include "probes/checks/kafka_brokers.hpp"
+#include "probes/checks/postgres_writes.hpp"
 #include "probes/checks/waits.hpp"
 #include "probes/glue/curl.hpp"
 #include "probes/glue/ping.hpp"
@@ -28,6 +30,7 @@ struct Tools {
           resolver(l),
           book(l, [this](std::string name) { return resolver.resolve(std::move(name)); }),
           programs(l, programs_at_once),
+          kafka(l),
           closing(l) {}
 
     /// Certificates and resolv.conf have changed, as far as anybody knows.
@@ -67,6 +70,8 @@ struct Tools {
     AddressBook book;
     Slots programs;
     Waits waits;
+    KafkaBrokers kafka;
+    WriteTests write_tests;
     TaskGroup closing; ///< connections that say goodbye after the look is over, programs that are being ended
 };
 

@@ -254,16 +254,18 @@ void Transfer::set_up_method() {
 /// "Name: value\r\n", if it is one of those wanted.
 void Transfer::keep(std::string_view header) {
     const std::size_t colon = header.find(':');
-    if (header.starts_with("HTTP/")) answer.encoding.clear(); // an answer 1xx came before
+    if (header.starts_with("HTTP/")) answer.encoding.clear(), answer.location.clear(); // an answer 1xx came before
     if (colon == header.npos) return;
     const std::string name = lower_case(header.substr(0, colon));
     const bool encoding = name == "content-encoding";
     const bool wanted = std::find(request.keep.begin(), request.keep.end(), name) != request.keep.end();
-    if (!encoding && !wanted) return;
+    const bool location = name == "location" && answer.location.empty();
+    if (!encoding && !wanted && !location) return;
     std::string_view value = header.substr(colon + 1);
     while (!value.empty() && std::isspace(static_cast<unsigned char>(value.front()))) value.remove_prefix(1);
     while (!value.empty() && std::isspace(static_cast<unsigned char>(value.back()))) value.remove_suffix(1);
     if (encoding) answer.encoding = value;
+    if (location) answer.location = value;
     if (wanted) answer.kept[name] = value;
 }
 
@@ -477,8 +479,6 @@ Task<std::optional<HttpAnswer>> attempt(Curl::Impl& curl, const HttpRequest& req
     answer.emplace(std::move(transfer.answer));
     answer->status = static_cast<int>(transfer.info<long>(CURLINFO_RESPONSE_CODE));
     answer->reason = transfer.failure(code);
-    const char* redirect = transfer.info<const char*>(CURLINFO_REDIRECT_URL);
-    if (redirect) answer->location = redirect;
     if (answer->reason != Reason::ok)
         answer->detail = transfer.message[0] != 0 ? transfer.message.data() : curl_easy_strerror(code);
     if (code == CURLE_OK && request.http2 &&

@@ -35,7 +35,7 @@ struct HttpAnswer {
     Reason reason = Reason::ok; ///< other than ok: no answer was got, or not a whole one
     std::string detail;         ///< of `reason`
     int status = 0;             ///< 0: none came
-    std::string location;       ///< where a redirect leads, absolute
+    std::string location;       ///< the first Location header
     std::map<std::string, std::string> kept;
     std::string body;
     bool cut = false; ///< there was more body than the limit

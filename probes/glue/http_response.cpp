@@ -21,7 +21,7 @@ bool fits(HttpResponseReader& a, std::size_t n) { return (a.header_bytes += n) <
 
 int on_header_name(http1::Parser* p, const char* data, std::size_t n) noexcept {
     HttpResponseReader& a = of(p);
-    if (std::exchange(a.in_value, false)) a.header.clear();
+    if (std::exchange(a.in_value, false)) a.header.clear(), a.has_location = !a.answer.location.empty();
     a.header.append(data, n);
     return fits(a, n) ? 0 : -1;
 }
@@ -29,7 +29,7 @@ int on_header_name(http1::Parser* p, const char* data, std::size_t n) noexcept {
 int on_header_value(http1::Parser* p, const char* data, std::size_t n) noexcept {
     HttpResponseReader& a = of(p);
     a.in_value = true;
-    if (same_header(a.header, "location")) a.answer.location.append(data, n);
+    if (same_header(a.header, "location")) a.answer.location.append(data, a.has_location ? 0 : n);
     else if (same_header(a.header, "content-encoding")) a.answer.encoding.append(data, n);
     else
         for (const std::string& wanted : a.request.keep)
@@ -50,7 +50,8 @@ int on_head(http1::Parser* p) noexcept {
     a.answer.status = status;
     const Reason verdict = a.request.judge(status);
     a.silence = verdict == Reason::ok ? Reason::timeout_body : verdict;
-    return a.request.method == "HEAD" ? 1 : 0; // 1: no body comes, whatever its length is said to be
+    // 1: no body comes, whatever the header says of it (RFC 9112 section 6.3)
+    return a.request.method == "HEAD" || status == 204 || status == 304 ? 1 : 0;
 }
 
 int on_body(http1::Parser* p, const char* data, std::size_t n) noexcept {

@@ -20,6 +20,7 @@ struct HttpResponseReader {
     http1::Parser parser{};
     std::string header{}; // its name, as far as it has come
     bool in_value = false;
+    bool has_location = false; ///< of an earlier header
     std::size_t header_bytes = 0;
     bool whole = false, lasting = false; // lasting: the connection may be asked again
     bool spoke = false;

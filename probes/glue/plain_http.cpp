@@ -58,19 +58,6 @@ std::string text_of(const HttpRequest& r) {
     return text;
 }
 
-/// Where a Location leads (RFC 3986 section 5.2; dots are left to the server).
-std::string absolute(const std::string& location, const std::string& url) {
-    const std::size_t mark = location.find_first_of(":/?#");
-    if (mark != location.npos && location[mark] == ':') return location;
-    if (location.starts_with("//")) return "http:" + location;
-    const auto [authority, path] = parts(url);
-    const std::string base = "http://" + std::string(authority);
-    if (location.starts_with('/')) return base + location;
-    const std::string_view file = path.substr(0, path.find('?'));
-    if (location.starts_with('?')) return base + std::string(file) + location;
-    return base + std::string(file.substr(0, file.rfind('/') + 1)) + location;
-}
-
 HttpAnswer no_response(Reason reason, std::string detail) { return {reason, std::move(detail)}; }
 
 void fail(HttpResponseReader& a, int error) {
@@ -96,8 +83,6 @@ Task<void> exchange(Loop& loop, int fd, HttpResponseReader& a) {
         else if (errno != EINTR) co_return fail(a, errno);
     }
     for (bool more = true; more; more = receive_piece(fd, a)) co_await Ready(loop, fd, Loop::readable);
-    if (a.answer.status != 0 && !a.answer.location.empty())
-        a.answer.location = absolute(a.answer.location, a.request.url);
 }
 
 } // namespace
@@ -107,6 +92,7 @@ bool PlainHttp::speaks(const HttpRequest& r) { return r.url.starts_with("http://
 Task<HttpAnswer> PlainHttp::perform(const HttpRequest& request, Reason& silence) {
     if (std::ranges::any_of(request.url, [](unsigned char c) { return c <= ' ' || c == 127; }))
         co_return no_response(Reason::internal, "a space or a control character in the path");
+    if (request.reuse && request.fresh) take(request.address); // the new connection replaces it
     if (Descriptor kept = request.reuse && !request.fresh ? take(request.address) : Descriptor()) {
         silence = Reason::timeout_first_byte;
         HttpResponseReader again(request, silence);

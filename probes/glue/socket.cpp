@@ -28,13 +28,6 @@ bool routed(const SocketAddress& to) {
     return !s || ::connect(s.fd(), address.get(), address.size) == 0 || errno != ENETUNREACH;
 }
 
-/// So that no firewall on the way forgets an idle connection.
-void keep_alive(int fd) {
-    const int on = 1, idle = keep_alive_after;
-    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
-}
-
 /// Reads to the other side's end, or to an error, which is an end too. A peer that talks on and on is read a
 /// piece a turn of the loop; the time limit is the caller's.
 Task<void> drain(Loop& loop, int fd) {
@@ -47,6 +40,12 @@ Task<void> drain(Loop& loop, int fd) {
 }
 
 } // namespace
+
+void keep_alive(int fd) {
+    const int on = 1, idle = keep_alive_after;
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
+}
 
 bool was_reset(int fd) {
     tcp_info info{};

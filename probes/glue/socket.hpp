@@ -22,6 +22,8 @@ int pending_error(int fd); ///< the errno a socket has in store, which this take
 
 /// Seconds of idleness after which a held connection stirs: firewalls forget the quietest after some minutes.
 constexpr int keep_alive_after = 60;
+/// So that no firewall on the way forgets an idle connection.
+void keep_alive(int fd);
 
 /// How a target is reached, where it is not simply as routed.
 struct Route {

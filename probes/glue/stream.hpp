@@ -52,6 +52,7 @@ class Stream {
                           bool any_date = false);
     Task<Heard> write(std::string text);
     Task<Heard> read(); ///< at most 4 KiB
+    void keep_alive() const { probes::keep_alive(socket_.fd()); }
 
     /// As certificate_ends_of(); nothing without TLS.
     std::optional<WallTime> certificate_ends() const;

@@ -112,11 +112,13 @@ def kafkas():
                  topics={"orders": few(), "payments": whole})
     yield broker("a leader that this listener does not reach", {}, "pass", "ok", "quorum=yes",
                  topics={"orders": [Partition(None, (1, 2, 3), (1, 2, 3), error=72)]})
-    yield broker("a topic that is not there", {"topics": "[orders, nothing]"}, "unknown", "bad_response", "the topic nothing: UNKNOWN_TOPIC_OR_PARTITION")
+    yield broker("a topic that is not there", {"topics": "[orders, nothing]"}, "degraded", "bad_response", "the topic nothing does not exist", "quorum=yes")
+    yield broker("no listed topic is there", {"topics": "nothing"}, "unknown", "bad_response", "the topic nothing: UNKNOWN_TOPIC_OR_PARTITION")
+    yield broker("no quorum is required", {"quorum": False}, "degraded", "no_quorum", "quorum=no", topics={"orders": few()})
     yield broker("a topic that we may not see", {"topics": "orders"}, "unknown", "auth_failure", "the topic orders: TOPIC_AUTHORIZATION_FAILED", errors={METADATA: 29})
     yield broker("a configuration that we may not see", {}, "unknown", "auth_failure", "the topic orders: TOPIC_AUTHORIZATION_FAILED", errors={CONFIGS: 29})
     yield broker("a cluster that we may not describe", {}, "unknown", "auth_failure", "DescribeQuorum: CLUSTER_AUTHORIZATION_FAILED", errors={QUORUM: 31})
-    yield broker("no topics at all", {}, "pass", "ok", "partitions: 0", "quorum=yes", topics={})
+    yield broker("no topics at all", {}, "pass", "bad_response", "the user sees no topic", topics={})
     yield broker("too many partitions to be asked for", {}, "pass", "ok", "set `topics`", "epoch=7", topics={"orders": whole * 9000})
     yield broker("too many partitions, and a topic that matters", {"topics": "payments"}, "pass", "ok", "quorum=yes",
                  topics={"orders": whole * 9000, "payments": whole})
@@ -268,12 +270,28 @@ def _(world):
         def found() -> dict | None:
             last = world.results().get(case)
             return last if last and last["outcome"] == outcome and last["reason"] in ("ok", "no_quorum") else None
-        return wait_until(f"{case.name}: {outcome}", found, 60, every=0.5)
+        return wait_until(f"{case.name}: {outcome}", found, 90, every=0.5)
     for case in (lost, unanswered):
         last = result(case, "fail")
         check("quorum=no" in last["facts"] and "3 of 3" not in last["detail"], str(last))
     lost.server.fetched = {}
     result(lost, "pass")
+
+
+@story("a broker without ZooKeeper gets one DescribeConfigs, also across a reload, and fails; with KRaft the answer is kept")
+def _(world):
+    stuck, kraft = world.case("Kafka 2.1"), world.case("Kafka 3.7")
+    stuck.server.silent, stuck.server.asked, kraft.server.asked = (CONFIGS,), [], []
+    stuck.keys = {"timeout": "3s"}
+    world.probe([stuck, kraft], "1s")
+    for _ in range(2):
+        probes = sum(api == METADATA for api, _ in stuck.server.asked) + 3
+        wait_until("three more probes", lambda: sum(api == METADATA for api, _ in stuck.server.asked) >= probes, 25)
+        file = world.fairway.home / "fairway.yaml"
+        file.write_text(file.read_text().replace('timeout: "3s"', 'timeout: "2s", rise: 4'))
+        world.fairway.ctl("reload")
+    wait_until("the broker fails", lambda: "ZooKeeper" in world.results().get(stuck, {}).get("detail", ""), 10)
+    equal([sum(api == CONFIGS for api, _ in case.server.asked) for case in (stuck, kraft)], [1, 1], "the requests for DescribeConfigs")
 
 
 def agree_with_drivers(address):

@@ -121,6 +121,29 @@ TEST_CASE("the time in which the thread was stalled is not part of a timeout") {
     }
 }
 
+TEST_CASE("a starved thread slows down until its timeouts count, and returns to its intervals") {
+    BusyThread t;
+    t.cost = 0s;
+    t.add(300);
+    for (MemberId id = 0; id < 300; id += 2) t.faults[id] = Reason::timeout_tls;
+    const auto probes = [&] {
+        std::size_t n = 0;
+        for (const auto& [id, all] : t.seen) n += all.size();
+        return n;
+    };
+    for (int turn = 0; turn < 600; ++turn) { // Work that falls due while the thread does not run has to wait.
+        const std::size_t before = probes();
+        t.loop.advance(100ms);
+        if (probes() > before) t.stalled += 90ms;
+    }
+    const auto has_failed = [](const auto& member) {
+        return std::ranges::count(member.second, Outcome::fail, &Observation::outcome) > 0;
+    };
+    CHECK(std::ranges::any_of(t.seen, has_failed));
+    t.loop.advance(90s);
+    CHECK(t.last_interval(1) < 2100ms);
+}
+
 TEST_CASE("a response that waits for the thread at the deadline is read, however short the wait") {
     VirtualLoop loop;
     Alarm response(loop);

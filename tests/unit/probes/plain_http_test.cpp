@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <random>
 
 using namespace fairway;
 using namespace fairway::testing;
@@ -48,8 +49,9 @@ TEST_CASE("http: the request says what is usual, and what the check says instead
     CHECK_SEEN(once(check, server.port()), pass, ok);
     CHECK(asked ==
           "OPTIONS /ready?deep=1 HTTP/1.1\r\nHost: shop.test\r\nuser-agent: lb\r\nX-Probe: 1\r\n\r\n");
-    check.path = "/two words";
-    CHECK_SEEN(once(check, server.port()), unknown, internal);
+    check.path = "/zwei Wörter";
+    CHECK_SEEN(once(check, server.port()), pass, ok);
+    CHECK(asked.starts_with("OPTIONS /zwei%20W%C3%B6rter HTTP/1.1"));
 }
 
 TEST_CASE("http: who goes on saying 100 Continue is not listened to for as long as he likes") {
@@ -100,6 +102,8 @@ TEST_CASE("http: a redirect may be told as a part of the address") {
     };
     leads_to("/b", "/b");
     leads_to("new", "/a/new");
+    leads_to("../b", "/b");
+    leads_to("two words ", "/a/two%20words");
     leads_to("?y=2", "/a/old?y=2");
     leads_to("/b?to=http://other.test/", "/b?to=http://other.test/");
 }
@@ -177,6 +181,53 @@ TEST_CASE("http and https take the same answers, and refuse the same") {
         CHECK((by_http.outcome == Outcome::pass) == row.taken);
         CHECK(by_https.outcome == by_http.outcome);
         if (!row.taken) CHECK(by_http.outcome == Outcome::fail); // never a fault of ours
+    }
+}
+
+TEST_CASE("http and https give the same verdict on generated responses") {
+    const Authority authority;
+    const Certificate certificate = authority.issue("shop.test", 86400 * 90);
+    for (unsigned seed = 1; seed <= 250; ++seed) {
+        std::mt19937 random(seed);
+        const auto one_of = [&](std::initializer_list<std::string> all) {
+            return all.begin()[random() % all.size()];
+        };
+        std::string response = one_of(
+            {"", "", "HTTP/1.1 100 Continue\r\n\r\n", "HTTP/1.1 103 Early Hints\r\nLocation: /x\r\n\r\n"});
+        response += one_of({"HTTP/1.1 ", "HTTP/1.1 ", "HTTP/1.0 "});
+        response += one_of({"200 OK", "200", "204 No Content", "205 Reset", "304 Not Modified", "301 Moved",
+                            "302 Found", "503 Busy"});
+        response += "\r\n" + one_of({"", "Connection: close\r\n", "X-Empty:\r\n", "X-Text: ä\r\n",
+                                     "Server : old\r\n"});
+        response +=
+            one_of({"", "Location: ../fine\r\n", "location: /fine?a b\r\n", "Location: ./../fine#part \r\n",
+                    "Location: /fine/ä\r\n", "Location: //other.test/fine\r\n",
+                    "Location: /fine\r\nLocation: /other\r\n", "Location:\r\n"});
+        response += one_of({"\r\n", "\r\nalive", "Content-Length: 0\r\n\r\n", "Content-Length: 5\r\n\r\n",
+                            "Content-Length: 5\r\n\r\nalive", "Content-Length: 2\r\n\r\nalive",
+                            "Transfer-Encoding: chunked\r\n\r\n",
+                            "Transfer-Encoding: chunked\r\n\r\n5\r\nalive\r\n0\r\n\r\n"});
+        HttpCheck plain = wants(one_of({"", "", "alive"}));
+        plain.method = one_of({"GET", "GET", "HEAD"});
+        plain.path = one_of({"/app/health", "/app/größe"});
+        plain.status = {{200, 299}, {304, 304}};
+        plain.redirects = 1;
+        HttpCheck secure = plain;
+        secure.tls = true;
+        secure.tls_settings.ca_file = authority.file();
+        const auto serve = [&](bool tls) {
+            return [&, tls](Peer& p) {
+                if (tls && !p.start_tls(certificate)) return;
+                const bool followed = p.read_until("\r\n\r\n").find(" /fine") != std::string::npos;
+                p.write(followed ? "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nalive" : response);
+                p.half_close();
+            };
+        };
+        const Observation by_http = against(plain, serve(false)), by_https = against(secure, serve(true));
+        INFO("seed ", seed, ": ", plain.method, " ", plain.body, "\n", response, "\nhttp: ", by_http.detail,
+             "\nhttps: ", by_https.detail);
+        CHECK(to_string(by_http.outcome) == to_string(by_https.outcome));
+        CHECK(by_http.outcome != Outcome::unknown);
     }
 }
 

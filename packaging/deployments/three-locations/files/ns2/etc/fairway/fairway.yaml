@@ -52,6 +52,7 @@ checks:
     type: postgres
     user: fairway
     password_file: db.password
+    write_test: true
     max_lag: 10s
 services:
   shop.gtm.example.com:
