@@ -15,7 +15,7 @@ constexpr double highest_utilization = 0.9;
 constexpr Duration calibration_work = 50ms;
 /// Probes that fail early are cheap, and the thread has other work at times. Neither predicts the next cost.
 constexpr double lowest_scale = 0.25, highest_scale = 8;
-/// While probes are abandoned, the spacing doubles every `slows_every`. It halves after each `recovers_every`
+/// While probes are abandoned, the spacing quadruples every `slows_every`. It halves after each `recovers_every`
 /// without one.
 constexpr Duration least_spacing = 1ms, most_spacing = 512ms, slows_every = 1s, recovers_every = 5s;
 /// Of this many starts each lower priority gets one, so that it cannot starve.
@@ -82,7 +82,7 @@ void StartQueue::adjust_spacing(bool abandoned) {
     const Instant now = loop_.now().mono;
     if (abandoned) last_abandoned_ = now;
     if (abandoned && now - spaced_ >= slows_every) {
-        spacing_ = std::clamp(2 * spacing_, least_spacing, most_spacing);
+        spacing_ = std::clamp(4 * spacing_, least_spacing, most_spacing);
         spaced_ = now;
     } else if (spacing_ > Duration{} && now - std::max(spaced_, last_abandoned_) >= recovers_every) {
         spacing_ = spacing_ > least_spacing ? spacing_ / 2 : Duration{};

@@ -27,7 +27,7 @@ remote_call() { # NAME HOST SECONDS COMMAND
     caller=$!
     while [[ ! ${fact[status]:-} ]] && ((SECONDS < end)) && IFS= read -r -t $((end - SECONDS)) -u "$stream" line; do
         line=${line%$'\r'}
-        [[ $line == @* || ! ${line,,} =~ password|:// ]] || line=$(without_passwords "$line")
+        [[ $line == @* || ! ${line,,} =~ password|pwd=|:// ]] || line=$(without_passwords "$line")
         if [[ $line =~ ^@([a-z_]+)\ (.*) ]]; then
             fact[${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
         elif [[ $line && ${fact[reached]:-} ]]; then

@@ -3,8 +3,9 @@
 
 # Clients repeat statements and URLs in their errors, and the output of a hook reaches the pager's vendor.
 without_passwords() { # TEXT
-    [[ ${1,,} =~ password|:// ]] || { printf '%s\n' "$1"; return; }
-    sed -E -e "s/(password *= *)('([^'\\]|''|\\\\.)*'?|[^ ]+)/\\1***/gI" -e 's,(://[^:/@ ]+:)[^/ ]+@,\1***@,g' < <(printf '%s\n' "$1")
+    [[ ${1,,} =~ password|pwd=|:// ]] || { printf '%s\n' "$1"; return; }
+    sed -E -e "s/String '.*' (is too long for)/The string \\1/" -e "s/(_password )'[^']*'?/\\1***/gI" \
+        -e "s/(password *= *|pwd=)('([^'\\]|''|\\\\.)*'?|[^ ]+)/\\1***/gI" -e 's,(://[^:/@ ]+:)[^/ ]+@,\1***@,g' < <(printf '%s\n' "$1")
 }
 
 fail() { without_passwords "$*" >&2; exit 1; }

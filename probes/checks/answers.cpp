@@ -137,11 +137,11 @@ to fail over.
 
 ## A primary that cannot commit
 
-A primary can pass its check and still complete no write. Probes never write, so Fairway knows only what a server shows to a reader.
+A primary can pass its check and still complete no write. Only `write_test` writes. Otherwise Fairway knows what a server shows to a reader.
 
 | check | reported | not observable |
 |---|---|---|
-| `postgres` | Read-only mode. Fewer synchronous standbys are connected than `synchronous_standby_names` requires. A commit has waited for a standby for more than 5 s. The last two need `pg_monitor`. | A full data disk. (A full WAL disk stops the server.) Read-only mode that is set only for the application's role or database. |
+| `postgres` | Read-only mode. Fewer synchronous standbys are connected than `synchronous_standby_names` requires. A commit has waited for a standby for more than 5 s. The last two need `pg_monitor`. With `write_test: true`, a full data disk: every 30 s a second session creates a temporary table and rolls back, which needs the privilege `TEMPORARY`. (A full WAL disk stops the server.) | A full tablespace other than that of temporary tables. Read-only mode that is set only for the application's role or database. |
 | `patroni` | Nothing. Patroni's API does not show it: add a `postgres` check. | Waiting commits, read-only mode, a full disk. |
 | `mysql` | Read-only mode. With semi-synchronous replication: commits wait and none was acknowledged for more than 5 s, or too few replicas are connected and the timeout is a minute or more. | A full disk. A global read lock. |
 | `redis` | `MISCONF`, which includes a full disk. No replica satisfies `min-replicas-to-write`. `maxmemory` is reached with the policy `noeviction`. | Some replicas satisfy `min-replicas-to-write`, but too few. A `volatile-*` policy has no key left to evict. `CLIENT PAUSE WRITE`. |

@@ -463,6 +463,8 @@ def _(w: World) -> None:
     if ORACLE:
         w.hooks.run("preflight", "west", "north", 1, "remove SOURCE_DELAY")
         return
+    w.hooks.run("preflight", "west", "north", 0, "north is delayed")
+    w.hooks.run("preflight", "west", "north", 1, "before a switchover", no_loss=1)
     w.sql("west", "INSERT INTO shop.orders VALUES (-888)")
     wait_until("the applier waits", lambda: "_DELAY seconds" in str(w.sql("north", "SHOW SLAVE STATUS")), 20, every=0.3)
     w.crash("west")

@@ -38,7 +38,12 @@ fi
 # An expression that is 1 or 0. Since MariaDB 12.0, read_only is a word such as OFF or NO_LOCK.
 is_on() { echo "(CONCAT(@@$1) NOT IN ('0', 'OFF'))"; } # VARIABLE
 
-sql() { run_client "$1" --skip-column-names 2> >(grep -v -i 'warning' >&2); }
+sql() {
+    local status=0
+    run_client "$1" --skip-column-names 2> >(grep -v -i 'warning' >&2) || status=$?
+    wait $! || true # Otherwise the error may arrive after the script has ended.
+    return "$status"
+}
 
 quote() { local text=${1//\\/\\\\}; printf "'%s'" "${text//\'/\'\'}"; }
 

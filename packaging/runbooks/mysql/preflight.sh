@@ -18,6 +18,12 @@ is "$to" peer "${fact[$from.id]}" || fail "address[$from] and host[$from] lead t
 is "$from" peer "${fact[$to.id]}" || fail "address[$to] and host[$to] lead to different servers: check $configuration"
 writable "$from" || ! is_replica "$from" || fail "the server of $from is a replica, not the primary: set host[$from] and address[$from] to the primary"
 [[ ${fact[$to.threads]} == *Yes || -z ${fact[$to.applier_error]} ]] || fail "$to does not apply transactions: ${fact[$to.applier_error]}"
+if ! is "$to" delay 0; then
+    [ -z "$no_loss" ] || fail "$to applies transactions with a delay of ${fact[$to.delay]} s: set MASTER_DELAY = 0 before a switchover"
+    echo "FAIRWAY_WARNING=$to is delayed. If it restarts while the primary is down, it loses the transactions that it has not applied."
+fi
+[[ ${#replication_password} -le 96 && $replication_password != *$'\n'* ]] ||
+    fail "replication_password has a line break or more than 96 characters, which the server rejects"
 
 # A replica counts the GTIDs of the transactions that it filters out, so equal positions prove nothing about them.
 for site in "$to" "$from"; do

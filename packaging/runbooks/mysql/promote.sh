@@ -24,9 +24,10 @@ elif [[ -n $old && -z $begun ]] && is "$from" read_only 1 && is "$to" threads 'Y
 fi
 
 if [ -z "$begun" ] && is_replica "$to"; then
-    seconds=$(at_most 600 30)
+    seconds=$(at_most 600 30) changed=''
+    is "$to" delay 0 || changed=" Its delay may have ended. To restore it later: MASTER_USE_GTID = slave_pos, MASTER_DELAY = ${fact[$to.delay]}."
     { { is "$to" delay 0 || at "$to" 30 end_delay; } && at "$to" $((seconds + 15)) drain "$seconds"; } ||
-        refuse "$said; $to was not promoted. Do not restart its server: a restart may discard the relay log."
+        refuse "$said; $to was not promoted. Do not restart its server: a restart may discard the relay log.$changed"
 fi
 
 # Another replica may have received more from the old primary. The new primary fetches that before it takes writes.

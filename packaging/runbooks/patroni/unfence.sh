@@ -19,7 +19,7 @@ done
 
 service=${FAIRWAY_SERVICE:-SERVICE}
 way_out="If it is lost, promote $to instead, which loses the writes that have not arrived there:"
-way_out+=" fairwayctl switch $service --abort --force, and then fairwayctl failover $service --to $to"
+way_out+=" fairwayctl switch $service --abort --force, and then fairwayctl failover $service --to $to (or approve the failover, if one awaits approval)."
 await 10 look "$from" || fail "Patroni of $from does not answer ($said): start it, and run the step again. $way_out"
 ! is_standby "$from" || is_fenced "$from" || fail "$from is a standby cluster, not a fenced primary: use promote.sh"
 [ -z "$slot" ] || configure "$to" "\"standby_cluster\": {\"primary_slot_name\": \"$slot\"}, \"fairway_slot\": null" || fail "$said"
