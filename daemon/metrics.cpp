@@ -127,6 +127,13 @@ void daemon_itself(Page& page, const Report& r, Duration age) {
         Family(page, gauge, "cut_off",
                "1 while this node reaches too few other nodes and no reference. Only in a cluster.")
             .add({}, r.cluster->cut_off.has_value());
+        const auto reboots = [](const ClusterReport::Node& n) {
+            return n.rebooting && (n.stopped || !n.heard);
+        };
+        Family(page, gauge, "nodes_stopped",
+               "Number of other nodes that were stopped cleanly in the last 5 minutes, and are not back. "
+               "Only in a cluster.")
+            .add({}, static_cast<double>(std::ranges::count_if(r.cluster->nodes, reboots)));
         Family heard(page, gauge, "node_heard",
                      "1 if the node and this one are connected in both directions. Only in a cluster.");
         for (const auto& n : r.cluster->nodes)

@@ -15,8 +15,8 @@ constexpr double highest_utilization = 0.9;
 constexpr Duration calibration_work = 50ms;
 /// Probes that fail early are cheap, and the thread has other work at times. Neither predicts the next cost.
 constexpr double lowest_scale = 0.25, highest_scale = 8;
-/// While probes are abandoned, the spacing quadruples every `slows_every`. It halves after each `recovers_every`
-/// without one.
+/// While probes are abandoned, the spacing quadruples every `slows_every`. It halves after each
+/// `recovers_every` without one.
 constexpr Duration least_spacing = 1ms, most_spacing = 512ms, slows_every = 1s, recovers_every = 5s;
 /// Of this many starts each lower priority gets one, so that it cannot starve.
 constexpr unsigned fairness_period = 16;

@@ -151,8 +151,8 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
             summary = "This is over. The page was: " +
                       (entry.first_summary.empty() ? summary : entry.first_summary);
         const std::string details = gap == std::string::npos ? "" : entry.resolution.substr(gap + 1);
-        entry.annotations["description"] =
-            details.empty() ? "The incident has no alarm that needs an operator." : details;
+        if (details.empty()) entry.annotations.erase("description");
+        else entry.annotations["description"] = details;
         entry.annotations["command"] = "fairwayctl report " + labels.at("incident_uid");
     }
 }

@@ -188,8 +188,7 @@ std::vector<std::string> report_markdown(const JsonValue& report) {
         out.block(
             "Downtime runs from the first failed probe until a working answer was published. Resolvers can "
             "keep the old answer for the TTL after that, so the RTO is an outage plus its TTL. The RPO is "
-            "the "
-            "replication lag at the failure.");
+            "the replication lag at the failure, or an upper bound if the old primary has lost commits.");
     if (type == "period" || report.size_at("/incidents") > 0)
         out.table(type == "period" ? "Incidents and drills" : "Overlapping incidents",
                   {"ID", "From", "Until", "Severity", "Cause"}, report.at("incidents"), incident_cells);

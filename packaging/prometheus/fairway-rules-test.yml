@@ -291,6 +291,15 @@ tests:
         eval_time: 65m
         exp_samples: [{labels: '{alertname="FairwayVersionsDiffer"}', value: 1}]
 
+  - name: a node that was stopped cleanly is unreachable only after its time for a reboot
+    interval: 15s
+    input_series:
+      - {series: 'up{job="fairway", instance="ns1"}', values: "0x40"}
+      - {series: 'fairway_nodes_stopped{job="fairway", instance="ns2"}', values: "1x20 0x20"}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="FairwayUnreachable"})', eval_time: 4m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="FairwayUnreachable", alertstate="firing"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
+
   - name: "what the resolvers get"
     interval: 15s
     input_series:

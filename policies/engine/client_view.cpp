@@ -1,8 +1,8 @@
 // Which datacenters of a service fail for its clients, and since when.
 #include "policies/engine/state.hpp"
 #include "policies/incidents/service_outage.hpp"
+#include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
-#include "policies/service/runbook/switch_view.hpp"
 
 #include <algorithm>
 
@@ -138,6 +138,9 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
                     .switchover = s.running && s.running->no_loss(),
                     .joined_during_drill = state_->drill && state_->drill->spared.contains(c.service.name)};
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        c.each_stateful(e, [&](const MemberState& m) {
+            view.unsampled = std::max(view.unsampled, 2 * m.spec.check->timing.interval);
+        });
         view.sites.push_back(site_for_clients(s, c, e));
         view.sites.back().simulated =
             c.drill && !view.joined_during_drill && c.datacenter(e) == c.drill->datacenter;

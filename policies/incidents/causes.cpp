@@ -1,5 +1,6 @@
 // Finds the cause of an alarm of a service: an override, a dead site, a target or its database.
 #include "config/sentence.hpp"
+#include "config/text.hpp"
 #include "policies/incidents/alarms.hpp"
 #include "policies/incidents/client_impact.hpp"
 #include "policies/incidents/grouping.hpp"
@@ -161,7 +162,10 @@ std::string Grouping::state_of(const MemberReport& m, const std::string& since) 
         return " has been failing since Fairway fenced it at " + since + ".";
     if (!m.last || m.last->outcome != Outcome::fail)
         return " has been unhealthy since " + since + ", and is recovering.";
-    return " has been failing since " + since + ": " + reason_with_id(m.last->reason, m.last->detail) + ".";
+    const std::string words(in_words(m.last->reason)), detail = unmarked(m.last->detail);
+    const bool adds = !detail.empty() && !is_gone(m) && lower_case(detail) != lower_case(words);
+    return " has been failing since " + since + ": " + words +
+           (adds ? foreign_text(" (" + detail + ")") : "") + ".";
 }
 
 Incident& Grouping::target(const MemberReport& m) {

@@ -23,6 +23,11 @@ constexpr Duration calms_down = 1h;
 
 template<class T> bool is_whole_site(const T& incident) { return incident.kind == IncidentKind::datacenter; }
 
+/// Its alarm lasts for a day, and must not keep another incident open.
+template<class T> bool is_of_lost_writes(const T& incident) {
+    return incident.group == "alarm-" + alarm_name(AlarmId::lost_writes);
+}
+
 bool is_recent(const std::optional<Instant>& t, Instant now) {
     return t && now - *t < IncidentTracker::absorbs;
 }
@@ -156,6 +161,7 @@ IncidentTracker::Entry* IncidentTracker::entry_of(const Incident& cause, Instant
     for (auto& [uid, e] : open_) {
         if (e.causes_seen.contains(cause.id)) return loss && !e.is.announced ? loss : &e;
         if (related || e.is.planned != cause.planned || e.is.shared != shared) continue;
+        if (is_of_lost_writes(e.is) != is_of_lost_writes(cause)) continue;
         const bool together = !e.is.announced && !e.site_down && !is_whole_site(cause);
         const bool consequence = cause.follows == Incident::Follows::service && (e.is.page || e.site_down);
         const auto affects = [&is = e.is](const std::string& service) {
@@ -168,8 +174,8 @@ IncidentTracker::Entry* IncidentTracker::entry_of(const Incident& cause, Instant
         if (joins && std::ranges::any_of(cause.services, affects)) of_service = &e;
         if (e.is.group != cause.group) continue;
         const bool dying = cause.unreachable && now - e.grown < absorbs;
-        const bool returns = (cause.ending && is_recent(e.node_lost, now)) ||
-                             (cause.kind == IncidentKind::unsteady && e.is.page);
+        const bool returns = (cause.ending && (e.is.page || is_recent(e.node_lost, now))) ||
+                             !e.is.switches.empty() || (cause.kind == IncidentKind::unsteady && e.is.page);
         if (!e.is.announced || dying || returns || is_recent(e.site_down, now)) related = &e;
     }
     return related ? related : loss ? loss : of_service;
@@ -290,7 +296,7 @@ bool IncidentTracker::revise_page(Entry& e, const View& view, Now now) const {
         return level_elsewhere(e) < Sighting::Level::warning && std::exchange(page, std::nullopt).has_value();
     if (view.is_ending() && !only_switches && !view.calms(e, now.mono)) return false;
     const bool whole_site = page && is_whole_site(*view.lead) && !is_whole_site(*page) &&
-                            view.lead->follows == Incident::Follows::nothing;
+                            view.lead->follows == Incident::Follows::nothing && e.is.switches.empty();
     if (page && !urgent && !spread && !view.calms(e, now.mono) && view.severity <= page->severity &&
         !(whole_site && page->severity < Severity::critical))
         return false;
@@ -447,7 +453,10 @@ IncidentTracker::Changes IncidentTracker::update(Report& report) {
 void IncidentTracker::annotate(Report& report) const {
     IncidentTracker ahead = *this;
     Changes ignored;
-    list_pages(report, ahead.assign(report, ignored));
+    Views views = ahead.assign(report, ignored);
+    const Switches switches(report);
+    for (auto& [uid, view] : views) note_switches(ahead.open_.at(uid), &view, switches, report.at);
+    ahead.list_pages(report, views);
 }
 
 bool IncidentTracker::waits() const {

@@ -136,7 +136,7 @@ void Grouping::note_urgency(const Alarm& a, Incident& i, Standing* s) const {
         const auto& running = s->report->running;
         i.waiting.push_back(a.service);
         i.urgent.push_back(a.service + " approval " + (running ? request_key(*running) : ""));
-    } else if (a.severity == Severity::critical) {
+    } else if (a.severity == Severity::critical || a.id == AlarmId::lost_writes) {
         i.urgent.push_back(a.service + " " + a.id + " " + a.subject);
     }
 }

@@ -30,7 +30,7 @@ Incident& Grouping::cause_beside_services(const Alarm& a) {
     const bool of_link = a.id == AlarmId::seen_differently ||
                          (a.id == AlarmId::notifications && a.severity < Severity::critical);
     if (Incident* link = of_link ? broken_link(a.since) : nullptr) {
-        add_sentence(link->text, a.prose());
+        if (a.id == AlarmId::notifications) add_sentence(link->text, a.prose());
         return *link;
     }
     // An etcd member that is lost with the machine of a name server is a part of that incident.

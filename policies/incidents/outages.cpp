@@ -10,10 +10,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// An outage begins with its first failed probe. With the default interval, the failure is at most this much
-/// older.
-constexpr Duration failure_unnoticed = std::chrono::seconds(3);
-
 WallTime end_of_outage(const ServiceOutage& o) {
     return o.end == ServiceOutage::End::open ? WallTime::max() : o.ended;
 }
@@ -109,12 +105,13 @@ ServiceOutage OutageTracker::close_working(Tracked& t, const ClientView& view, N
     std::vector<std::string> names;
     for (const auto& [name, since] : t.answer) names.push_back(name);
     o.to = listed(names);
-    if (stayed || o.drill || t.unobserved_writes == Unobserved::none) return o;
+    if (stayed || o.drill || !o.has_database) return o;
     t.uncounted = o;
-    t.uncounted->data_loss.reset();
-    if (o.data_loss && t.unobserved_writes == Unobserved::until_fence)
-        t.uncounted->data_loss = *o.data_loss + (o.ended - o.began) + failure_unnoticed;
-    o.data_loss.reset();
+    std::optional<Duration>& bound = t.uncounted->data_loss;
+    if (t.unobserved_writes == Unobserved::without_end) bound.reset();
+    if (bound) *bound += view.unsampled;
+    if (bound && t.unobserved_writes == Unobserved::until_fence) *bound += o.ended - o.began;
+    if (t.unobserved_writes != Unobserved::none) o.data_loss.reset();
     return o;
 }
 
@@ -124,7 +121,9 @@ std::optional<ServiceOutage> OutageTracker::count_loss(Tracked& t, const ClientV
     if (!t.uncounted || !lost || lost->datacenter != t.uncounted->datacenter || lost->at < t.uncounted->began)
         return std::nullopt;
     ServiceOutage o = *std::exchange(t.uncounted, std::nullopt);
-    if (!lost->possible()) o.data_loss = Duration{};
+    if (lost->possible()) return o;
+    if (t.unobserved_writes == Unobserved::none) return std::nullopt; // the measured lag stands
+    o.data_loss = Duration{};
     return o;
 }
 
@@ -143,7 +142,8 @@ OutageTracker::Changes OutageTracker::conclude(Tracked& t, const ClientView& vie
         t.open->began = now.wall_at(t.began);
         changes.push_back(*t.open);
     }
-    if (t.open || t.uncounted || any_answered(&ClientView::Site::unhealthy)) watched_.insert(view.service);
+    const bool awaits_count = t.uncounted && t.unobserved_writes != Unobserved::none;
+    if (t.open || awaits_count || any_answered(&ClientView::Site::unhealthy)) watched_.insert(view.service);
     else watched_.erase(view.service);
     return changes;
 }

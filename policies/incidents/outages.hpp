@@ -47,7 +47,8 @@ class OutageTracker {
         Instant cached_until{}; ///< when the last of the earlier answers expires
         std::optional<ServiceOutage> open;
         Unobserved unobserved_writes = Unobserved::none; ///< of `open`
-        /// It has ended with such writes, and awaits the rejoin hook's count. `data_loss` is the upper bound.
+        /// The last failover of a database, until a rejoin hook has counted its loss. `data_loss` is the
+        /// upper bound.
         std::optional<ServiceOutage> uncounted;
         bool reported = false; ///< `open` has been returned as it is
         Instant began{}, last_failing{};

@@ -71,6 +71,7 @@ void drop_repetitions(PageContent& c, const IncidentPage& page, const SiteRows& 
     std::erase_if(c.alarms, [&](const Alarm* a) {
         if (a->id == AlarmId::endpoint_unfit)
             return a->next.empty() && rows.explains(a->service, a->datacenter);
+        if (a->id == AlarmId::objectives && without_primary.contains(a->service)) return true;
         if (a->id == AlarmId::node_lost && !c.services.empty()) return true;
         if (a->id == AlarmId::no_primary && c.waiting.contains(a->service)) return true;
         if (a->id == AlarmId::not_ready && (of_node || without_primary.contains(a->service))) return true;
@@ -196,7 +197,8 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
             cause.replace(at, a->prose().size(), prose_of(*a, figures));
     std::vector<std::string> parts;
     if (page.update) parts.emplace_back("Update:");
-    if (page.kind == IncidentKind::node && !r.node.empty()) parts.push_back(r.node + ":");
+    const bool of_other_node = page.id == incident_id(IncidentKind::node, alarm_name(AlarmId::node_lost));
+    if (page.kind == IncidentKind::node && !of_other_node && !r.node.empty()) parts.push_back(r.node + ":");
     if (!c.alarms.empty() && is_split_brain(*c.alarms.front()) && !cause.starts_with("Split brain"))
         parts.push_back("Split brain in " + c.alarms.front()->service + ".");
     if (page.kind != IncidentKind::service || !c.failing.empty()) parts.push_back(client_experience(c));

@@ -64,6 +64,7 @@ struct ClientView {
     bool needs_hooks = false; ///< as in ServiceOutage
     bool joined_during_drill = false;
     std::optional<LostWrites> lost_writes{};
+    Duration unsampled{}; ///< how long before a failure the lag may have been measured last
 };
 
 } // namespace fairway::policies

@@ -50,6 +50,12 @@ std::string role_in_words(const ServiceReport& s, const EndpointReport& e, Figur
     return (e.cold ? "cold standby" : "standby") + (has_lag ? ", lag " + brief(*e.lag) : "");
 }
 
+bool is_decisive(const ServiceReport& s, const EndpointReport& e) {
+    return (s.followed && s.followed->datacenter == e.datacenter) || e.replaced || e.second_primary ||
+           (s.running && s.running->to == e.datacenter) ||
+           (s.coming_failover && s.coming_failover->to == e.datacenter);
+}
+
 } // namespace
 
 struct SiteRows::Site {
@@ -57,6 +63,7 @@ struct SiteRows::Site {
     std::set<std::string_view> overrides;
     const ServiceReport* service = nullptr; ///< the most urgent one with a role there
     std::string role;
+    bool decides = false; ///< it has a primary, or is the target of a failover
 };
 
 SiteRows::SiteRows(const Report& report, Figures figures) : report_(report), figures_(figures) {
@@ -102,6 +109,7 @@ std::string SiteRows::of(std::span<const ServiceReport* const> services) const {
             databases.insert(s->followed && !s->followed->system.empty() ? s->followed->system : s->name);
         for (const EndpointReport& e : s->endpoints) {
             if (!e.ordered.empty()) sites[e.datacenter].overrides.insert(e.ordered);
+            if (is_decisive(*s, e)) sites[e.datacenter].decides = true;
             std::string role = role_in_words(*s, e, figures_);
             if (role.empty() || sites[e.datacenter].service) continue;
             sites[e.datacenter].service = s;
@@ -112,6 +120,8 @@ std::string SiteRows::of(std::span<const ServiceReport* const> services) const {
     ordered.reserve(sites.size());
     for (const auto& site : sites) ordered.push_back(&site);
     std::ranges::stable_partition(ordered, [](const auto* site) { return !site->second.failing.empty(); });
+    if (ordered.size() > most_rows)
+        std::ranges::stable_partition(ordered, [](const auto* site) { return site->second.decides; });
     std::string text;
     const std::size_t shown = ordered.size() > most_rows ? most_rows - 1 : ordered.size();
     for (const auto* site : std::span(ordered).first(shown))

@@ -91,11 +91,13 @@ std::string work_left(const std::set<SwitchNote>& notes, const Report& report) {
         const auto left = std::ranges::find(s.endpoints, n.from, &EndpointReport::datacenter);
         if (left == s.endpoints.end() || !left->replaced) continue;
         std::string line;
-        if (n.fence == SwitchNote::Fence::powered_off && left->stateful == Readiness::unready)
-            add_sentence(line, "Fairway does not switch the machine in " + n.from + " on again");
-        add_sentence(line, s.rejoins
-                               ? "When " + n.from + " responds, the rejoin hook makes its database a standby"
-                               : "Make the database in " + n.from + " a standby of " + n.to);
+        const bool is_off = n.fence == SwitchNote::Fence::powered_off && left->stateful == Readiness::unready;
+        if (is_off)
+            line = "The last writes in " + n.from +
+                   " may be lost. Its machine stays off until someone switches it on.";
+        add_sentence(line, s.rejoins ? std::string("The rejoin hook ") + (is_off ? "then " : "") +
+                                           "makes the database in " + n.from + " a standby"
+                                     : "Make the database in " + n.from + " a standby of " + n.to);
         lines.insert(line);
     }
     std::string text;

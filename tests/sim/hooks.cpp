@@ -90,23 +90,22 @@ void Runbook::finish(std::size_t which, std::string wrong) {
     run.ok = wrong.empty();
     if (ended) ended(run);
     if (run.interrupted) return;
-    job.told(
-        {.service = run.service,
-         .switch_id = run.id,
-         .step = run.step,
-         .ok = run.ok && !job.program.gets_lost,
-         .detail = job.program.gets_lost ? "the hook helper has died" : wrong,
-         .lost = job.program.gets_lost,
-         .refused = wrong.starts_with("exit status 113"),
-         .warnings =
-             job.program.warning.empty() ? std::vector<std::string>() : std::vector{job.program.warning},
-         .promotes = servers_to_promote(job.service, runs_[which]),
-         .cannot_fence =
-             job.program.cannot_fence_on.empty() || job.program.cannot_fence_on == runs_[which].node
-                 ? job.program.cannot_fence
-                 : "",
-         .powered_off = run.ok && run.cuts_power,
-         .lost_writes = run.step == Hook::Step::rejoin && run.ok ? job.program.lost_writes : std::nullopt});
+    job.told({.service = run.service,
+              .switch_id = run.id,
+              .step = run.step,
+              .ok = run.ok && !job.program.gets_lost,
+              .detail = job.program.gets_lost ? "the hook helper has died" : wrong,
+              .lost = job.program.gets_lost,
+              .refused = wrong.starts_with("exit status 113"),
+              .warnings =
+                  job.program.warning.empty() ? std::vector<std::string>() : std::vector{job.program.warning},
+              .promotes = servers_to_promote(job.service, runs_[which]),
+              .cannot_fence =
+                  job.program.cannot_fence_on.empty() || job.program.cannot_fence_on == runs_[which].node
+                      ? job.program.cannot_fence
+                      : "",
+              .powered_off = run.ok && run.cuts_power,
+              .lost_writes = run.step == Hook::Step::rejoin ? job.program.lost_writes : std::nullopt});
 }
 
 void Runbook::interrupt(const std::string& node, bool takes_effect) {

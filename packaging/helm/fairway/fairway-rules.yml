@@ -239,8 +239,9 @@ groups:
 
   - name: fairway-node
     rules:
+      # A node of a cluster that was stopped cleanly has five minutes for its reboot.
       - alert: FairwayUnreachable
-        expr: up{job=~"fairway.*"} == 0
+        expr: up{job=~"fairway.*"} == 0 unless on (job) (count by (job) (up == 0) <= max by (job) (fairway_nodes_stopped))
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -36,8 +36,13 @@ std::optional<Alarm> lost_writes_alarm(const ServiceState& s, const ServiceConte
                                           " of the old primary in " + lost.datacenter + "."
                                     : "The failover may have lost writes of the old primary in " +
                                           lost.datacenter + ". The rejoin hook cannot count them.";
-    if (!lost.path.empty()) text += " The only copy is on that machine, in " + lost.path + ".";
-    return make_alarm(AlarmId::lost_writes, text, c.now.at(lost.at), c.service.title(), lost.datacenter);
+    // The path is the output of a hook, which not every reader gets.
+    if (!lost.path.empty())
+        text += " The only copy is on that machine" + foreign_text(", in " + unmarked(lost.path)) + ".";
+    Alarm alarm =
+        make_alarm(AlarmId::lost_writes, text, c.now.at(lost.at), c.service.title(), lost.datacenter);
+    alarm.subject = fairway::to_string(lost.at);
+    return alarm;
 }
 
 } // namespace fairway::policies

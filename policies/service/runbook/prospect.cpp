@@ -6,7 +6,6 @@
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
-#include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/trigger.hpp"
 

@@ -284,3 +284,18 @@ TEST_CASE("pages: lost writes are an alarm on all nodes for a day, and none are 
         }
     }
 }
+
+TEST_CASE("pages: each loss of writes pages, also the second in a day and beside a failed rejoin") {
+    Deployment d(true);
+    Program& rejoin = d.story.runbook().programs[Hook::Step::rejoin];
+    rejoin.lost_writes = {.commits = 5};
+    d.story.world().database("east").crash();
+    d.pager.runs(10min);
+    CHECK(mentions(d.pager.take(), "warning alarm-lost_writes"));
+    rejoin.failure = "exit status 1: pg_rewind failed";
+    d.story.world().database("west").crash();
+    d.pager.runs(10min);
+    const std::string pages = d.pager.take();
+    CHECK(mentions(pages, "warning alarm-lost_writes"));
+    CHECK(mentions(pages, "critical alarm-rejoin"));
+}

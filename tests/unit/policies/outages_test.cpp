@@ -65,21 +65,23 @@ TEST_CASE(
     const auto loss = [](Unobserved writes, std::optional<std::uint64_t> commits) {
         Tracked t;
         t.east().failing_since = second(100).mono;
+        t.view.has_database = true;
+        t.view.unsampled = 4s;
         t.east().data_loss = 1s;
         t.east().unobserved_writes = writes;
         t.view.lost_writes = {.commits = 0, .datacenter = "east", .at = second(50).wall};
         const auto changes = t.move_west(120);
         REQUIRE(changes.size() == 1);
-        CHECK_FALSE(changes[0].data_loss);
-        CHECK(t.tracker.watched().contains("shop"));
+        CHECK(changes[0].data_loss.has_value() == (writes == Unobserved::none));
         t.view.lost_writes = {.commits = commits, .datacenter = "east", .at = second(500).wall};
         const ServiceOutage counted = t.tracker.review(t.view, second(501)).at(0);
         CHECK(t.tracker.review(t.view, second(502)).empty());
         return combined(changes[0], counted).data_loss;
     };
+    CHECK(loss(Unobserved::none, 50) == 5s);
     CHECK(loss(Unobserved::until_fence, 0) == 0s);
-    CHECK(loss(Unobserved::until_fence, 50) >= 21s);
-    CHECK(loss(Unobserved::until_fence, std::nullopt) >= 21s);
+    CHECK(loss(Unobserved::until_fence, 50) == 25s);
+    CHECK(loss(Unobserved::until_fence, std::nullopt) == 25s);
     CHECK(loss(Unobserved::without_end, 0) == 0s);
     CHECK_FALSE(loss(Unobserved::without_end, 50));
 }
