@@ -142,8 +142,8 @@ fence_by_cut_off() { # CAUSE
         has_cut_off || fail "${1%.}, and its fence agents failed: $advice"
         if declare -F cut_off >/dev/null; then cut_off "$from"; else "$cut_off" "$from"; fi || fail "${1%.}, and cut_off failed: $advice"
     fi
-    echo "cut off $from"
     echo "FAIRWAY_POWERED_OFF=$from"
+    echo "cut off $from"
     exit 0
 }
 

@@ -226,6 +226,14 @@ std::string name_of(const ProbeSpec& spec) {
     return name ? *name : spec.sni;
 }
 
+/// A backend that waits for a lock does not notice that its client has gone, so each probe would occupy one more connection. The limit
+/// is beyond the longest extension of the probe's timeout, and one that the account has stays.
+std::string with_time_limit(const char* sql, const Look& at) {
+    const auto limit = (3 * at.spec.check->timing.timeout + 1s) / 1ms;
+    return "SELECT set_config('statement_timeout', '" + std::to_string(limit) +
+           "', true) WHERE current_setting('statement_timeout') = '0'; " + sql;
+}
+
 /// Nullopt: the password cannot be read.
 std::optional<PgQuestion> question_of(const PostgresCheck& check, const Look& at) {
     std::optional<std::string> password = password_in(check.password_file);
@@ -238,7 +246,7 @@ std::optional<PgQuestion> question_of(const PostgresCheck& check, const Look& at
     q.password = std::move(*password);
     q.sslmode = sslmode(check.tls);
     q.ca_file = check.ca_file;
-    q.sql = question;
+    q.sql = with_time_limit(question, at);
     q.simpler = simpler_question;
     return q;
 }

@@ -1,11 +1,9 @@
 #include "probes/checks/redirect.hpp"
 
 #include "config/text.hpp"
-
-#include <curl/curl.h>
+#include "probes/glue/curl.hpp"
 
 #include <algorithm>
-#include <memory>
 
 namespace fairway::probes {
 
@@ -40,15 +38,8 @@ std::string url_encoded(std::string_view text) {
 
 std::string resolved_location(std::string_view location, const std::string& base) {
     location = location.substr(0, location.find_last_not_of(" \t") + 1);
-    std::string target = url_encoded(location);
-    const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url(curl_url(), curl_url_cleanup);
-    char* text = nullptr;
-    if (target.empty() || !url || curl_url_set(url.get(), CURLUPART_URL, base.c_str(), 0) != CURLUE_OK ||
-        curl_url_set(url.get(), CURLUPART_URL, target.c_str(), CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK ||
-        curl_url_get(url.get(), CURLUPART_URL, &text, 0) != CURLUE_OK)
-        return target;
-    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
-    return text;
+    const std::string target = url_encoded(location);
+    return target.empty() ? target : resolved_url(target, base).value_or(target);
 }
 
 std::optional<std::string> path_at_target(std::string_view location, bool tls,

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The write test of the postgres check, against a primary whose disk fills up."""
+"""The postgres check against a primary whose disk fills up, or that blocks its query."""
 
 import contextlib
 import ctypes
@@ -59,6 +59,15 @@ def _(world: World) -> None:
     text = wait_until("the warning is raised", lambda: world.alarm("incomplete_check"), 60, every=0.5)
     check("permission denied" in text, text)
     wait_until("the alarm ends", lambda: not world.alarm("cannot_commit"), 10)
+
+
+@story("probes whose query waits for a lock leave no sessions behind")
+def _(world: World) -> None:
+    world.fairway.configure(CONFIG.replace("timeout: 10s", "interval: 1s, timeout: 500ms"))
+    world.fairway.ctl("reload")
+    sessions = world.east.sql("""BEGIN; LOCK pg_stat_wal_receiver; DO $$ BEGIN PERFORM pg_sleep(15); END $$;
+                                 SELECT count(*) FROM pg_locks WHERE NOT granted; COMMIT""")
+    check(1 <= int(next(line for line in sessions if line.isdigit())) <= 7, f"the sessions that wait: {sessions}")
 
 
 tell(World)

@@ -207,7 +207,7 @@ def _(w: World) -> None:
         key.write_text(member.name)
         os.chown(key, key.parent.stat().st_uid, -1)
         key.chmod(0o400)
-    w.hooks.run("rejoin", "west", "east", says=f"FAIRWAY_LOST_COMMITS=1 {w.west.home}/data.diverged-")
+    w.hooks.run("rejoin", "west", "east", says=f"FAIRWAY_LOST_COMMITS=2 {w.west.home}/data.diverged-")  # with that of settle()
     equal((w.west.home / "data.read-only/server.key").read_text(), w.west.name, "the saved key")
     check(w.saved(w.west, "diverged", 1234567891) and w.saved(w.west2, "diverged", 1234567891), "the lost write is saved")
     equal(w.sql(w.east, "SHOW synchronous_standby_names"), ["*"], "synchronous replication")

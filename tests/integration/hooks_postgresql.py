@@ -83,7 +83,7 @@ def cut_off_forms(world: World) -> None:
         check(not world.cut.exists(), "preflight cuts nothing off")
         (world.lab.directory / "off-east").touch()
         world.hook("fence", east, west, 1, "cut_off failed", conf="unset -f cut_off; cut_off=/bin/false")
-        world.hook("fence", east, west, 0, "cut off east\nFAIRWAY_POWERED_OFF=east", conf=as_program)
+        check("FAIRWAY_POWERED_OFF=east" in world.hook("fence", east, west, 0, "cut off east", conf=as_program), "the marker")
         equal(world.cut.read_text(), "east\n", "the program's arguments")
     finally:
         world.windows = False
