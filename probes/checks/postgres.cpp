@@ -226,8 +226,9 @@ std::string name_of(const ProbeSpec& spec) {
     return name ? *name : spec.sni;
 }
 
-/// A backend that waits for a lock does not notice that its client has gone, so each probe would occupy one more connection. The limit
-/// is beyond the longest extension of the probe's timeout, and one that the account has stays.
+/// A backend that waits for a lock does not notice that its client has gone, so each probe would occupy one
+/// more connection. The limit is beyond the longest extension of the probe's timeout, and one that the
+/// account has stays.
 std::string with_time_limit(const char* sql, const Look& at) {
     const auto limit = (3 * at.spec.check->timing.timeout + 1s) / 1ms;
     return "SELECT set_config('statement_timeout', '" + std::to_string(limit) +

@@ -56,6 +56,8 @@ def _(world: World) -> None:
     world.nodes["ns1"].start()
     world.cluster.wait_whole()
     world.nodes["ns2"].stop()
+    wait_until("the clean stop is counted", lambda: world.nodes["ns3"].metric("fairway_nodes_stopped") == 1, 10)
+    equal(world.nodes["ns3"].metric("fairway_node_heard", node="ns1"), 1, "the metric of a connected node")
     world.nodes["ns2"].start()
     time.sleep(20)  # a node that has started pages by itself only after 15 s
     world.cluster.web["east"].start()

@@ -69,7 +69,7 @@ def _(world):
     fairway.configure(CONFIG + "nonsense: true\n")
     fairway.reload(expect=1)
     severity, text = wait_until("the alarm", lambda: alarm(fairway, "configuration"), 10)
-    equal(severity, "critical", "severity")
+    equal(severity, "warning", "severity")
     check(str(fairway.config) in text and "nonsense" in text, f"it names the file and its error: {text}")
     time.sleep(1)
     again = datetime.datetime.utcnow()

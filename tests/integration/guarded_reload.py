@@ -16,8 +16,8 @@ def served(fairway: Fairwayd) -> list[str]:
     return [name for name in NAMES if fairway.addresses(f"{name}.{ZONE}") == ["192.0.2.1"]]
 
 
-def alarm(fairway: Fairwayd) -> str:
-    return next((a["text"] for a in fairway.status()["alarms"] if (a["id"], a["severity"]) == ("configuration", "critical")), "")
+def alarm(fairway: Fairwayd, severity: str = "") -> str:
+    return next((a["text"] for a in fairway.status()["alarms"] if a["id"] == "configuration" and severity in ("", a["severity"])), "")
 
 
 def restart(fairway: Fairwayd) -> None:
@@ -42,7 +42,7 @@ def _(lab: Lab) -> None:
     fairway.start()
     for _ in range(2):
         equal(served(fairway), NAMES, "services")
-        check("3 of 4 services" in alarm(fairway) and "reload --force" in alarm(fairway), alarm(fairway))
+        check("3 of 4 services" in alarm(fairway, "warning") and "reload --force" in alarm(fairway), alarm(fairway))
         fairway.reload(expect=1)
         restart(fairway)
     fairway.ctl("reload", "--force")
@@ -61,7 +61,7 @@ def _(lab: Lab) -> None:
     included.unlink()
     fairway.reload(expect=1)
     restart(fairway)
-    equal((served(fairway), bool(alarm(fairway))), (NAMES, True), "services and alarm")
+    equal((served(fairway), bool(alarm(fairway, "critical"))), (NAMES, True), "services and alarm")
     included.write_text(services(NAMES[:3]))
     restart(fairway)
     equal((served(fairway), alarm(fairway)), (NAMES[:3], ""), "services and alarm with a file that the guard accepts")

@@ -61,6 +61,8 @@ class World:
             self.scraped.setdefault(name, set()).update(re.findall(r'(\w+)="', labels))
         # Nothing here speaks TLS; tests/integration/checks.py sees this one, which has the labels of every member's.
         self.scraped["fairway_member_certificate_expiry_timestamp_seconds"] = self.scraped["fairway_member_probe_seconds"]
+        # Nothing here is a cluster; tests/integration/cluster_pages.py sees these.
+        self.scraped.update(fairway_node_heard={"node", "datacenter"}, fairway_nodes_stopped=set())
 
     def start(self, name, *command):
         return Process(self.lab, name, command)

@@ -78,7 +78,7 @@ TEST_CASE("incidents: one application that fails is told as what it is") {
     REQUIRE(found.size() == 1);
     CAPTURE(found.front().text);
     CHECK(found.front().text.starts_with("The check web of 10.1.0.1:8080 in east has been failing since "));
-    CHECK(found.front().text.ends_with(": unexpected status (reason wrong_status: HTTP 503)."));
+    CHECK(fairway::unmarked(found.front().text).ends_with(": unexpected status (HTTP 503)."));
     CHECK(found.front().services.size() == 4);
     // what it says once it passes is no reason of the failure, and not for everybody
     Sight well;
