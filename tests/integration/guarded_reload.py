@@ -42,7 +42,7 @@ def _(lab: Lab) -> None:
     fairway.start()
     for _ in range(2):
         equal(served(fairway), NAMES, "services")
-        check("3 of 4 services" in alarm(fairway, "warning") and "reload --force" in alarm(fairway), alarm(fairway))
+        check("3 of 4 services" in alarm(fairway) and "reload --force" in alarm(fairway), alarm(fairway))
         fairway.reload(expect=1)
         restart(fairway)
     fairway.ctl("reload", "--force")

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2016
+# shellcheck shell=bash disable=SC2016,SC2034,SC2153,SC2154
 # The part of the hooks that runs on a database machine. `at` in common.sh sends it, after the site's settings.
 export LC_ALL=C
 

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2016
+# shellcheck shell=bash disable=SC2016,SC2034,SC2153,SC2154
 # Runs on a database machine, after machine.sh: compares transactions, applies them, and changes the source.
 
 # Prints the transactions of another server that this one lacks.

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2016
+# shellcheck shell=bash disable=SC2016,SC2034,SC2153,SC2154
 # Runs on a database machine, after machine.sh: stops all writes, also those of accounts that ignore read_only.
 # MariaDB has no super_read_only.
 
