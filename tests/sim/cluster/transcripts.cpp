@@ -13,6 +13,7 @@ using namespace fairway::sim;
 using namespace std::chrono_literals;
 using fairway::Hook;
 
+namespace transcripts {
 namespace {
 
 const std::string shop = "shop.gtm.example.com", web_east = "10.1.0.1:8080", web_west = "10.2.0.1:8080";
@@ -299,3 +300,5 @@ TEST_CASE("pages: each loss of writes pages, also the second in a day and beside
     CHECK(mentions(pages, "warning alarm-lost_writes"));
     CHECK(mentions(pages, "critical alarm-rejoin"));
 }
+
+} // namespace transcripts

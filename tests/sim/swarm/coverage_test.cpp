@@ -43,7 +43,7 @@ const std::vector<Omission> omitted_keys{
     {below("checks.*.",
            "proxy proxy_protocol source addresses method headers status http_version reuse redirects "
            "body body_regex json body_window host sni tls send expect service query record rcode "
-           "data command url value password_file mode group mechanism topics untested facts"),
+           "data command url value password_file mode group mechanism topics untested facts write_test"),
      "They define a probe. The worlds simulate its result."},
     {{"services.*.endpoints.*.host"}, "It defines a probe. The worlds simulate its result."},
     {below("checks.*.type=", "https tls dns grpc icmp exec prometheus etcd nats mysql redis mongodb patroni "
