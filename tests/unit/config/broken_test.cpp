@@ -208,8 +208,8 @@ const Row rows[] = {
     {"cname that no check can look at",
      service("    policy: weighted\n    application: web\n"
              "    endpoints: {^east: {cname: lb.example.net.}, west: {addresses: [198.51.100.1]}}\n"),
-     "No check can probe lb.example.net, which is returned as a CNAME. Add `targets`, or set "
-     "`unchecked: true`"},
+     "No check can probe lb.example.net, which is returned as a CNAME. Add `targets: {web: "
+     "[lb.example.net]}`"},
     {"cname that is no name",
      service("    policy: weighted\n    unchecked: true\n    endpoints: {east: {cname: ^a..b}}\n"),
      "`cname` must be a domain name, but it is `a..b`"},

@@ -20,8 +20,12 @@ std::string database_service(const std::string& name, const std::string& hooks, 
            "      west: {addresses: [198.51.100.20], stateful: [10.2.0." + last + "]}\n";
 }
 
-Loaded with_services(const std::string& services, const std::string& node = "{runbook: true}") {
-    return Loaded(base + "node: " + node +
+Loaded with_services(const std::string& services, const std::string& node = "{runbook: true}",
+                     const std::string& database = "type: postgres, max_lag: 10s") {
+    constexpr std::string_view plain = "type: postgres";
+    std::string head = base;
+    head.replace(head.find(plain), plain.size(), database);
+    return Loaded(head + "node: " + node +
                       "\nself_doubt: {references: [\"tcp://203.0.113.9:53\"]}\nservices:\n" + services,
                   {{"postgresql/fence.sh", "#!/bin/sh\n"}, {"postgresql/promote.sh", "#!/bin/sh\n"}});
 }
@@ -132,4 +136,14 @@ TEST_CASE(
     for (const char* check : {"{type: postgres, role: any}", "{type: postgres, role: primary}",
                               "{type: etcd}", "{type: nats}", "{type: zookeeper}"})
         CHECK_FALSE(warns(check));
+}
+
+TEST_CASE("automatic failover without max_lag is a warning, because it is never ready") {
+    const auto told = [](const std::string& failover) {
+        return with_services(database_service("shop", "{use: postgresql}", 7, failover), "{runbook: true}",
+                             "type: postgres")
+            .told();
+    };
+    CHECK(told("automatic").find("warning: Automatic failover is never ready") != std::string::npos);
+    CHECK(told("approval") == "");
 }

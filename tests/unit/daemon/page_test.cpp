@@ -105,7 +105,7 @@ TEST_CASE("every page stays below 300 kB when a datacenter of 2,000 services die
     CHECK(overview.size() < most);
     CHECK(page::datacenter(facts, "east").size() < most);
     CHECK(page::service(facts, r.services[1], {}, {}).size() < most);
-    CHECK(overview.find("east has been down since ") != overview.npos);
+    CHECK(overview.find("All checks in east have been failing since ") != overview.npos);
     CHECK(overview.find("200 pending approvals") != overview.npos);
     CHECK(times(overview, "class=\"decision\"") == 5);
     CHECK(times(overview, "<li>The promote hook runs, for &lt;60s&gt; at most.</li>") == 5);
@@ -226,8 +226,12 @@ TEST_CASE("two databases that take writes never look well") {
         CHECK(html.find("/icon.svg?state=bad") != html.npos);
         CHECK(html.find("Stop the one in east.") != html.npos);
     }
-    const std::string shop = page::service(facts, r.services.front(), {}, {});
-    CHECK(shop.find("second primary") != shop.npos);
+    // A dead primary keeps its last role, so only the engine can tell.
+    for (const bool accepts_writes : {false, true}) {
+        r.services.front().endpoints.front().second_primary = accepts_writes;
+        const std::string shop = page::service(facts, r.services.front(), {}, {});
+        CHECK((shop.find("second primary") != shop.npos) == accepts_writes);
+    }
 }
 
 TEST_CASE("the headline has the colour and the icon of the worst unplanned incident") {
