@@ -49,7 +49,10 @@ void StartQueue::add(Ticket& ticket, Priority priority, std::coroutine_handle<> 
     ticket.priority_ = priority;
     ticket.waiter_ = waiter;
     ticket.queued_ = loop_.now().mono;
-    ticket.place_ = line(priority).insert(line(priority).end(), &ticket);
+    // A thread that is slowed down completes one verdict after the other. In turns, none would be complete
+    // for minutes.
+    const bool first = priority == Priority::confirming && spacing_ > Duration{};
+    ticket.place_ = line(priority).insert(first ? line(priority).begin() : line(priority).end(), &ticket);
     if (!timer_) schedule();
 }
 
