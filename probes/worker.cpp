@@ -46,12 +46,11 @@ Duration first_look(MemberId member, const Check& check) {
     return std::chrono::duration_cast<Duration>(std::min(check.timing.interval, longest_start) * part);
 }
 
-/// Clients need new connections, so a kept one proves too little. Each member has its own phase, which spreads the handshakes.
+/// Clients need new connections, so a kept one proves too little. Each member has its own period, which spreads the
+/// handshakes.
 Instant next_reconnection(MemberId member, const Check& check, Instant now) {
-    const Duration period = 1min - check.timing.interval;
-    if (period <= Duration{}) return now;
-    const auto phase = std::chrono::duration_cast<Duration>(period * std::fmod(member * 0.6180339887498949, 1.0));
-    return now + period - (now.time_since_epoch() + phase) % period;
+    const double part = 0.5 + 0.5 * std::fmod(member * 0.6180339887498949, 1.0);
+    return now + std::chrono::duration_cast<Duration>((1min - check.timing.interval) * part);
 }
 
 std::size_t target_hash(const ProbeSpec& spec) { return std::hash<std::string>()(spec.target_text()); }
