@@ -1,6 +1,8 @@
 #include "policies/service/pair.hpp"
 
 #include "policies/service/cold.hpp"
+#include "policies/service/lone_start.hpp"
+#include "policies/service/promotion_signs.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -63,15 +65,6 @@ bool is_broken(const SiteClaim& site, const ServiceContext& c) {
 /// It claims the role with a higher epoch than the followed primary.
 bool is_promoted(const SiteClaim& site, const ServiceState& s) {
     return s.followed && site.fresh && !site.superseded && site.epoch > s.followed->epoch;
-}
-
-/// Probes show that no database there has been promoted. That of a cold standby may be stopped.
-bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const ServiceContext& c) {
-    if (!site.ended()) return false;
-    if (!site.copies.empty() && site.copies.size() == site.databases) return true;
-    bool responds = c.service.has_cold_standbys() && has_standby(s, c, site.endpoint);
-    c.each_stateful(site.endpoint, [&](const MemberState& m) { responds &= m.health.last.answered(); });
-    return responds;
 }
 
 /// The current switch of the database that has begun to replace the followed primary, on either node.
@@ -167,14 +160,6 @@ Basis basis_of(Basis before, const OwnSite& site) {
     return survives && !site.contact ? Basis::sole : Basis::unbroken;
 }
 
-/// Only a hook can replace the primary without an operator.
-bool may_be_failed_over(const ServiceState& s, const ServiceContext& c) {
-    const auto promotes = [&](ServiceIndex index) {
-        return c.model.services[index].hooks.contains(Hook::Step::promote);
-    };
-    return promotes(s.index) || std::ranges::any_of(sharing_database(s, c), promotes);
-}
-
 /// A service that a reload has added knows what the others know of its database.
 Basis inherited_basis(const ServiceState& s, const ServiceContext& c) {
     for (const ServiceIndex other : sharing_database(s, c))
@@ -227,45 +212,6 @@ PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::spa
     d.standing.follows_peer = elsewhere && s.followed;
     d.standing.may_fail_over_until = permission_until(s, c, sites);
     return d;
-}
-
-/// The endpoint beside this node, in a cluster whose other nodes can fail over without it (L27).
-std::optional<EndpointIndex> site_in_larger_cluster(const ServiceContext& c) {
-    const Cluster& cluster = c.model.cluster;
-    if (cluster.nodes.size() < 3 || !c.service.follows_primary()) return std::nullopt;
-    return c.endpoint_in(cluster.nodes[cluster.self].datacenter);
-}
-
-/// A node that has started without the others cannot know whether they have replaced the primary beside it.
-PairDecision judge_lone_start(const ServiceState& s, const ServiceContext& c,
-                              std::span<const SiteClaim> claims, EndpointIndex own) {
-    const Instant now = c.now.mono;
-    const Assembly& votes = *c.votes;
-    PairStanding next{.reviewed = s.pair.reviewed, .abstains_since = s.pair.abstains_since};
-    if (!s.followed || s.followed->endpoint != own || votes.acts() || votes.added_by_reload) return {next};
-    if (votes.informed) { // The records of the others arrive after the connection, and may await a probe.
-        const bool has_waited = next.abstains_since && next.reviewed >= votes.asks_until;
-        const bool awaits = now - next.reviewed < contact_settles || votes.claims.contains(c.service.title());
-        return {next, has_waited && awaits};
-    }
-    next.basis = s.pair.basis;
-    next.reviewed = now;
-    const auto may_be_promoted = [&](const SiteClaim& site) {
-        return site.endpoint != own && !is_seen_as_standby(site, s, c);
-    };
-    const bool has_missed_time = votes.was_away || now >= votes.asks_until;
-    return {next, has_missed_time && next.basis != Basis::sole &&
-                      std::ranges::any_of(claims, may_be_promoted) && may_be_failed_over(s, c)};
-}
-
-void review_lone_start(Turn& t, EndpointIndex own) {
-    const Basis before = t.s.pair.basis;
-    PairDecision d = judge_lone_start(t.s, t.c, t.claims, own);
-    t.s.pair = std::move(d.standing);
-    t.abstains = d.abstains;
-    t.noted |= t.s.pair.basis != before;
-    if (t.abstains) t.due(t.c.now.mono + 1s);
-    if (!t.c.votes->informed) t.due(t.c.votes->asks_until);
 }
 
 /// The process has stood still, as in a suspended virtual machine.
@@ -385,17 +331,6 @@ bool may_be_rejoined_by_peer(const ServiceState& s, const ServiceContext& c) {
 bool rejoin_needs_peer(const std::string& switch_id, const ServiceState& s, const ServiceContext& c) {
     return c.votes->is_pair() && has_pair_database(c) && !is_in_contact(s, c) && !s.pair.promoted_here &&
            s.pair.cleared_rejoin != switch_id;
-}
-
-static OperatorMessage lone_start_text(const ServiceState& s, const ServiceContext& c, EndpointIndex own) {
-    OperatorMessage message{c.model.node.name + " abstains, and returns SERVFAIL for " + c.service.title() +
-                            ". It cannot know whether the primary is still in " + c.datacenter(own) +
-                            ", because it has reached no other name server since it started. Resolvers use "
-                            "the others if they run"};
-    if (claims_of(s, c)[own].fresh)
-        message.offers.push_back(
-            accept_claim_offer("if you know that no other database has been promoted", c, own));
-    return message;
 }
 
 OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) {

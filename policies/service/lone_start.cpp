@@ -1,0 +1,70 @@
+#include "policies/service/lone_start.hpp"
+
+#include "policies/service/promotion_signs.hpp"
+#include "policies/service/troubles.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// The records of another node have arrived this long after the connection.
+constexpr Duration records_arrive = 2s;
+
+struct LoneStartDecision {
+    PairStanding standing;
+    bool abstains = false;
+};
+
+LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& c,
+                              std::span<const SiteClaim> claims, EndpointIndex own) {
+    const Instant now = c.now.mono;
+    const Assembly& votes = *c.votes;
+    PairStanding next{.reviewed = s.pair.reviewed, .abstains_since = s.pair.abstains_since};
+    if (!s.followed || s.followed->endpoint != own || votes.acts() || votes.added_by_reload) return {next};
+    if (votes.informed) { // The records of the others arrive after the connection, and may await a probe.
+        const bool has_waited = next.abstains_since && next.reviewed >= votes.asks_until;
+        const bool awaits = now - next.reviewed < records_arrive || votes.claims.contains(c.service.title());
+        return {next, has_waited && awaits};
+    }
+    next.basis = s.pair.basis;
+    next.reviewed = now;
+    const auto may_be_promoted = [&](const SiteClaim& site) {
+        return site.endpoint != own && !is_seen_as_standby(site, s, c);
+    };
+    const bool has_missed_time = votes.was_away || now >= votes.asks_until;
+    return {next, has_missed_time && next.basis != PairStanding::Basis::sole &&
+                      std::ranges::any_of(claims, may_be_promoted) && may_be_failed_over(s, c)};
+}
+
+} // namespace
+
+std::optional<EndpointIndex> site_in_larger_cluster(const ServiceContext& c) {
+    const Cluster& cluster = c.model.cluster;
+    if (cluster.nodes.size() < 3 || !c.service.follows_primary()) return std::nullopt;
+    return c.endpoint_in(cluster.nodes[cluster.self].datacenter);
+}
+
+void review_lone_start(Turn& t, EndpointIndex own) {
+    const PairStanding::Basis before = t.s.pair.basis;
+    LoneStartDecision d = judge_lone_start(t.s, t.c, t.claims, own);
+    t.s.pair = std::move(d.standing);
+    t.abstains = d.abstains;
+    t.noted |= t.s.pair.basis != before;
+    if (t.abstains) t.due(t.c.now.mono + 1s);
+    if (!t.c.votes->informed) t.due(t.c.votes->asks_until);
+}
+
+OperatorMessage lone_start_text(const ServiceState& s, const ServiceContext& c, EndpointIndex own) {
+    OperatorMessage message{c.model.node.name + " abstains, and returns SERVFAIL for " + c.service.title() +
+                            ". It cannot know whether the primary is still in " + c.datacenter(own) +
+                            ", because it has reached no other name server since it started. Resolvers use "
+                            "the others if they run"};
+    if (claims_of(s, c)[own].fresh)
+        message.offers.push_back(
+            accept_claim_offer("if you know that no other database has been promoted", c, own));
+    return message;
+}
+
+} // namespace fairway::policies

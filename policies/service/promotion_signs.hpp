@@ -1,0 +1,13 @@
+// Whether the primary of a service may have been replaced while this node had no news (L27, L30).
+#pragma once
+
+#include "policies/service/service.hpp"
+
+namespace fairway::policies {
+
+/// Probes show that no database there has been promoted. That of a cold standby may be stopped.
+bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const ServiceContext& c);
+/// Only a hook can replace the primary without an operator.
+bool may_be_failed_over(const ServiceState& s, const ServiceContext& c);
+
+} // namespace fairway::policies
