@@ -110,7 +110,10 @@ void consider_failover(LatchDecision& d, const ServiceState& s, const ServiceCon
     if (unjudged && c.service.outlives_objects() && c.service.endpoints[*s.active].object)
         return; // its object has new addresses, and only a failure may lead away from it
     const bool guarded = c.service.failover == Service::Failover::approval || !c.service.hooks.empty();
-    if (unjudged && guarded && active.assessment.stateful == Readiness::undecided) return;
+    // Only a switch may lead away from an endpoint that can be probed, and a switch needs a verdict.
+    const Endpoint& endpoint = c.service.endpoints[*s.active];
+    const bool has_target = !endpoint.addresses.empty() || endpoint.cname;
+    if (unjudged && guarded && (has_target || active.assessment.stateful == Readiness::undecided)) return;
     // A node that has just adopted the others' latch may have yet to resolve and probe the endpoint.
     if (const Instant when = s.active_since + judged_after;
         unjudged && c.votes && c.now.mono < when && c.service.endpoints[*s.active].alias)

@@ -18,7 +18,7 @@ struct LoneStartDecision {
 };
 
 LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& c,
-                              std::span<const SiteClaim> claims, EndpointIndex own) {
+                                   std::span<const SiteClaim> claims, EndpointIndex own) {
     const Instant now = c.now.mono;
     const Assembly& votes = *c.votes;
     PairStanding next{.reviewed = s.pair.reviewed, .abstains_since = s.pair.abstains_since};

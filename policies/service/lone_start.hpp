@@ -1,4 +1,5 @@
-// A node of a cluster that has started without the others cannot know whether they have replaced the primary beside it (L27).
+// A node of a cluster that has started without the others cannot know whether they have replaced the primary
+// beside it (L27).
 #pragma once
 
 #include "config/message.hpp"
