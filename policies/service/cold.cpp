@@ -10,6 +10,9 @@ namespace fairway::policies {
 
 namespace {
 
+/// A peer that has connected less than this before a promotion may have had no answer to keep.
+constexpr Duration peer_settles = 10s;
+
 bool measures_copy(const MemberState& m) { return m.spec.check->requirements.max_lag.has_value(); }
 
 /// It has passed lately, or another name server has lately seen it as a standby (L26).
@@ -194,7 +197,7 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
         const NodeIndex peer = votes->cluster.peer();
         const Instant connected = std::max(votes->peers[peer].since, votes->peers[peer].introduced);
-        if (!votes->is_present(peer) || connected >= t.s.followed_since || t.s.plan.undecided)
+        if (!votes->is_present(peer) || connected + peer_settles >= t.s.followed_since || t.s.plan.undecided)
             return std::nullopt;
     }
     const SiteClaim& site = t.claims[old];
