@@ -96,7 +96,10 @@ void Neighbours::configure(const Cluster& cluster) {
 /// If the port cannot be bound, this throws after everything else has started: without its etcd client the
 /// node would run hooks without the lock.
 void Neighbours::replace_parts(const Cluster& cluster) {
-    leave(); // the new parts want its sockets, and its votes count until they have connected
+    // The new parts want the sockets. After a goodbye this node's votes count until they have connected, but in a
+    // pair it would end the permission to fail over (L30).
+    if (parts_ && parts_->cluster.pair && cluster.pair) disconnect();
+    else leave();
     // The new parts know nothing of the old parts' alarms. Only those that are decided anew in any case stay.
     for (const std::string& id : std::set(raised_)) {
         const bool stays = id == policies::AlarmId::shared_records ? cluster && cluster.etcd
@@ -167,6 +170,10 @@ std::vector<Descriptor> Neighbours::sockets() const {
 void Neighbours::leave() {
     if (!parts_) return;
     parts_->peers.say_goodbye();
+    disconnect();
+}
+
+void Neighbours::disconnect() {
     parts_->streams.leave();
     parts_.reset();
 }

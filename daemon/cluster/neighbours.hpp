@@ -60,6 +60,7 @@ class Neighbours {
         std::optional<SharedRecords> records;
     };
     Peers::Callbacks tracking_alarms(Peers::Callbacks callbacks);
+    void disconnect();
     void replace_parts(const Cluster& cluster);
     void review_certificate();
     void review_names();

@@ -125,9 +125,11 @@ void Engine::State::convene(Now now) {
         contact_due = Instant::max();
         return;
     }
-    const bool peer_is_away = votes.cluster.pair && cluster.pair && !votes.is_present(votes.cluster.peer());
-    if (votes && votes.cluster != cluster && !peer_is_away) // The connections are replaced, after a goodbye.
-        for (ServiceState& s : services) s.pair = after_interruption(s.pair, now.mono);
+    const bool stays_pair = votes.cluster.pair && cluster.pair; // and says no goodbye
+    const bool peer_is_away = stays_pair && !votes.is_present(votes.cluster.peer());
+    if (votes && votes.cluster != cluster && !peer_is_away) // The connections are replaced.
+        for (ServiceState& s : services)
+            s.pair = stays_pair ? after_reconnection(s.pair, now.mono) : after_interruption(s.pair, now.mono);
     if (votes.cluster.nodes != cluster.nodes || votes.cluster.self != cluster.self) {
         for (auto& [member, poll] : known) { // Only this node's own vote lasts. The others send theirs again.
             const Cast own = poll.casts[votes.self()];

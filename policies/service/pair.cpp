@@ -283,6 +283,10 @@ PairStanding after_start(PairStanding stored, std::optional<Duration> absence, I
 
 PairStanding after_interruption(PairStanding standing, Instant now) {
     standing.may_fail_over_until.reset();
+    return after_reconnection(std::move(standing), now);
+}
+
+PairStanding after_reconnection(PairStanding standing, Instant now) {
     standing.interrupted = now;
     return standing;
 }

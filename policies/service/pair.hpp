@@ -16,6 +16,8 @@ void note_pair_decisions(Turn& t);
 PairStanding after_start(PairStanding stored, std::optional<Duration> absence, Instant now);
 /// The node has said goodbye to its peer, or has missed what happened for a while.
 PairStanding after_interruption(PairStanding standing, Instant now);
+/// A reload has replaced the connection to the peer, without a goodbye.
+PairStanding after_reconnection(PairStanding standing, Instant now);
 /// An operator has confirmed the primary in `e`.
 PairStanding after_accepted_claim(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 

@@ -476,7 +476,8 @@ Moment ClusterStory::reload(const std::string& name, const std::string& yaml) {
 Moment ClusterStory::reload(const std::string& name, const std::string& yaml, std::vector<Stands> nodes) {
     Node& n = node(name);
     configure(n, yaml, std::move(nodes));
-    if (n.process && n.process->links && n.process->links->cluster != n.model->cluster) {
+    const auto* before = n.process && n.process->links ? &n.process->links->cluster : nullptr;
+    if (before && *before != n.model->cluster && !(before->pair && n.model->cluster.pair)) {
         n.process->links->peers.say_goodbye();
         time_.run_until(now() + 50ms); // a closed connection of this network loses what is under way
     }
