@@ -96,8 +96,8 @@ void Neighbours::configure(const Cluster& cluster) {
 /// If the port cannot be bound, this throws after everything else has started: without its etcd client the
 /// node would run hooks without the lock.
 void Neighbours::replace_parts(const Cluster& cluster) {
-    // The new parts want the sockets. After a goodbye this node's votes count until they have connected, but in a
-    // pair it would end the permission to fail over (L30).
+    // The new parts want the sockets. After a goodbye this node's votes count until they have connected, but
+    // in a pair it would end the permission to fail over (L30).
     if (parts_ && parts_->cluster.pair && cluster.pair) disconnect();
     else leave();
     // The new parts know nothing of the old parts' alarms. Only those that are decided anew in any case stay.

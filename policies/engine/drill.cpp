@@ -4,6 +4,7 @@
 #include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/when.hpp"
@@ -50,6 +51,7 @@ std::string refuses(const ServiceState& s, const ServiceContext& c, const std::s
     const std::string name = c.service.title();
     if (!answers_in(c.service, c.model, datacenter) || s.frozen || !s.start.served()) return {};
     if (s.running || switch_elsewhere(s, c)) return name + ": a switch is in progress.";
+    if (s.pair.abstains_since) return name + ": this name server abstains.";
     const auto here = [&](EndpointIndex e) { return c.datacenter(e) == datacenter; };
     if (c.service.follows_primary()) {
         if (!s.followed || !here(s.followed->endpoint)) return {};
@@ -224,7 +226,11 @@ std::string Engine::State::guard_of_drill(const Effects& out) const {
 
 void Engine::State::review_drill(Effects& out, Now now) {
     if (!drilling()) return;
-    if (auto why = guard_of_drill(out); !why.empty()) {
+    const auto abstains = [&](const ServiceState& s) {
+        return s.pair.abstains_since && now.mono - *s.pair.abstains_since >= abstention_may_pass;
+    };
+    // The drill would hide the standby, whose role ends the abstention.
+    if (auto why = std::ranges::any_of(services, abstains) ? "this name server abstains" : guard_of_drill(out); !why.empty()) {
         mark_drill(out);
         end_drill(out, why, Severity::warning, now);
         out.append(settle(now));

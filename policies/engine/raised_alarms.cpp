@@ -34,8 +34,6 @@ constexpr Duration rejoin_stops_old_primary = std::chrono::seconds(20);
 constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
 /// The sites of a pair return unattended, and the hook may have to wait this long for what is still starting.
 constexpr Duration site_boots = std::chrono::minutes(2);
-/// The nodes of a pair that start together are connected within this time.
-constexpr Duration abstention_may_pass = std::chrono::seconds(5);
 
 /// A start, a reload or the restart of another node interrupts readiness for less than this.
 constexpr Duration readiness_may_pause = std::chrono::seconds(10);

@@ -6,6 +6,9 @@
 
 namespace fairway::policies {
 
+/// The nodes of a pair that start together are connected within this time.
+inline constexpr Duration abstention_may_pass = std::chrono::seconds(5);
+
 /// Brings the service's standing up to date, and sets `Turn::abstains`.
 void review_pair(Turn& t);
 /// Notes what the turn has decided about the switch and the answer.
