@@ -226,6 +226,7 @@ void Engine::State::report_switches(Report& r, Now now) const {
         if (!elsewhere.is.waits()) continue;
         const ServiceContext c = context(*index, now);
         r.services[*index].stake = stake_of(services[*index], c, elsewhere.is);
+        r.services[*index].off_for_switch = r.services[*index].runs_runbook;
     }
 }
 
