@@ -186,7 +186,11 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
     const bool cut_from_peer = stage_.setup.pair && !stage_.pair_linked.held_for(now, known) && was_unsighted;
     const bool acts_alone =
         (stage_.setup.acts_without_quorum && server.blind.within(now, known)) || cut_from_peer;
-    const bool sighted = stage_.setup.cluster ? !acts_alone : stage_.sees_clearly(server, known);
+    // An application that no node reaches has failed its checks, which is all that any node can know.
+    const bool is_reached = std::ranges::any_of(stage_.running(), [&](const Server* other) {
+        return !other->blind.within(now, known) || sees_application(stage_, *other, s, from);
+    });
+    const bool sighted = stage_.setup.cluster ? !acts_alone && is_reached : stage_.sees_clearly(server, known);
     const auto in_use = [&](const DrawnService& other) {
         if (is_grouped(stage_, s, other))
             return stage_.truth(other, from).healthy.held_for(now, known) || other.follows;

@@ -29,9 +29,9 @@ void set_server(Stage& stage, const Place& place, const std::string& address, bo
     stage.note(address + (runs ? " is back" : " restarts"));
 }
 
-/// An address for some networks only keeps no site in rotation.
+/// An address that is unchecked, or for some networks only, keeps no site in rotation.
 bool has_spare_server(const DrawnService& service) {
-    return service.yaml.find("min_healthy: 2") == std::string::npos &&
+    return service.yaml.find("min_healthy: 2") == std::string::npos && service.yaml.find(", unchecked: true") == std::string::npos &&
            service.yaml.find("\", networks:") == std::string::npos;
 }
 
