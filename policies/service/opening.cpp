@@ -12,6 +12,7 @@
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/shared_claim.hpp"
+#include "policies/service/wrong_checks.hpp"
 
 #include <algorithm>
 
@@ -254,10 +255,40 @@ Chosen remembered(const Turn& t) {
     return those(t, [](EndpointIndex) { return true; });
 }
 
+/// Who takes the place of the answer from before, while no endpoint has passed the new checks: the site to which
+/// another node has moved the service, or those that still respond. Empty: that answer stays.
+Chosen under_wrong_checks(const Turn& t) {
+    const bool moved = t.s.active && t.s.active_since > t.s.born;
+    const bool probed = has_wrong_checks(t.s) && may_choose_for_a_while(t);
+    if (t.led || (!moved && !probed)) return {};
+    const auto responds = [&](EndpointIndex e) { return !probed || !is_unreachable(t.c, e); };
+    const auto is_preferred = [&](EndpointIndex e) { return moved ? t.s.active == e : was_answered(t, e); };
+    Chosen in = those(t, [&](EndpointIndex e) { return is_preferred(e) && responds(e); });
+    if (in.empty() && probed) in = those(t, responds);
+    const auto is_answered = [&](EndpointIndex e) { return std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0; };
+    const bool is_of_former_sites = is_answered(no_endpoint);
+    return in == those(t, is_answered) || is_of_former_sites ? Chosen{} : in;
+}
+
+/// A reload has given the endpoint an address that no probe has passed yet. The former ones stay until a verdict.
+void keep_former_addresses(Candidate& k, const Turn& t) {
+    const auto before = std::ranges::find(t.s.plan.choices, k.endpoint, &Choice::endpoint);
+    if (!t.s.start.keeps_plan() || before == t.s.plan.choices.end() || is_judged(t, k.endpoint) ||
+        t.c.service.endpoints[k.endpoint].borrows())
+        return;
+    const auto is_new = [&](const IpAddress& a) { return std::ranges::count(before->addresses, a) == 0; };
+    if (k.cname == before->cname && std::ranges::none_of(k.addresses, is_new)) return;
+    k.addresses = before->addresses;
+    k.cname = before->cname;
+}
+
 AnswerPlan plan_of(const Turn& t, const Chosen& chosen) {
     if (chosen.empty()) return {};
     auto list = candidates(t.s, t.c);
-    for (Candidate& k : list) k.usable = chosen[k.endpoint];
+    for (Candidate& k : list) {
+        k.usable = chosen[k.endpoint];
+        keep_former_addresses(k, t);
+    }
     return as_if_fit(t.c.model, t.c.service, std::move(list), t.s.active, t.c.plans);
 }
 
@@ -458,8 +489,10 @@ AnswerPlan opening_plan(Turn& t) {
     const bool empty = t.s.plan.kind == AnswerPlan::Kind::servfail &&
                        t.c.service.on_all_down.mode != OnAllDown::Mode::servfail;
     if (awaits_active_site(t.s, t.c)) plan = {};
-    else if (t.s.start.keeps_plan() && !o.provisional && !empty && !answers_excluded(t)) plan = t.s.plan;
-    else if (follows) plan = followers_plan(t);
+    else if (t.s.start.keeps_plan() && !o.provisional && !empty && !answers_excluded(t)) {
+        const Chosen instead = follows ? Chosen{} : under_wrong_checks(t);
+        plan = instead.empty() ? t.s.plan : plan_of(t, instead);
+    } else if (follows) plan = followers_plan(t);
     else if (const auto seat = seat_in_group(t)) plan = only(*seat);
     else { // what was chosen for a while may have failed since, and nothing else be judged
         const Chosen chosen = o.provisional ? provisional(t) : Chosen{};

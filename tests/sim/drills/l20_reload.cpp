@@ -1,6 +1,8 @@
 // L20: a reload leaves a name the answer that it had until the new checks have passed.
 #include "tests/sim/drill.hpp"
 
+#include <algorithm>
+
 using namespace fairway::sim;
 using namespace std::chrono_literals;
 
@@ -183,4 +185,41 @@ TEST_CASE("L20: new checks have passed, and then all sites fail: on_all_down app
     s.runs(5min);
     CHECK_FALSE(s.said("www", "SERVFAIL", begun));
     CHECK(s.answers("www") == "east+eu+west");
+}
+
+TEST_CASE("L20: under checks that have never passed, a site that dies is left") {
+    const std::string yaml = sites(2, {{"www", weighted}, {"batch", ordered("east, west")}});
+    Drill s{yaml};
+    s.runs(1min);
+    for (auto* site : {"east", "west"}) s.application(site, saying::status(404));
+    s.reload(with_other_check(yaml));
+    s.runs(2min);
+    CHECK(s.alarm("checks_never_passed"));
+    CHECK_FALSE(s.alarm("endpoint_unfit"));
+    s.kill("east");
+    s.runs(15s);
+    CHECK(s.answers("www") == "west");
+    CHECK(s.answers("batch") == "west");
+    CHECK(s.alarm("endpoint_unfit"));
+    s.revive("east");
+    s.runs(15s);
+    CHECK(s.answers("www") == "east+west");
+    CHECK(s.answers("batch") == "east");
+}
+
+TEST_CASE("L20: a mistyped address that replaces a working one is never answered") {
+    for (const std::string& policy : {weighted, ordered("east, west")}) {
+        const auto with_east_at = [&](const std::string& address) {
+            return sites_with(2, {"www", policy}, "east: {addresses: [" + address + "]}\nwest: {addresses: [10.2.0.1]}\n");
+        };
+        Drill s{with_east_at("10.1.0.1")};
+        s.runs(1min);
+        s.reload(with_east_at("10.1.0.19"));
+        s.target("10.1.0.19:8080", saying::nothing());
+        for (int n = 0; n < 100; ++n) {
+            s.runs(100ms);
+            REQUIRE(std::ranges::count(s.addresses("www", "east"), "10.1.0.19") == 0);
+        }
+        CHECK(s.answers("www") == "west");
+    }
 }

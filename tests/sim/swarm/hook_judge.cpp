@@ -190,7 +190,8 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
     const bool is_reached = std::ranges::any_of(stage_.running(), [&](const Server* other) {
         return !other->blind.within(now, known) || sees_application(stage_, *other, s, from);
     });
-    const bool sighted = stage_.setup.cluster ? !acts_alone && is_reached : stage_.sees_clearly(server, known);
+    const bool sighted =
+        stage_.setup.cluster ? !acts_alone && is_reached : stage_.sees_clearly(server, known);
     const auto in_use = [&](const DrawnService& other) {
         if (is_grouped(stage_, s, other))
             return stage_.truth(other, from).healthy.held_for(now, known) || other.follows;

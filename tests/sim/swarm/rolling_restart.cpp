@@ -31,7 +31,8 @@ void set_server(Stage& stage, const Place& place, const std::string& address, bo
 
 /// An address that is unchecked, or for some networks only, keeps no site in rotation.
 bool has_spare_server(const DrawnService& service) {
-    return service.yaml.find("min_healthy: 2") == std::string::npos && service.yaml.find(", unchecked: true") == std::string::npos &&
+    return service.yaml.find("min_healthy: 2") == std::string::npos &&
+           service.yaml.find(", unchecked: true") == std::string::npos &&
            service.yaml.find("\", networks:") == std::string::npos;
 }
 
