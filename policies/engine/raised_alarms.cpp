@@ -247,7 +247,8 @@ class Alarms {
         if (auto since = load_unknown_since(s_, c_, e))
             add(AlarmId::load_unknown, dc(e) + " reports no load. Traffic is not rebalanced until it does",
                 *since, dc(e));
-        if (has_wrong_checks(s_) && !has_failed_under_wrong_checks(s_, c_, e)) return; // That alarm has the reason.
+        if (has_wrong_checks(s_) && !has_failed_under_wrong_checks(s_, c_, e))
+            return; // That alarm has the reason.
         if (state.readiness == Readiness::unready && !state.excluded && !state.starting_since) {
             Alarm& a = add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e));
             a.quiet = recovers_from_routine_work(state);

@@ -18,6 +18,12 @@ using namespace std::literals;
 /// Work that lasts longer is no longer planned: a forgotten freeze is how a failover does not happen.
 constexpr auto planned_for = 24h;
 
+/// A drain or a maintenance that had begun by `then`, and still counts as planned work.
+bool is_work_since(const Override& o, Instant then, Now now) {
+    return (o.kind == Override::Kind::drain || o.kind == Override::Kind::maintenance) && !o.rests &&
+           now.at(o.since) <= then && now.wall - o.since < planned_for;
+}
+
 /// Whether a name server of the datacenter was lost with a target that failed `at`. No fence explains that.
 bool lost_name_server(const Report& r, const std::string& datacenter, Instant at) {
     if (!r.cluster) return false;
@@ -123,12 +129,21 @@ Incident* Grouping::act_on(const EndpointReport& e) {
                : &act(static_cast<std::size_t>(o - r_.overrides.begin()));
 }
 
+/// Whether each service had been taken out of the datacenter when it went down, one by one or together.
+bool Grouping::was_emptied_before(const std::string& datacenter, Instant down) const {
+    const auto has_left = [&](const ServiceReport& s) {
+        const auto e = std::ranges::find(s.endpoints, datacenter, &EndpointReport::datacenter);
+        if (e == s.endpoints.end()) return true;
+        const auto o = std::ranges::find(r_.overrides, e->ordered, &Override::id);
+        return e->excluded && o != r_.overrides.end() && is_work_since(*o, down, r_.at);
+    };
+    return taken_out_before(datacenter, down) || std::ranges::all_of(r_.services, has_left);
+}
+
 /// Whether the whole datacenter had been drained or put under maintenance when it went down.
 bool Grouping::taken_out_before(const std::string& datacenter, Instant down) const {
     return std::ranges::any_of(r_.overrides, [&](const Override& o) {
-        return (o.kind == Override::Kind::drain || o.kind == Override::Kind::maintenance) && !o.rests &&
-               o.scope.datacenter == datacenter && o.scope.service.empty() && o.scope.tag.empty() &&
-               r_.at.at(o.since) <= down && r_.at.wall - o.since < planned_for;
+        return o.scope.datacenter == datacenter && o.scope.service.empty() && o.scope.tag.empty() && is_work_since(o, down, r_.at);
     });
 }
 
@@ -147,7 +162,7 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
     const auto is_fenced = [&](const MemberReport& m) { return m.fenced && m.datacenter == datacenter; };
     if (std::ranges::any_of(r_.members, is_fenced)) known->follows = Incident::Follows::service;
     known->ending = dead.returns;
-    known->planned = taken_out_before(datacenter, dead.since) ||
+    known->planned = was_emptied_before(datacenter, dead.since) ||
                      std::ranges::all_of(r_.members, [&](const MemberReport& m) {
                          return m.datacenter != datacenter || m.verdict != Readiness::unready ||
                                 is_fenced_by_switchover(m, m.since);

@@ -255,8 +255,8 @@ Chosen remembered(const Turn& t) {
     return those(t, [](EndpointIndex) { return true; });
 }
 
-/// Who takes the place of the answer from before, while no endpoint has passed the new checks: the site to which
-/// another node has moved the service, or those that still respond. Empty: that answer stays.
+/// Who takes the place of the answer from before, while no endpoint has passed the new checks: the site to
+/// which another node has moved the service, or those that still respond. Empty: that answer stays.
 Chosen under_wrong_checks(const Turn& t) {
     const bool moved = t.s.active && t.s.active_since > t.s.born;
     const bool probed = has_wrong_checks(t.s) && may_choose_for_a_while(t);
@@ -265,12 +265,15 @@ Chosen under_wrong_checks(const Turn& t) {
     const auto is_preferred = [&](EndpointIndex e) { return moved ? t.s.active == e : was_answered(t, e); };
     Chosen in = those(t, [&](EndpointIndex e) { return is_preferred(e) && responds(e); });
     if (in.empty() && probed) in = those(t, responds);
-    const auto is_answered = [&](EndpointIndex e) { return std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0; };
+    const auto is_answered = [&](EndpointIndex e) {
+        return std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0;
+    };
     const bool is_of_former_sites = is_answered(no_endpoint);
     return in == those(t, is_answered) || is_of_former_sites ? Chosen{} : in;
 }
 
-/// A reload has given the endpoint an address that no probe has passed yet. The former ones stay until a verdict.
+/// A reload has given the endpoint an address that no probe has passed yet. The former ones stay until a
+/// verdict.
 void keep_former_addresses(Candidate& k, const Turn& t) {
     const auto before = std::ranges::find(t.s.plan.choices, k.endpoint, &Choice::endpoint);
     if (!t.s.start.keeps_plan() || before == t.s.plan.choices.end() || is_judged(t, k.endpoint) ||

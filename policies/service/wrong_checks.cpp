@@ -5,7 +5,9 @@ namespace fairway::policies {
 bool has_wrong_checks(const ServiceState& s) { return s.start.opening() && s.start.opening()->never_passed; }
 
 bool is_unreachable(const ServiceContext& c, EndpointIndex e) {
-    const auto responds = [](const MemberState& m) { return looked_at(m) && !m.health.dead(m.spec.check->timing); };
+    const auto responds = [](const MemberState& m) {
+        return looked_at(m) && !m.health.dead(m.spec.check->timing);
+    };
     return c.any_needed_member(e, looked_at) && !c.any_needed_member(e, responds);
 }
 

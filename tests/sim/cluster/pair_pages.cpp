@@ -109,3 +109,17 @@ TEST_CASE("pages: a standby that catches up after a failure of the private link 
     CHECK(mentions(pages, "warning database-link"));
     CHECK_FALSE(mentions(pages, "check-db"));
 }
+
+TEST_CASE("pages: a deployment under the drain of a service pages nobody, and the loss of that site's node does") {
+    ClusterStory story{sites(2, {{"www", ordered("east, west")}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    Pager pager{story};
+    pager.runs(1min);
+    REQUIRE(story.drain("ns1", "www", "east").accepted);
+    pager.runs(15s);
+    story.target("10.1.0.1:8080", saying::refused());
+    pager.runs(2min);
+    CHECK(pager.take() == "");
+    story.kill("east");
+    pager.runs(1min);
+    CHECK(pager.take().starts_with("warning"));
+}

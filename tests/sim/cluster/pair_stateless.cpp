@@ -119,7 +119,8 @@ TEST_CASE("L20: a node with a mistyped check follows the failover of its peer") 
     ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
     s.compare_answers(false);
     s.runs(1min);
-    for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) s.target_for("ns1", target, saying::status(404));
+    for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"})
+        s.target_for("ns1", target, saying::status(404));
     s.reload("ns1", yaml.replace(yaml.find("/healthz"), 8, "/helthz"));
     s.runs(1min);
     REQUIRE(s.alarm("ns1", "checks_never_passed") != "");

@@ -210,7 +210,8 @@ TEST_CASE("L20: under checks that have never passed, a site that dies is left") 
 TEST_CASE("L20: a mistyped address that replaces a working one is never answered") {
     for (const std::string& policy : {weighted, ordered("east, west")}) {
         const auto with_east_at = [&](const std::string& address) {
-            return sites_with(2, {"www", policy}, "east: {addresses: [" + address + "]}\nwest: {addresses: [10.2.0.1]}\n");
+            return sites_with(2, {"www", policy},
+                              "east: {addresses: [" + address + "]}\nwest: {addresses: [10.2.0.1]}\n");
         };
         Drill s{with_east_at("10.1.0.1")};
         s.runs(1min);
