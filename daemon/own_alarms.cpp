@@ -105,6 +105,8 @@ void OwnAlarms::configuration(const std::string& file, OperatorMessage why, bool
     started_on_other_ = !why.empty() && (at_start || started_on_other_);
     // From the refused reload on: whoever restarts the daemon should know that its file is not what is
     // served.
+    constexpr std::string_view repetition = "the configuration is refused: ";
+    if (why.prose.starts_with(repetition)) why.prose.erase(0, repetition.size());
     if (!why.empty())
         why.prose = "An older configuration is in force, because " + file + " was refused: " + why.prose;
     set(with_severity(make_alarm(AlarmId::configuration, why),

@@ -135,7 +135,7 @@ void show_incidents(Context& c, const JsonValue& report) {
         std::string text = i.text("text");
         if (!i.text("outcome").empty()) text += " " + i.text("outcome");
         const bool dated = text.find(" since ") != text.npos;
-        if (is_trouble(i) && !dated)
+        if (is_trouble(i) && !dated && text.ends_with('.')) // Otherwise it ends with a command.
             text += " It began " + between(i.text("since"), report.text("at")) + " ago.";
         c.terminal.paragraph(text, "", of_incident(i));
         show_commands(c, i);

@@ -143,7 +143,8 @@ bool Grouping::was_emptied_before(const std::string& datacenter, Instant down) c
 /// Whether the whole datacenter had been drained or put under maintenance when it went down.
 bool Grouping::taken_out_before(const std::string& datacenter, Instant down) const {
     return std::ranges::any_of(r_.overrides, [&](const Override& o) {
-        return o.scope.datacenter == datacenter && o.scope.service.empty() && o.scope.tag.empty() && is_work_since(o, down, r_.at);
+        return o.scope.datacenter == datacenter && o.scope.service.empty() && o.scope.tag.empty() &&
+               is_work_since(o, down, r_.at);
     });
 }
 

@@ -175,17 +175,17 @@ std::string prospect_of(const ServiceReport& s, Now now) {
 }
 
 std::string failover_prospects(const PageContent& c, Now now) {
-    std::map<std::string, std::vector<std::string>> prospects;
+    std::map<std::pair<bool, std::string>, std::vector<std::string>> prospects; // true: of a switchover
     for (const ServiceReport* s : c.services)
         if (const std::string prospect = prospect_of(*s, now); !prospect.empty())
-            prospects[prospect].push_back(s->name);
+            prospects[{s->running && s->running->no_loss(), prospect}].push_back(s->name);
     std::string text;
     std::size_t told = 0;
     for (const auto& [prospect, names] : prospects) {
         const std::string whose =
             c.services.size() > 1 ? "of " + some_names(names, most_in_summary) + " " : "";
         if (++told <= most_in_summary)
-            add_sentence(text, std::string("A failover ").append(whose).append(prospect));
+            add_sentence(text, std::string(prospect.first ? "A switchover " : "A failover ").append(whose).append(prospect.second));
     }
     return text;
 }

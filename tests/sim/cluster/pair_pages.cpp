@@ -110,8 +110,11 @@ TEST_CASE("pages: a standby that catches up after a failure of the private link 
     CHECK_FALSE(mentions(pages, "check-db"));
 }
 
-TEST_CASE("pages: a deployment under the drain of a service pages nobody, and the loss of that site's node does") {
-    ClusterStory story{sites(2, {{"www", ordered("east, west")}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+TEST_CASE(
+    "pages: a deployment under the drain of a service pages nobody, and the loss of that site's node does") {
+    ClusterStory story{sites(2, {{"www", ordered("east, west")}}, with_references),
+                       {{"ns1", "east"}, {"ns2", "west"}},
+                       as_pair};
     Pager pager{story};
     pager.runs(1min);
     REQUIRE(story.drain("ns1", "www", "east").accepted);
