@@ -51,6 +51,15 @@ std::vector<std::string> marked_lines(const std::string& detail, std::string_vie
     return texts;
 }
 
+void erase_marked_lines(std::string& detail, std::string_view marker) {
+    constexpr std::string_view separator = " | ";
+    for (auto at = detail.find(marker); at != detail.npos; at = detail.find(marker, at)) {
+        const auto end = detail.find(separator, at);
+        if (end != detail.npos) detail.erase(at, end + separator.size() - at);
+        else detail.erase(detail.find_last_not_of(" |:", at - std::min<std::size_t>(at, 1)) + 1);
+    }
+}
+
 /// Each line is "COUNT PATH". Of several servers, the one that has lost most counts.
 std::optional<policies::LostWrites> lost_writes(const std::vector<std::string>& lines) {
     std::optional<policies::LostWrites> worst;
@@ -74,6 +83,9 @@ void read_detail(policies::HookResult& result) {
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
     for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))
         result.cannot_fence = why.empty() ? "an unreachable machine cannot be fenced" : why;
+    if (!result.ok && result.step == Hook::Step::preflight) // Its detail becomes the text of a page.
+        for (const char* marker : {"FAIRWAY_WARNING=", "FAIRWAY_PROMOTES=", "FAIRWAY_CANNOT_FENCE="})
+            erase_marked_lines(result.detail, marker);
 }
 
 }

@@ -185,7 +185,9 @@ std::string failover_prospects(const PageContent& c, Now now) {
         const std::string whose =
             c.services.size() > 1 ? "of " + some_names(names, most_in_summary) + " " : "";
         if (++told <= most_in_summary)
-            add_sentence(text, std::string(prospect.first ? "A switchover " : "A failover ").append(whose).append(prospect.second));
+            add_sentence(text, std::string(prospect.first ? "A switchover " : "A failover ")
+                                   .append(whose)
+                                   .append(prospect.second));
     }
     return text;
 }

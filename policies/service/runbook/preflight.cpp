@@ -7,17 +7,22 @@ namespace fairway::policies {
 namespace {
 
 constexpr Duration preflight_every = 1h, failed_preflight_every = 5min, first_preflight_after = 1min;
+/// A machine that boots has started ssh by this time after its database.
+constexpr Duration site_settles = 10s;
 
 std::string preflight_id(const ServiceContext& c, EndpointIndex to) {
     return c.service.title() + ":preflight:" + c.datacenter(to);
 }
 
-Instant preflight_due(const ServiceState& s, const EndpointState& e) {
+Instant preflight_due(const ServiceState& s, const EndpointState& e, const EndpointState& from) {
     if (e.preflight_asked) return Instant{};
     // Many services do not start their hooks in the same second.
     const Instant first = s.born + first_preflight_after + 1s * (s.index % 3000);
     if (!e.preflight_ended) return first;
     const bool passed = e.preflight_failure.empty() && !e.cannot_fence;
+    // It may have failed only because one of the two sites was down, as during a maintenance.
+    const auto returned = std::max(e.works_since, from.works_since);
+    if (!passed && returned && *returned + site_settles > *e.preflight_ended) return *returned + site_settles;
     return *e.preflight_ended + (passed ? preflight_every : failed_preflight_every);
 }
 
@@ -30,7 +35,7 @@ void run_preflight(Turn& t) {
     for (EndpointIndex to = 0; to < t.s.endpoints.size(); ++to) {
         if (to == from) continue;
         const EndpointState& state = t.s.endpoints[to];
-        const Instant due = preflight_due(t.s, state);
+        const Instant due = preflight_due(t.s, state, t.s.endpoints[*from]);
         const Switch draft{.from = t.datacenter(*from), .to = t.datacenter(to)};
         const bool skipped = t.c.now.mono >= due && !state.preflight_asked &&
                              !blockers(GateStep::routine_preflight, draft, {t.s, t.c, t.claims}).empty();
@@ -88,7 +93,8 @@ void forget_failed_preflights(ServiceState& s) {
 std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const std::string& failure = s.endpoints[to].preflight_failure;
     if (failure.empty() || seat(s, c) == to || !c.service.hooks.contains(Hook::Step::preflight)) return {};
-    return "a switch to " + c.datacenter(to) + " may fail, because the preflight hook failed: " + failure;
+    const std::string node = c.votes ? " on " + c.model.node.name : "";
+    return "a switch to " + c.datacenter(to) + " may fail, because the preflight hook failed" + node + ": " + failure;
 }
 
 std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c) {
