@@ -180,8 +180,10 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     site.informed = site.contact || is_seen_as_standby(claims[sites.other], s, c);
     // A pooler hides a fence, because it goes on responding. The other database may show the promotion.
     const bool is_outranked = !claims[sites.own].fresh && is_promoted(claims[sites.other], s);
-    site.broken = !only_played(c, sites.own) && (is_broken(claims[sites.own], c) || is_outranked);
     site.being_replaced = replacing_switch(s, c) != nullptr;
+    // The failures of a drill are no break. A real one ends the drill, unless it is that of a known fence.
+    const bool simulated = c.drill && c.drill->datacenter == c.datacenter(sites.own) && !site.being_replaced;
+    site.broken = !only_played(c, sites.own) && ((!simulated && is_broken(claims[sites.own], c)) || is_outranked);
     site.just_promoted = s.followed && s.pair.follows_peer;
     site.peer_stopped = c.votes->is_pair() && c.votes->departed != 0;
     const bool alone =

@@ -94,7 +94,8 @@ std::string preflight_text(const ServiceState& s, const ServiceContext& c, Endpo
     const std::string& failure = s.endpoints[to].preflight_failure;
     if (failure.empty() || seat(s, c) == to || !c.service.hooks.contains(Hook::Step::preflight)) return {};
     const std::string node = c.votes ? " on " + c.model.node.name : "";
-    return "a switch to " + c.datacenter(to) + " may fail, because the preflight hook failed" + node + ": " + failure;
+    return "a switch to " + c.datacenter(to) + " may fail, because the preflight hook failed" + node + ": " +
+           failure;
 }
 
 std::vector<PreflightReport> preflight_reports(const ServiceState& s, const ServiceContext& c) {

@@ -372,3 +372,15 @@ TEST_CASE("L30: a failover goes on when a reload changes the list of nodes while
     s.runs(20s);
     CHECK(s.answer(s.away) == s.away.site);
 }
+
+TEST_CASE("L30: a reload that changes the list of nodes keeps the permission to fail over") {
+    PairStory s(false);
+    s.lose_power(s.home);
+    s.runs(500ms); // The loss of the peer is not noticed yet.
+    s.rename(s.home.site, "ashburn");
+    std::string yaml = sites(2, {{"shop", pair_service}}, with_references);
+    for (std::size_t at = 0; (at = yaml.find("east", at)) != std::string::npos;) yaml.replace(at, 4, "ashburn");
+    s.reload(s.away.node, yaml, {{"ns1", "ashburn"}, {"ns2", "west"}});
+    s.runs(25s);
+    CHECK(s.answer(s.away) == s.away.site);
+}

@@ -301,3 +301,31 @@ TEST_CASE("G4: a node that starts twice in quick succession still knows that it 
         CHECK(s.answer(s.home) != s.home.site);
     });
 }
+
+TEST_CASE("L30: a drill with hooks that has fenced nothing is no break") {
+    std::string service = pair_service;
+    service.replace(service.find("automatic"), std::string("automatic").size(), "approval");
+    ClusterStory s{sites(2, {{"shop", service}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.compare_answers(false);
+    s.runs(1min);
+    using namespace fairway::policies;
+    REQUIRE(s.command("ns1", SetOverride{.scope = {"", "east"}, .lasts = 10min, .kind = Override::Kind::drill, .with_hooks = true}).accepted);
+    s.runs(30s);
+    s.kill("west");
+    s.runs(30s);
+    CHECK(s.answers("ns1", "shop") == "east");
+}
+
+TEST_CASE("L30: no drill hides the standby from a node that abstains") {
+    in_both_directions([](PairStory& s) {
+        const bool drill_is_first = s.home.node == "ns1";
+        if (drill_is_first) REQUIRE(s.lose(s.home.node, s.away.site).accepted);
+        s.power_off(s.away.node);
+        if (!drill_is_first) s.links(false, false);
+        s.reboot(s.home);
+        if (!drill_is_first) CHECK_FALSE(s.lose(s.home.node, s.away.site).accepted);
+        s.links(true, true);
+        s.runs(30s);
+        CHECK(s.answer(s.home) == s.home.site);
+    });
+}

@@ -443,3 +443,20 @@ TEST_CASE("L27: a flapping site that was the last resort of some nodes returns o
     INFO(s.journal());
     CHECK(s.equal("www"));
 }
+
+TEST_CASE("what-if predicts the same on every node while a switch needs approval") {
+    ClusterStory s{sites(3, {{"shop", automatic}}, with_references), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd};
+    s.runs(1min);
+    s.runbook().programs[Hook::Step::fence].failure = "exit status 1";
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(3min);
+    for (const char* node : {"ns1", "ns2", "ns3"}) {
+        CAPTURE(node);
+        const policies::Report report = s.report(node);
+        REQUIRE(report.services.at(0).running);
+        REQUIRE(report.services.at(0).running->waits());
+        policies::WhatIfQuestion question;
+        policies::add_observed(question, report);
+        CHECK(question.not_ready.empty());
+    }
+}

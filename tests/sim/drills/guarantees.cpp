@@ -462,3 +462,16 @@ TEST_CASE("L17: an operator who gives up a fenced switch gets the rollback") {
     CHECK(s.database("east").takes_writes());
     CHECK_FALSE(s.report("shop").running);
 }
+
+TEST_CASE("L18: a preflight that failed while a site was down is repeated when that site returns") {
+    Verified s(2, runbook_with(and_preflight));
+    s.kill("west");
+    s.program(Hook::Step::preflight).failure = "exit status 1: west is unreachable";
+    REQUIRE(s.preflight("shop").accepted);
+    s.runs(1min);
+    REQUIRE_FALSE(alarm_text(s, "preflight").empty());
+    s.program(Hook::Step::preflight).failure.clear();
+    s.revive("west");
+    s.runs(1min);
+    CHECK(alarm_text(s, "preflight").empty());
+}
