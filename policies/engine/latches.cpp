@@ -2,6 +2,7 @@
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/wrong_checks.hpp"
 
 #include <algorithm>
 
@@ -85,7 +86,7 @@ void RecordSync::take_provisional_place(NodeIndex from, ServiceState& s, const S
         return;
     const bool had_majority =
         votes_.majority_since && now_.mono - *votes_.majority_since >= majority_counts_after;
-    if (had_majority && !s.provisional && s.active) {
+    if (had_majority && !s.provisional && s.active && !has_wrong_checks(s)) {
         if (!s.frozen && !movable_here(s.endpoints[*s.active])) return; // this node is about to move it, too
         outgoing_.latches.push_back(shared_latch_of(s, model_));
         outgoing_.latches.back().refutes = true;

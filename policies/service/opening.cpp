@@ -30,6 +30,8 @@ constexpr Duration release_margin = 50ms;
 constexpr Duration provisional_for = 30s;
 /// People are told of an opening that takes longer.
 constexpr Duration long_opening = 10s;
+/// A check that fails in another way than before brings no turn.
+constexpr Duration failures_reviewed_every = 2s;
 
 bool has_answer(const Endpoint& e) { return !e.addresses.empty() || e.cname; }
 
@@ -466,6 +468,7 @@ void open_service(Turn& t, bool claim_confirmed) {
     if (unjudged) t.s.last_good = {*unjudged};
     if (!decided && !over && !unjudged) {
         tell_never_passed(t);
+        if (o.never_passed) t.due(t.c.now.mono + failures_reviewed_every);
         if (t.c.now.mono - t.s.born >= long_opening) tell_long_opening(t);
         for (const Instant when :
              {t.s.born + long_opening, t.s.born + provisional_for, chooses.value_or(Instant{}),

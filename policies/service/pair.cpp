@@ -183,7 +183,8 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     site.being_replaced = replacing_switch(s, c) != nullptr;
     // The failures of a drill are no break. A real one ends the drill, unless it is that of a known fence.
     const bool simulated = c.drill && c.drill->datacenter == c.datacenter(sites.own) && !site.being_replaced;
-    site.broken = !only_played(c, sites.own) && ((!simulated && is_broken(claims[sites.own], c)) || is_outranked);
+    site.broken =
+        !only_played(c, sites.own) && ((!simulated && is_broken(claims[sites.own], c)) || is_outranked);
     site.just_promoted = s.followed && s.pair.follows_peer;
     site.peer_stopped = c.votes->is_pair() && c.votes->departed != 0;
     const bool alone =

@@ -379,7 +379,8 @@ TEST_CASE("L30: a reload that changes the list of nodes keeps the permission to 
     s.runs(500ms); // The loss of the peer is not noticed yet.
     s.rename(s.home.site, "ashburn");
     std::string yaml = sites(2, {{"shop", pair_service}}, with_references);
-    for (std::size_t at = 0; (at = yaml.find("east", at)) != std::string::npos;) yaml.replace(at, 4, "ashburn");
+    for (std::size_t at = 0; (at = yaml.find("east", at)) != std::string::npos;)
+        yaml.replace(at, 4, "ashburn");
     s.reload(s.away.node, yaml, {{"ns1", "ashburn"}, {"ns2", "west"}});
     s.runs(25s);
     CHECK(s.answer(s.away) == s.away.site);

@@ -305,11 +305,16 @@ TEST_CASE("G4: a node that starts twice in quick succession still knows that it 
 TEST_CASE("L30: a drill with hooks that has fenced nothing is no break") {
     std::string service = pair_service;
     service.replace(service.find("automatic"), std::string("automatic").size(), "approval");
-    ClusterStory s{sites(2, {{"shop", service}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    ClusterStory s{
+        sites(2, {{"shop", service}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
     s.compare_answers(false);
     s.runs(1min);
     using namespace fairway::policies;
-    REQUIRE(s.command("ns1", SetOverride{.scope = {"", "east"}, .lasts = 10min, .kind = Override::Kind::drill, .with_hooks = true}).accepted);
+    REQUIRE(s.command("ns1", SetOverride{.scope = {"", "east"},
+                                         .lasts = 10min,
+                                         .kind = Override::Kind::drill,
+                                         .with_hooks = true})
+                .accepted);
     s.runs(30s);
     s.kill("west");
     s.runs(30s);

@@ -132,8 +132,12 @@ TEST_CASE("L20: a node with a mistyped check follows the failover of its peer") 
 }
 
 TEST_CASE("L12: a node that starts while a failover needs approval moves no half of a service") {
-    const std::string yaml = sites_with(2, {"www", ordered("west, east") + "families: independent\nfailover: {mode: approval, lost_share: spread}\n"},
-        "east: {addresses: [10.1.0.1, \"fd00:1::1\"]}\nwest: {addresses: [10.2.0.1, \"fd00:2::1\"]}\n", with_references);
+    const std::string yaml = sites_with(
+        2,
+        {"www",
+         ordered("west, east") + "families: independent\nfailover: {mode: approval, lost_share: spread}\n"},
+        "east: {addresses: [10.1.0.1, \"fd00:1::1\"]}\nwest: {addresses: [10.2.0.1, \"fd00:2::1\"]}\n",
+        with_references);
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair, seed};
         s.without_invariants();

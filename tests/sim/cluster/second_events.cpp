@@ -445,7 +445,9 @@ TEST_CASE("L27: a flapping site that was the last resort of some nodes returns o
 }
 
 TEST_CASE("what-if predicts the same on every node while a switch needs approval") {
-    ClusterStory s{sites(3, {{"shop", automatic}}, with_references), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd};
+    ClusterStory s{sites(3, {{"shop", automatic}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}},
+                   with_etcd};
     s.runs(1min);
     s.runbook().programs[Hook::Step::fence].failure = "exit status 1";
     s.target("10.1.0.1:8080", saying::refused());
