@@ -261,7 +261,7 @@ Chosen remembered(const Turn& t) {
 /// which another node has moved the service, or those that still respond. Empty: that answer stays.
 Chosen under_wrong_checks(const Turn& t) {
     const bool moved = t.s.active && t.s.active_since > t.s.born;
-    const bool probed = has_wrong_checks(t.s) && may_choose_for_a_while(t);
+    const bool probed = has_wrong_checks(t.s) && may_choose_for_a_while(t) && !t.s.all_down;
     if (t.led || (!moved && !probed)) return {};
     const auto responds = [&](EndpointIndex e) { return !probed || !is_unreachable(t.c, e); };
     const auto is_preferred = [&](EndpointIndex e) { return moved ? t.s.active == e : was_answered(t, e); };
