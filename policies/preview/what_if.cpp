@@ -281,7 +281,8 @@ WhatIf what_if(const Engine& engine, const WhatIfQuestion& question, Now now) {
             apply_readiness(out.services[s], after.services[s], question, lost);
         }
         follow_promotions(out.services, before.members, after);
-        if (engine.in_drill()) follow_promotions(out.services, after.members, after); // It has hidden a standby.
+        if (engine.in_drill())
+            follow_promotions(out.services, after.members, after); // It has hidden a standby.
         follow_groups(out.services, engine.model(), after);
     }
     const Report present = engine.report(now); // loads are as they are told now: a replica's grow stale

@@ -2,6 +2,7 @@
 #include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/delays.hpp"
+#include "policies/service/early_use.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/service.hpp"
@@ -260,7 +261,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     if (!changed) return;
     const bool returns = (state.damping.returned == t.c.now.mono || ends_uncounted_outage) && !forced;
     if (!fit) state.ramp_step.reset();
-    else if (returns && !state.last_resort && !t.c.service.ramp.steps.empty()) {
+    else if (returns && !state.last_resort && !t.c.service.ramp.steps.empty() && !is_used_early_elsewhere(t.c, e, EarlyUse::last_resort)) {
         state.ramp_step = 0;
         state.ramp_since = t.c.now.mono;
     }

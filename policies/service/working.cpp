@@ -23,6 +23,7 @@ Instant begin_of_passes(const ServiceContext& c, EndpointIndex e) {
     c.any_needed_member(e, [&](const MemberState& m) {
         const MemberHealth& h = m.health;
         if (h.works.passes > 0) begin = std::max(begin, h.works.begin);
+        else if (h.shared && h.recovers()) begin = c.now.mono; // Other nodes have seen it pass first.
         for (const Run* run : {&h.meets, &h.keeps_up})
             if (run->verdict == Readiness::unready && run->passes > 0) begin = std::max(begin, run->begin);
         return false;
