@@ -140,6 +140,7 @@ void Engine::State::convene(Now now) {
         votes.reference_answered = before.reference_answered;
         votes.majority_since = before.majority_since;
         votes.informed = before.informed;
+        votes.cut_off = before.cut_off;
         votes.added_by_reload = before ? before.added_by_reload : now.mono > started;
         votes.connecting = now.mono + asks_at_start;
         votes.claims = std::move(before.claims);
