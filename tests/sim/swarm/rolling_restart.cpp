@@ -33,7 +33,7 @@ void set_server(Stage& stage, const Place& place, const std::string& address, bo
 bool has_spare_server(const DrawnService& service) {
     return service.yaml.find("min_healthy: 2") == std::string::npos &&
            service.yaml.find(", unchecked: true") == std::string::npos &&
-           service.yaml.find("\", networks:") == std::string::npos;
+           service.yaml.find(", networks:") == std::string::npos;
 }
 
 /// The nodes that answer the site, and that have had an undisturbed view of it.
