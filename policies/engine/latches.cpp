@@ -40,10 +40,21 @@ void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch) {
     const auto* p = std::get_if<ActivePassive>(&model_.services[*index].policy);
     if (!p || p->follow_primary || frozen_here(*index) || engine_.leader_of(*index) != *index) return;
     ServiceState& s = engine_.services[*index];
-    take_agreed_place(from, s, latch);
-    if (from == votes_.self()) return; // etcd has no provisional moves
-    s.backers &= ~only(from);
-    if (latch.provisional) take_provisional_place(from, s, latch);
+    const auto before = s.active;
+    take_agreed_place(s, latch);
+    const bool of_etcd = from == votes_.self(); // which has no provisional moves
+    if (!of_etcd) s.backers &= ~only(from);
+    if (!of_etcd && latch.provisional) take_provisional_place(from, s, latch);
+    if (before && s.active != before) { // A first place is no failover.
+        const Service& service = model_.services[s.index];
+        const std::string& datacenter = model_.datacenter_of(service, *s.active).name;
+        const std::string mover = of_etcd ? "another name server" : votes_.cluster.nodes[from].name;
+        Transition& t = add_transition(out_.transitions, context(s.index), Change::failover, Severity::info,
+                                       mover + " has moved it to " + datacenter);
+        t.from = model_.datacenter_of(service, *before).name;
+        t.to = t.datacenter = datacenter;
+    }
+    if (of_etcd) return;
     // The refuting node has had its majority for long. Nodes that were cut off together would otherwise adopt
     // the refuted move from each other again.
     if (latch.refutes && votes_.majority_since)
@@ -53,7 +64,7 @@ void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch) {
 }
 
 /// The higher number counts; of two sites with the same number the one that comes first in the order.
-void RecordSync::take_agreed_place(NodeIndex from, ServiceState& s, const SharedLatch& latch) {
+void RecordSync::take_agreed_place(ServiceState& s, const SharedLatch& latch) {
     const Service& service = model_.services[s.index];
     const auto to = model_.endpoint_in(service, name_now(engine_.other_names, latch.datacenter));
     if (!to) return;
@@ -74,7 +85,7 @@ void RecordSync::take_agreed_place(NodeIndex from, ServiceState& s, const Shared
     if (s.running) s.running->overtaken = true; // this node was away, and the others have gone on
     s.provisional.reset();
     s.moves = latch.moves;
-    follow_latch(from, s, *to);
+    follow_latch(s, *to);
 }
 
 /// A majority that finds the agreed place healthy refutes the move. Without one the higher number counts.
@@ -100,25 +111,15 @@ void RecordSync::take_provisional_place(NodeIndex from, ServiceState& s, const S
         if (!s.provisional) s.provisional = {*agreed, latch.moves};
         if (s.active != to) s.backers = 0;
         s.moves = theirs;
-        follow_latch(from, s, *to);
+        follow_latch(s, *to);
         outgoing_.latches.push_back(shared_latch_of(s, model_));
     }
     if (s.active == to) s.backers |= only(from);
     engine_.mark(s.index);
 }
 
-void RecordSync::follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to) {
-    const Service& service = model_.services[s.index];
+void RecordSync::follow_latch(ServiceState& s, EndpointIndex to) {
     if (s.active != to) {
-        if (s.active) { // A first place is no failover.
-            const std::string& datacenter = model_.datacenter_of(service, to).name;
-            const std::string mover =
-                from == votes_.self() ? "another name server" : votes_.cluster.nodes[from].name;
-            Transition& t = add_transition(out_.transitions, context(s.index), Change::failover,
-                                           Severity::info, mover + " has moved it to " + datacenter);
-            t.from = model_.datacenter_of(service, *s.active).name;
-            t.to = t.datacenter = datacenter;
-        }
         s.active = to;
         s.active_since = now_.mono;
         s.awaiting_failback = s.first_place.unsure = false;

@@ -61,9 +61,9 @@ class RecordSync {
     // ---- latches.cpp
     static void add_latches(const State& engine, RecordSet& all);
     void take_latch(NodeIndex from, const SharedLatch& latch);
-    void take_agreed_place(NodeIndex from, ServiceState& s, const SharedLatch& latch);
+    void take_agreed_place(ServiceState& s, const SharedLatch& latch);
     void take_provisional_place(NodeIndex from, ServiceState& s, const SharedLatch& latch);
-    void follow_latch(NodeIndex from, ServiceState& s, EndpointIndex to);
+    void follow_latch(ServiceState& s, EndpointIndex to);
 
     // ---- claims.cpp
     void take_claim(SharedClaim claim);

@@ -275,7 +275,8 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         if (away && (brakes(a) || brakes(b))) continue;
         // Nor which steps of load shedding the others have taken.
         if (a.awake_since != b.awake_since && service.load) continue;
-        const bool pressed = needs_last_resort(a, service) || has_alarm(a, "strict_branch_down", title) || has_alarm(b, "strict_branch_down", title);
+        const bool pressed = needs_last_resort(a, service) || has_alarm(a, "strict_branch_down", title) ||
+                             has_alarm(b, "strict_branch_down", title);
         // A node that starts counts each delay from its own first probes.
         Duration delay = static_cast<int>(service.ramp.steps.size()) * service.ramp.hold;
         const Service& leader =
