@@ -88,6 +88,14 @@ bool stays_away_from_failure(const NodeView& node, const std::string& title) {
     return home != service->endpoints.end() && !home->fit && !home->excluded;
 }
 
+/// It abstains while a switch waits whose promotion may have taken effect (L30).
+bool doubts_promotion(const NodeView& node, const std::string& title) {
+    const Report report = node.controller->report();
+    const auto waits = [](const ServiceReport& s) { return s.running && s.running->waits() && s.running->promotion_begun; };
+    const auto service = std::ranges::find(report.services, title, &ServiceReport::name);
+    return service->state == ServiceStatus::abstains && std::ranges::any_of(report.services, waits);
+}
+
 bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {
     std::set<std::string_view> all, heard;
     for (const ClusterNode& listed : node.controller->engine().model().cluster.nodes) {
@@ -253,6 +261,7 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
             return wiped.lost_disks > 0 && has_alarm(node, "not_started", title);
         };
         if (waits_for_start(a, b) || waits_for_start(b, a)) continue;
+        if (doubts_promotion(a, title) || doubts_promotion(b, title)) continue;
         if (stays_away_from_failure(a, title) || stays_away_from_failure(b, title)) continue;
         const Duration together = time_.now() - std::max(a.awake_since, b.awake_since);
         const bool joins = together < 5s;
