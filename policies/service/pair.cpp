@@ -52,14 +52,24 @@ bool is_connected(const ServiceState& s, const ServiceContext& c) {
            (c.votes->peers[peer].since >= interrupted || c.now.mono - interrupted >= dead_link_noticed);
 }
 
-/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the
-/// same.
+bool has_failed_as_primary(const MemberState& m) {
+    const Observation& last = m.health.last;
+    return m.health.claim.known == Role::primary && last.outcome == Outcome::fail && !last.inconclusive();
+}
+
+/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the same. A
+/// verdict that only rests on earlier probes is no break.
 bool is_broken(const SiteClaim& site, const ServiceContext& c) {
-    const auto has_failed = [](const MemberState& m) {
-        const Observation& last = m.health.last;
-        return m.health.claim.known == Role::primary && last.outcome == Outcome::fail && !last.inconclusive();
+    const auto has_failed_twice = [](const MemberState& m) {
+        const CheckTiming& timing = m.spec.check->timing;
+        return m.health.held && has_failed_as_primary(m) && m.health.last.begun - m.health.claim.claimed > timing.interval + timing.timeout / 2;
     };
-    return site.ended() || (!site.fresh && c.any_member(site.endpoint, has_failed));
+    const auto is_primary = [&](const MemberState& m) {
+        const Observation& last = m.health.last;
+        return m.health.passed() && last.facts->role == Role::primary && c.now.mono - last.ended <= believed_for(m.spec.check->timing);
+    };
+    const bool has_ended = site.ended() && !c.any_member(site.endpoint, is_primary);
+    return has_ended || c.any_member(site.endpoint, site.fresh ? +has_failed_twice : has_failed_as_primary);
 }
 
 /// It claims the role with a higher epoch than the followed primary.
@@ -259,6 +269,11 @@ void review_pair(Turn& t) {
     if (!sites || !t.c.votes) return;
     // A start is a break. Unless that is stored, a quick second start would count as a short restart.
     t.noted |= standing.reviewed == Instant{} && t.s.followed && may_be_replaced(t.s, t.c);
+    // No retest follows a timeout that is not believed, and the primary may be back before the next probe.
+    if (standing.basis == Basis::unbroken)
+        t.c.each_stateful(sites->own, [&](const MemberState& m) {
+            if (m.health.held && m.health.claim.known == Role::primary && !m.health.awaited) t.out.look.push_back(m.id);
+        });
     standing.reviewed = now;
     const bool awaits_permission = standing.follows_peer && !has_permission(standing, now);
     const bool connected = t.c.votes->is_present(t.c.model.cluster.peer());

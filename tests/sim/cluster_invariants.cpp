@@ -292,7 +292,8 @@ void ClusterInvariants::check_equal(const NodeView& a, const NodeView& b) {
         Duration delay = static_cast<int>(service.ramp.steps.size()) * service.ramp.hold;
         const Service& leader =
             service.group ? model.services[model.groups[*service.group].services.front()] : service;
-        // A replaced primary that has not rejoined is not followed, and a cold standby serves once it has started.
+        // A replaced primary that has not rejoined is not followed, and a cold standby serves once it has
+        // started.
         const auto lacks_primary = [&] {
             return !world_.cluster_of(leader).primary() || has_alarm(a, "stale_claim", leader.title()) ||
                    has_alarm(b, "stale_claim", leader.title()) || has_alarm(a, "not_started", leader.title());

@@ -334,3 +334,28 @@ TEST_CASE("L30: no drill hides the standby from a node that abstains") {
         CHECK(s.answer(s.home) == s.home.site);
     });
 }
+
+TEST_CASE("G4: an isolated node notices a fence although the primary is back within seconds") {
+    for (int phase = 0; phase < 10; ++phase) {
+        CAPTURE(phase);
+        PairStory s(false, sites(2, {{"shop", pair_service}}, with_references + "defaults: {check: {interval: 5s, timeout: 1s}}\n"));
+        s.runs(500ms * phase);
+        s.isolate(s.home.site);
+        s.run_until_hook(fairway::Hook::Step::promote);
+        s.runs(8s);
+        s.database(s.home).recover();
+        s.runs(10s);
+        CHECK(s.answer(s.home) == "SERVFAIL");
+    }
+}
+
+TEST_CASE("L30: failed probes that the peer has outvoted are no break when it is lost") {
+    PairStory s(false);
+    s.target_for(s.home.node, db_east, saying::refused());
+    s.runs(4s);
+    s.target_works_for(s.home.node, db_east);
+    s.runs(10s);
+    s.lose_power(s.away);
+    s.runs(20s);
+    CHECK(s.answer(s.home) == s.home.site);
+}

@@ -231,7 +231,8 @@ void PreviewJudge::site_dies(std::size_t site, Duration quiet) {
         if (stage_.doubts.within(stage_.now(), 2min) && stage_.excused(Excuse::self_doubt)) return;
         if (s.service.load && stage_.excused(Excuse::adjusted_share)) return;
         // No probe can show beforehand that the application of a cold standby will not start.
-        if (std::ranges::count(stage_.report(s.server).alarms, "not_started", &policies::Alarm::id) > 0) return;
+        if (std::ranges::count(stage_.report(s.server).alarms, "not_started", &policies::Alarm::id) > 0)
+            return;
         const auto site = s.served.only_site();
         if (line->fate == policies::WhatIf::Fate::runbook && site && s.truth(*site).healthy.holds &&
             stage_.setup.sites > 2 && (s.drawn.follows || s.service.group) &&
