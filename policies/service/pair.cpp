@@ -57,16 +57,18 @@ bool has_failed_as_primary(const MemberState& m) {
     return m.health.claim.known == Role::primary && last.outcome == Outcome::fail && !last.inconclusive();
 }
 
-/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the same. A
-/// verdict that only rests on earlier probes is no break.
+/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the
+/// same. A verdict that only rests on earlier probes is no break.
 bool is_broken(const SiteClaim& site, const ServiceContext& c) {
     const auto has_failed_twice = [](const MemberState& m) {
         const CheckTiming& timing = m.spec.check->timing;
-        return m.health.held && has_failed_as_primary(m) && m.health.last.begun - m.health.claim.claimed > timing.interval + timing.timeout / 2;
+        return m.health.held && has_failed_as_primary(m) &&
+               m.health.last.begun - m.health.claim.claimed > timing.interval + timing.timeout / 2;
     };
     const auto is_primary = [&](const MemberState& m) {
         const Observation& last = m.health.last;
-        return m.health.passed() && last.facts->role == Role::primary && c.now.mono - last.ended <= believed_for(m.spec.check->timing);
+        return m.health.passed() && last.facts->role == Role::primary &&
+               c.now.mono - last.ended <= believed_for(m.spec.check->timing);
     };
     const bool has_ended = site.ended() && !c.any_member(site.endpoint, is_primary);
     return has_ended || c.any_member(site.endpoint, site.fresh ? +has_failed_twice : has_failed_as_primary);
@@ -272,7 +274,8 @@ void review_pair(Turn& t) {
     // No retest follows a timeout that is not believed, and the primary may be back before the next probe.
     if (standing.basis == Basis::unbroken)
         t.c.each_stateful(sites->own, [&](const MemberState& m) {
-            if (m.health.held && m.health.claim.known == Role::primary && !m.health.awaited) t.out.look.push_back(m.id);
+            if (m.health.held && m.health.claim.known == Role::primary && !m.health.awaited)
+                t.out.look.push_back(m.id);
         });
     standing.reviewed = now;
     const bool awaits_permission = standing.follows_peer && !has_permission(standing, now);

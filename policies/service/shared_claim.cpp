@@ -42,16 +42,21 @@ bool needs_new_term(const SharedClaim& from, const SharedClaim& to) {
     return supersedes(from, to);
 }
 
-bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c) {
-    bool behind = false, stands = false;
+bool is_outranked_by_probes(const SharedClaim& claim, const ServiceContext& c) {
+    bool behind = false;
     for (EndpointIndex e = 0; claim.epoch && round_of(claim.term) == 0 && e < c.bound.size(); ++e)
         c.each_stateful(e, [&](const MemberState& m) {
             const Facts& f = *m.health.last.facts;
-            stands |= c.datacenter(e) == claim.datacenter && f.role == Role::primary;
             behind |= c.datacenter(e) != claim.datacenter && f.role == Role::primary &&
                       f.system == claim.system && f.counted_by == claim.counted_by && f.epoch > claim.epoch;
         });
-    return behind && !stands;
+    return behind;
+}
+
+bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c) {
+    const auto is_primary = [](const MemberState& m) { return m.spec.stateful && m.health.last.facts->role == Role::primary; };
+    const auto e = c.endpoint_in(claim.datacenter);
+    return is_outranked_by_probes(claim, c) && !(e && c.any_member(*e, is_primary));
 }
 
 std::uint64_t next_term(std::uint64_t term, NodeIndex self) {

@@ -338,7 +338,8 @@ TEST_CASE("L30: no drill hides the standby from a node that abstains") {
 TEST_CASE("G4: an isolated node notices a fence although the primary is back within seconds") {
     for (int phase = 0; phase < 10; ++phase) {
         CAPTURE(phase);
-        PairStory s(false, sites(2, {{"shop", pair_service}}, with_references + "defaults: {check: {interval: 5s, timeout: 1s}}\n"));
+        PairStory s(false, sites(2, {{"shop", pair_service}},
+                                 with_references + "defaults: {check: {interval: 5s, timeout: 1s}}\n"));
         s.runs(500ms * phase);
         s.isolate(s.home.site);
         s.run_until_hook(fairway::Hook::Step::promote);
@@ -358,4 +359,22 @@ TEST_CASE("L30: failed probes that the peer has outvoted are no break when it is
     s.lose_power(s.away);
     s.runs(20s);
     CHECK(s.answer(s.home) == s.home.site);
+}
+
+TEST_CASE("G4: a node that has lost its disk during a promotion does not adopt the record of the old primary") {
+    in_both_directions([](PairStory& s) {
+        s.lose_power(s.home);
+        s.run_until_hook(fairway::Hook::Step::promote);
+        s.runs(20s);
+        s.power_off(s.away.node);
+        s.lose_disk(s.away.node);
+        s.regain_power(s.home);
+        s.runs(15s);
+        s.answered = [&](const std::string&, const std::string&, const std::string& answer) {
+            CHECK_FALSE(mentions(answer, s.home.site));
+        };
+        s.start_node(s.away.node);
+        s.runs(10s);
+        CHECK(s.both_answer(s.away.site));
+    });
 }
