@@ -80,7 +80,8 @@ void RecordSync::review_claims() {
         if (!index || !model_.services[*index].follows_primary()) return true;
         if (!has_probed_since(engine_.services[*index], context(*index), entry.second.since)) return false;
         // A peer that abstains follows the promoted database when this node connects without a record (L30).
-        const bool may_be_revised = votes_.cluster.pair && !engine_.services[*index].followed && now_.mono - entry.second.since < peer_revises_within;
+        const bool may_be_revised = votes_.cluster.pair && !engine_.services[*index].followed &&
+                                    now_.mono - entry.second.since < peer_revises_within;
         if (may_be_revised && is_outranked_by_probes(entry.second.is, context(*index))) return false;
         follow_told(engine_.services[*index], entry.second.is);
         engine_.mark(*index);

@@ -37,6 +37,16 @@ const ActiveSite* reported_active_site(const ServiceState& s, const ServiceConte
     return latest;
 }
 
+/// The site that a switch of another node has yet to leave. A first place anywhere else would bypass that switch.
+std::optional<EndpointIndex> site_of_open_switch(const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || c.votes->switches.empty() || s.active || s.start.served() || c.service.follows_primary() ||
+        !std::holds_alternative<ActivePassive>(c.service.policy))
+        return std::nullopt;
+    const auto other = c.votes->switches.find(c.service.title());
+    const bool is_open = other != c.votes->switches.end() && other->second.is.has_to_move();
+    return is_open ? c.endpoint_in(other->second.is.from) : std::nullopt;
+}
+
 bool is_unlisted(const ActiveSite& site, const Model& model) {
     return std::ranges::any_of(model.unheard,
                                [&](const UnheardSource& u) { return u.source.cluster == site.datacenter; });
@@ -70,6 +80,11 @@ bool awaits_active_site(const ServiceState& s, const ServiceContext& c) {
 
 void follow_active_site(Turn& t) {
     ServiceState& s = t.s;
+    if (const auto from = site_of_open_switch(s, t.c)) {
+        s.active = from;
+        s.active_since = t.c.now.mono;
+        s.last_good = {*from};
+    }
     const ActiveSite* site = reported_active_site(s, t.c);
     if (!site) return;
     if (awaits_active_site(s, t.c)) {

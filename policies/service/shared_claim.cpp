@@ -54,7 +54,9 @@ bool is_outranked_by_probes(const SharedClaim& claim, const ServiceContext& c) {
 }
 
 bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c) {
-    const auto is_primary = [](const MemberState& m) { return m.spec.stateful && m.health.last.facts->role == Role::primary; };
+    const auto is_primary = [](const MemberState& m) {
+        return m.spec.stateful && m.health.last.facts->role == Role::primary;
+    };
     const auto e = c.endpoint_in(claim.datacenter);
     return is_outranked_by_probes(claim, c) && !(e && c.any_member(*e, is_primary));
 }

@@ -28,7 +28,8 @@ bool is_same_reign(const SharedClaim& a, const SharedClaim& b);
 /// `a` is of the reign of `b`, and knows more of the superseded primaries.
 bool has_later_marks(const SharedClaim& a, const SharedClaim& b);
 
-/// This node has just found a primary of the same system with a higher epoch in another datacenter. No operator has chosen the claim over it.
+/// This node has just found a primary of the same system with a higher epoch in another datacenter. No
+/// operator has chosen the claim over it.
 bool is_outranked_by_probes(const SharedClaim& claim, const ServiceContext& c);
 /// And it has found none in the datacenter of the claim.
 bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c);

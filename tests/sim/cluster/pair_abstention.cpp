@@ -361,7 +361,8 @@ TEST_CASE("L30: failed probes that the peer has outvoted are no break when it is
     CHECK(s.answer(s.home) == s.home.site);
 }
 
-TEST_CASE("G4: a node that has lost its disk during a promotion does not adopt the record of the old primary") {
+TEST_CASE(
+    "G4: a node that has lost its disk during a promotion does not adopt the record of the old primary") {
     in_both_directions([](PairStory& s) {
         s.lose_power(s.home);
         s.run_until_hook(fairway::Hook::Step::promote);

@@ -151,3 +151,17 @@ TEST_CASE("L12: a node that starts while a failover needs approval moves no half
         CHECK(s.count("ns2", Change::failover) == 0);
     }
 }
+
+TEST_CASE("L12: a node with a new disk does not bypass the approval that its peer waits for") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.runs(1min);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(20s);
+    s.power_off("ns1");
+    s.lose_disk("ns1");
+    s.runs(10s);
+    s.start_node("ns1");
+    s.runs(20s);
+    CHECK(s.answers("ns1", "www") == "east");
+    CHECK(s.answers("ns2", "www") == "east");
+}
