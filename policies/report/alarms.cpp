@@ -24,7 +24,7 @@ std::span<const AlarmKind> alarm_kinds() {
     {A::strict_branch_down, "strict_branch_down", critical, outage,
      "No datacenter of a strict `geo` branch is healthy. Its clients are not sent elsewhere.",
      "`fairwayctl status SERVICE` shows which checks fail."},
-    {A::checks_never_passed, "checks_never_passed", critical, {},
+    {A::checks_never_passed, "checks_never_passed", critical, standalone,
      "A reload changed the checks, and no datacenter has passed them. DNS answers as before, unless a site becomes"
      " unreachable or another node fails over.",
      "Correct the checks, then `fairwayctl reload`.", {{C::checks_never_passed}}},

@@ -126,3 +126,20 @@ TEST_CASE(
     pager.runs(1min);
     CHECK(pager.take().starts_with("warning"));
 }
+
+TEST_CASE("pages: a mistyped check pages as what it is, and a later failure pages again") {
+    std::string yaml = sites(2, {{"www", ordered("east, west")}}, with_references);
+    ClusterStory story{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    story.compare_answers(false);
+    Pager pager{story};
+    pager.runs(1min);
+    for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) story.target_for("ns1", target, saying::status(404));
+    story.reload("ns1", yaml.replace(yaml.find("/healthz"), 8, "/helthz"));
+    pager.runs(2min);
+    INFO(pager.log());
+    CHECK(pager.take() == "critical alarm-checks_never_passed");
+    CHECK_FALSE(mentions(pager.log(), "are failing"));
+    story.target("10.1.0.1:8080", saying::status(503));
+    pager.runs(1min);
+    CHECK(mentions(pager.take(), "site-east"));
+}

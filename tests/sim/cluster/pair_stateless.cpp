@@ -129,6 +129,9 @@ TEST_CASE("L20: a node with a mistyped check follows the failover of its peer") 
     s.runs(15s);
     CHECK(s.answers("ns2", "www") == "west");
     CHECK(s.answers("ns1", "www") == "west");
+    s.reload("ns1", yaml.replace(yaml.find("/helthz"), 7, "/health"));
+    s.runs(15s);
+    CHECK(s.answers("ns1", "www") == "west");
 }
 
 TEST_CASE("L12: a node that starts while a failover needs approval moves no half of a service") {
@@ -153,7 +156,9 @@ TEST_CASE("L12: a node that starts while a failover needs approval moves no half
 }
 
 TEST_CASE("L12: a node with a new disk does not bypass the approval that its peer waits for") {
-    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failover: approval\n"}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
     s.runs(1min);
     s.target("10.1.0.1:8080", saying::refused());
     s.runs(20s);
