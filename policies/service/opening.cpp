@@ -264,7 +264,9 @@ Chosen under_wrong_checks(const Turn& t) {
     const bool probed = has_wrong_checks(t.s) && may_choose_for_a_while(t) && !t.s.all_down;
     if (t.led || (!moved && !probed)) return {};
     const auto responds = [&](EndpointIndex e) { return !probed || !is_unreachable(t.c, e); };
-    const auto is_preferred = [&](EndpointIndex e) { return t.s.active ? t.s.active == e : was_answered(t, e); };
+    const auto is_preferred = [&](EndpointIndex e) {
+        return t.s.active ? t.s.active == e : was_answered(t, e);
+    };
     Chosen in = those(t, [&](EndpointIndex e) { return is_preferred(e) && responds(e); });
     if (in.empty() && probed) in = those(t, responds);
     const auto is_answered = [&](EndpointIndex e) {

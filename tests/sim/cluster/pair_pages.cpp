@@ -133,7 +133,8 @@ TEST_CASE("pages: a mistyped check pages as what it is, and a later failure page
     story.compare_answers(false);
     Pager pager{story};
     pager.runs(1min);
-    for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) story.target_for("ns1", target, saying::status(404));
+    for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"})
+        story.target_for("ns1", target, saying::status(404));
     story.reload("ns1", yaml.replace(yaml.find("/healthz"), 8, "/helthz"));
     pager.runs(2min);
     INFO(pager.log());
