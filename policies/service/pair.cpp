@@ -101,6 +101,8 @@ bool is_promotion_in_doubt(const ServiceState& s, const ServiceContext& c,
                            std::span<const SiteClaim> claims) {
     const auto to = promoted_after_fence(s, c);
     if (!to || is_seen_as_standby(claims[*to], s, c)) return false;
+    // No node follows a target that shows an earlier history.
+    if (claims[*to].fresh && !continues(claims[*to], s.followed) && is_in_contact(s, c)) return false;
     const Switch& w = *replacing_switch(s, c);
     const Instant fenced = c.now.at(w.fence.ended);
     const bool is_lost_from_sight = w.waits() && !claims[*to].answers;

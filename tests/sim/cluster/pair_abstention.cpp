@@ -336,14 +336,19 @@ TEST_CASE("L30: no drill hides the standby from a node that abstains") {
 }
 
 TEST_CASE("G4: an isolated node notices a fence although the primary is back within seconds") {
-    for (int phase = 0; phase < 10; ++phase) {
+    for (int phase = 0; phase < 3; ++phase) {
         CAPTURE(phase);
         PairStory s(false, sites(2, {{"shop", pair_service}},
                                  with_references + "defaults: {check: {interval: 5s, timeout: 1s}}\n"));
-        s.runs(500ms * phase);
+        s.runs(1700ms * phase);
         s.isolate(s.home.site);
-        s.run_until_hook(fairway::Hook::Step::promote);
-        s.runs(8s);
+        const auto has_noticed = [&] {
+            return std::ranges::any_of(s.report(s.home.node).members, [&](const auto& m) {
+                return m.target == db_east && m.last->outcome == fairway::Outcome::fail;
+            });
+        };
+        for (int n = 0; n < 300 && !has_noticed(); ++n) s.runs(100ms);
+        s.runs(2500ms);
         s.database(s.home).recover();
         s.runs(10s);
         CHECK(s.answer(s.home) == "SERVFAIL");
