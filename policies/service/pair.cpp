@@ -273,7 +273,8 @@ void review_pair(Turn& t) {
     if (!sites || !t.c.votes) return;
     // A start is a break. Unless that is stored, a quick second start would count as a short restart.
     t.noted |= standing.reviewed == Instant{} && t.s.followed && may_be_replaced(t.s, t.c);
-    // No retest follows a timeout that is not believed, and the primary may be back before the next probe.
+    // A timeout that is not believed brings no further turn, and the primary may be back before the next
+    // probe.
     if (standing.basis == Basis::unbroken)
         t.c.each_stateful(sites->own, [&](const MemberState& m) {
             if (m.health.held && m.health.claim.known == Role::primary && !m.health.awaited)

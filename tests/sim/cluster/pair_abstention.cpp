@@ -338,8 +338,9 @@ TEST_CASE("L30: no drill hides the standby from a node that abstains") {
 TEST_CASE("G4: an isolated node notices a fence although the primary is back within seconds") {
     for (int phase = 0; phase < 3; ++phase) {
         CAPTURE(phase);
-        PairStory s(false, sites(2, {{"shop", pair_service}},
-                                 with_references + "defaults: {check: {interval: 5s, timeout: 1s}}\n"));
+        PairStory s(false,
+                    sites(2, {{"shop", pair_service}},
+                          with_references + "defaults: {check: {interval: 5s, timeout: 1s, fall: 1}}\n"));
         s.runs(1700ms * phase);
         s.isolate(s.home.site);
         const auto has_noticed = [&] {
