@@ -191,6 +191,15 @@ def _(world: World) -> None:
     world.fail_over()
 
 
+@story("the etcd member of a lost machine is replaced", stop=True)
+def _(world: World) -> None:
+    first, _, lost = world.etcd.members
+    with world.watcher:
+        world.replace_etcd_member(REPLACE, 3)
+        wait_until("the new member has the records", lambda: lost.under("/fairway/").keys() == first.under("/fairway/").keys() != set(), 30, every=0.5)
+        world.verify()
+
+
 @story("etcd is restored from a snapshot that lacks a failover and a drain, and has an override that has ended", stop=True)
 def _(world: World) -> None:
     ns1, members, new = world.machines["ns1"], world.etcd.members, f"new.{ZONE}"

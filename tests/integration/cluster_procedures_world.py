@@ -166,6 +166,22 @@ class World:
                 output += self.shell(command, self.lab.directory, words, ETCDCTL_DIAL_TIMEOUT="20s", ETCDCTL_COMMAND_TIMEOUT="20s")
         return output
 
+    def replace_etcd_member(self, section: str, step: int) -> None:
+        """The third one, which has lost its disk. This etcd has neither TLS nor a login."""
+        first, _, lost = self.etcd.members
+        lost.process.stop(within=20)
+        shutil.rmtree(lost.home)
+        words = {"https://10.1.0.9:2379": first.url, " ETCDCTL_CACERT=/etc/etcd/etcd-ca.pem": "", " ETCDCTL_USER=root:PASSWORD": "",
+                 "add ns3": f"add {lost.name}", "https://10.3.0.9:2380": lost.peer_url}
+        export, listing, *changes = self.page.commands(section, step)
+        rows = self.shell(f"{export}\n{listing}", self.lab.directory, words).splitlines()
+        words["remove ID"] = "remove " + next(row for row in rows if lost.peer_url in row).partition(",")[0]
+        for command in changes:
+            self.shell(f"{export}\n{command}", self.lab.directory, words, ETCDCTL_COMMAND_TIMEOUT="20s")
+        self.etcd.options += ["--initial-cluster-state", "existing"]
+        lost.start()
+        del self.etcd.options[-2:]
+
     def cluster(self, name: str) -> dict[str, Any]:
         return self.machines[name].status()["cluster"]
 
