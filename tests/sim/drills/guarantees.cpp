@@ -471,6 +471,9 @@ TEST_CASE("L18: a preflight that failed while a site was down is repeated when t
     s.runs(1min);
     REQUIRE_FALSE(alarm_text(s, "preflight").empty());
     s.program(Hook::Step::preflight).failure.clear();
+    s.restart(70s);
+    s.runs(30s);
+    CHECK_FALSE(alarm_text(s, "preflight").empty());
     s.revive("west");
     s.runs(1min);
     CHECK(alarm_text(s, "preflight").empty());
