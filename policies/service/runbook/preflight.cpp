@@ -20,9 +20,11 @@ Instant preflight_due(const ServiceState& s, const EndpointState& e, const Endpo
     const Instant first = s.born + first_preflight_after + 1s * (s.index % 3000);
     if (!e.preflight_ended) return first;
     const bool passed = e.preflight_failure.empty() && !e.cannot_fence;
-    // It may have failed only because one of the two sites was down. The first passes after a start are no return.
+    // It may have failed only because one of the two sites was down. The first passes after a start are no
+    // return.
     const Instant returned = std::max(e.works_since, from.works_since).value_or(s.born);
-    const bool has_returned = returned > s.born + site_settles && returned + site_settles > *e.preflight_ended;
+    const bool has_returned =
+        returned > s.born + site_settles && returned + site_settles > *e.preflight_ended;
     if (!passed && has_returned) return returned + site_settles;
     return *e.preflight_ended + (passed ? preflight_every : failed_preflight_every);
 }
