@@ -24,8 +24,6 @@ using MatchContext = std::unique_ptr<pcre2_match_context,
 // Some ms of backtracking and 2 MB: PCRE2 allows 10 million steps and 20 GB, which is seconds of this thread.
 constexpr std::uint32_t match_limit = 100'000;
 constexpr std::uint32_t heap_limit_kib = 2048;
-// CPU time for each 64 KiB of text. One pass needs a fifth of its time for a pattern with a lookahead.
-constexpr std::chrono::milliseconds backtracking_time{20}, one_pass_time{100};
 constexpr std::size_t kept_patterns = 1000; // more have never been configured; then they are compiled anew
 
 PCRE2_SPTR units(std::string_view text) { return reinterpret_cast<PCRE2_SPTR>(text.data()); }
@@ -125,15 +123,15 @@ template<class F> Match within_limits(std::string_view text, std::chrono::millis
     return found == PCRE2_ERROR_NOMATCH ? Match::no : Match::too_costly;
 }
 
-Match by_backtracking(const Compiled& c, std::string_view text) {
-    return within_limits(text, backtracking_time, [&](pcre2_match_data* data, pcre2_match_context* limits) {
+Match by_backtracking(const Compiled& c, std::string_view text, SearchTime time) {
+    return within_limits(text, time.backtracking, [&](pcre2_match_data* data, pcre2_match_context* limits) {
         return pcre2_match(c.backtracking.get(), units(text), text.size(), 0, 0, data, limits);
     });
 }
 
-Match in_one_pass(const Compiled& c, std::string_view text) {
+Match in_one_pass(const Compiled& c, std::string_view text, SearchTime time) {
     if (!c.one_pass) return Match::too_costly;
-    return within_limits(text, one_pass_time, [&](pcre2_match_data* data, pcre2_match_context* limits) {
+    return within_limits(text, time.one_pass, [&](pcre2_match_data* data, pcre2_match_context* limits) {
         pcre2_set_match_limit(limits, ~std::uint32_t{0}); // here it counts lookaheads, one for each character
         std::array<int, 1000> states{};
         return pcre2_dfa_match(c.one_pass.get(), units(text), text.size(), 0, PCRE2_DFA_SHORTEST, data,
@@ -143,12 +141,12 @@ Match in_one_pass(const Compiled& c, std::string_view text) {
 
 } // namespace
 
-Match search(const std::string& pattern, std::string_view text) {
+Match search(const std::string& pattern, std::string_view text, SearchTime time) {
     Compiled& c = compiled(pattern);
     if (!c.backtracking) return Match::no;
-    const Match first = c.costly ? in_one_pass(c, text) : by_backtracking(c, text);
+    const Match first = c.costly ? in_one_pass(c, text, time) : by_backtracking(c, text, time);
     if (first != Match::too_costly) return first;
-    const Match second = c.costly ? by_backtracking(c, text) : in_one_pass(c, text);
+    const Match second = c.costly ? by_backtracking(c, text, time) : in_one_pass(c, text, time);
     if (second != Match::too_costly) c.costly = !c.costly;
     return second;
 }

@@ -85,24 +85,22 @@ TEST_CASE("http: a pattern is matched, with a bounded effort") {
     CHECK_SEEN(against(check, body("load: 5.14")), fail, body_mismatch);
     check.body_regex = R"((a+)+\1$)";
     CHECK(against(check, body(std::string(60'000, 'a') + "b")).inconclusive());
-    check.body_regex = R"([\s\S]*Welcome[\s\S]*)"; // quadratic with backtracking
-    std::string page;
-    while (page.size() < 20'000) page += "<p>This site is being maintained. Please come again.</p>\n";
-    CHECK_SEEN(against(check, body(page)), fail, body_mismatch);
-    CHECK_SEEN(against(check, body(page + "Welcome")), pass, ok);
 }
 
 TEST_CASE("http: common patterns finish on a page of 64 KiB") {
     const std::string filler(65'000, 'x');
     const auto finds = [](const char* pattern, const std::string& text) {
-        const probes::Match match = probes::search(pattern, text);
-        CHECK_MESSAGE(match != probes::Match::too_costly, pattern);
+        // Enough for linear work in any build on any machine, and too little for quadratic work.
+        const probes::Match match = probes::search(pattern, text, {.one_pass = std::chrono::seconds(3)});
+        CHECK_MESSAGE(match != probes::Match::too_costly, std::string(pattern));
         return match == probes::Match::yes;
     };
     for (const char* pattern : {R"(.+"status":"UP")", R"([^<]+?"status":"\w+P")", ".+ is healthy"}) {
         CHECK_FALSE(finds(pattern, R"({"status":"DOWN")" + filler));
         CHECK(finds(pattern, filler + "<\n" + R"({"status":"UP"} is healthy)"));
     }
+    CHECK_FALSE(finds(R"([\s\S]*Welcome[\s\S]*)", "W" + filler + "e"));
+    CHECK(finds(R"([\s\S]*Welcome[\s\S]*)", "Welcome" + filler));
     CHECK_FALSE(finds(".+ is healthy", filler + "\n is healthy"));
     CHECK_FALSE(finds(R"(.+a\+b)", filler + "ab"));
     CHECK(finds("(?s)^((?!Exception).)*$", filler));
