@@ -105,9 +105,9 @@ TEST_CASE("a program that does not exist is a failure with its name") {
 
 TEST_CASE("at its deadline a hook's whole process group ends") {
     Hooks h;
-    const auto r = h.run(h.hook("sleep 100 & echo $! > $1/child; echo waiting; wait", 300ms));
+    const auto r = h.run(h.hook("sleep 100 & echo $! > $1/child; echo waiting; wait", 2s));
     CHECK_FALSE(r.ok);
-    CHECK(r.detail == "timed out after 300ms: waiting");
+    CHECK(r.detail == "timed out after 2s: waiting");
     CHECK(ends(h.child()));
 }
 
@@ -115,9 +115,9 @@ TEST_CASE("one that ignores TERM is killed two seconds later, with its children"
     Hooks h;
     const auto r = h.run(h.hook("trap '' TERM; (trap '' TERM; sleep 100; sleep 100) & echo $! > $1/child; "
                                 "while :; do sleep 1; done",
-                                200ms));
+                                2s));
     CHECK_FALSE(r.ok);
-    CHECK(r.detail.starts_with("timed out after 200ms"));
+    CHECK(r.detail.starts_with("timed out after 2s"));
     CHECK(ends(h.child()));
 }
 

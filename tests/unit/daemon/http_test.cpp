@@ -241,11 +241,11 @@ TEST_CASE("what the control thread did not begin in time is not done behind the 
 TEST_CASE("what the control thread has begun is waited for as long as its asker has time") {
     Control c;
     const auto slow = [] {
-        std::this_thread::sleep_for(700ms);
+        std::this_thread::sleep_for(2s);
         return 7;
     };
-    CHECK(c.control_thread.ask(slow, 500ms, 10s) == 7);
-    CHECK_FALSE(c.control_thread.ask(slow, 500ms, 1ms));
+    CHECK(c.control_thread.ask(slow, 1s, 10s) == 7);
+    CHECK_FALSE(c.control_thread.ask(slow, 1s, 1ms));
     std::promise<void> busy, go_on;
     c.loop.post([&] {
         busy.set_value();

@@ -3,7 +3,7 @@
 #include "probes/checks/big_endian.hpp"
 #include "probes/checks/cassandra_wire.hpp"
 #include "tests/unit/probes/kinds.hpp"
-#include "tests/unit/probes/silence.hpp"
+#include "tests/unit/probes/once.hpp"
 
 #include <random>
 
@@ -157,11 +157,15 @@ TEST_CASE("peer faults: cassandra: the fault matrix") {
         return [text = std::move(text)](Peer& p) { p.read_some(), p.write(text), p.ended(); };
     };
     CHECK_SEEN(once(plain, refusing.port()), fail, refused);
-    CHECK_SEEN(undisturbed([&] { return once(plain, silent.port(), soon); }), fail, timeout_connect);
+    CHECK_SEEN(once(plain, silent.port(), soon), fail, timeout_connect);
     CHECK_SEEN(against(plain, [](Peer& p) { p.reset(); }), fail, reset);
     CHECK_SEEN(against(plain, [](Peer& p) { p.read_some(), p.half_close(); }), fail, closed);
-    CHECK_SEEN(silence(plain, [](Peer&) {}), fail, timeout_first_byte);
-    CHECK_SEEN(silence(plain, [](Peer& p) { p.read_some(), p.write("\x84"); }), fail, timeout_body);
+    CHECK_SEEN(against(
+                   plain, [](Peer&) {}, soon),
+               fail, timeout_first_byte);
+    CHECK_SEEN(against(
+                   plain, [](Peer& p) { p.read_some(), p.write("\x84"); }, soon),
+               fail, timeout_body);
     CHECK_SEEN(against(plain, says("SSH-2.0-OpenSSH_9.2\r\n")), unknown, bad_response);
     CHECK_SEEN(against(plain, says(octets({0x84, 0, 0, 0, 6, 0x7f, 0xff, 0xff, 0xff}))), unknown,
                bad_response);
@@ -172,7 +176,9 @@ TEST_CASE("peer faults: cassandra: the fault matrix") {
     tls.tls = true;
     tls.sni = "shop.test";
     tls.tls_settings.ca_file = authority.file();
-    CHECK_SEEN(silence(tls, [](Peer&) {}), fail, timeout_tls);
+    CHECK_SEEN(against(
+                   tls, [](Peer&) {}, soon),
+               fail, timeout_tls);
     CHECK_SEEN(against(tls, [&](Peer& p) { p.start_tls(authority.issue("other.test", 3600)); }), unknown,
                wrong_name);
     CassandraCheck lost = plain;

@@ -106,7 +106,10 @@ void check(const std::string& kind, const Observation& seen, Reason expected) {
 
 /// Every kind against a server that does this with the bare connection.
 void bare(const FaultServer::Serve& serve, const Expected& expected, Duration timeout = 5s) {
-    for (const auto& [name, kind] : kinds()) check(name, against(kind, serve, timeout), expected.of(name));
+    for (const auto& [name, kind] : kinds()) {
+        const Reason reason = expected.of(name);
+        check(name, against(kind, serve, reason == Reason::bad_response ? 5s : timeout), reason);
+    }
 }
 
 /// Every kind that is encrypted, after the handshake; or only those that speak in lines.

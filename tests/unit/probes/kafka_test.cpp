@@ -4,7 +4,7 @@
 #include "probes/checks/kafka_wire.hpp"
 #include "probes/glue/scram.hpp"
 #include "tests/unit/probes/kinds.hpp"
-#include "tests/unit/probes/silence.hpp"
+#include "tests/unit/probes/once.hpp"
 
 #include <random>
 
@@ -192,12 +192,14 @@ TEST_CASE("peer faults: kafka: the fault matrix") {
         return [answer = std::move(answer)](Peer& p) { p.read_some(), p.write(answer), p.ended(); };
     };
     CHECK_SEEN(once(plain, refusing.port()), fail, refused);
-    CHECK_SEEN(undisturbed([&] { return once(plain, silent.port(), soon); }), fail, timeout_connect);
+    CHECK_SEEN(once(plain, silent.port(), soon), fail, timeout_connect);
     CHECK_SEEN(against(plain, [](Peer& p) { p.reset(); }), fail, reset);
     CHECK_SEEN(against(plain, [](Peer& p) { p.read_some(), p.half_close(); }), fail, closed);
-    CHECK_SEEN(silence(plain, [](Peer&) {}), fail, timeout_first_byte);
+    CHECK_SEEN(against(
+                   plain, [](Peer&) {}, soon),
+               fail, timeout_first_byte);
     const auto cut = [](Peer& p) { p.read_some(), p.write(octets({0, 0})); };
-    CHECK_SEEN(silence(plain, cut), fail, timeout_body);
+    CHECK_SEEN(against(plain, cut, soon), fail, timeout_body);
     CHECK_SEEN(against(plain, says("SSH-2.0-OpenSSH_9.2\r\n")), unknown, bad_response);
     CHECK_SEEN(against(plain, says(counted(octets({0, 0, 0, 2, 0, 0}), 4))), unknown,
                bad_response); // not ours
@@ -209,7 +211,9 @@ TEST_CASE("peer faults: kafka: the fault matrix") {
     tls.tls = true;
     tls.sni = "shop.test";
     tls.tls_settings.ca_file = authority.file();
-    CHECK_SEEN(silence(tls, [](Peer&) {}), fail, timeout_tls);
+    CHECK_SEEN(against(
+                   tls, [](Peer&) {}, soon),
+               fail, timeout_tls);
     CHECK_SEEN(against(tls, [&](Peer& p) { p.start_tls(authority.issue("other.test", 3600)); }), unknown,
                wrong_name);
 }

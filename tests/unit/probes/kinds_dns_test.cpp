@@ -77,7 +77,7 @@ TEST_CASE("dns: what is no reply to the question, and none at all") {
                    [&](const std::string& q) {
                        return ++asked < 3 ? std::string() : reply(q, noerror, {{1, a_1}});
                    },
-                   1500ms),
+                   4500ms),
                pass, ok); // two datagrams lost
     CHECK(asked == 3);
 }

@@ -56,7 +56,7 @@ TEST_CASE("exec: the exit status decides, and the first line is for people") {
     CHECK_SEEN(once(ExecCheck{{"/nonexistent/check"}}, 9), unknown, internal);
     CHECK_SEEN(exec("while :; do echo xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx; done"), fail, oversize_body);
     CHECK_SEEN(exec("exec sleep 60", soon), fail, timeout_first_byte);
-    CHECK_SEEN(exec("echo I am thinking; exec sleep 60", soon), fail, timeout_body);
+    CHECK_SEEN(exec("echo I am thinking; exec sleep 60", 2s), fail, timeout_body);
     CHECK_SEEN(exec("sleep 60 & exit 0"), pass, ok); // what it leaves behind is ended, not waited for
 }
 

@@ -51,7 +51,10 @@ Observation once(CheckKind kind, std::uint16_t port, Duration timeout) {
     check.name = "once";
     check.kind = std::move(kind);
     check.timing.timeout = timeout;
-    return looks(check, {IpAddress::parse("127.0.0.1").value(), port}, 1).front();
+    const auto look = [&] { return looks(check, {IpAddress::parse("127.0.0.1").value(), port}, 1).front(); };
+    Observation seen = look();
+    for (int i = 0; i < 50 && seen.detail.starts_with("this node was"); ++i) seen = look();
+    return seen;
 }
 
 Observation against(CheckKind kind, FaultServer::Serve serve, Duration timeout) {

@@ -11,6 +11,7 @@
 namespace fairway::testing {
 
 /// At 127.0.0.1, asking for shop.test. Connections still saying goodbye are waited for.
+/// It probes again if this machine was too busy to tell silence from its own delay.
 Observation once(CheckKind kind, std::uint16_t port, Duration timeout = 5s);
 /// So many looks, one after the other, at `address`; `stateful`: for that tier.
 std::vector<Observation> looks(const Check& check, const SocketAddress& address, std::size_t count,
