@@ -121,7 +121,7 @@ MemberReport report_of(const MemberState& m, Instant started) {
                    .fails = m.health.works.fails,
                    .since = m.health.since() == Instant{} ? started : m.health.since()};
     r.stateful = m.spec.stateful;
-    r.first_failed = std::min(m.health.first_failed.value_or(r.since), r.since);
+    r.first_failed = m.health.first_failed.value_or(r.since);
     if (r.requirements == Readiness::unready) r.unmet = unmet_requirement(m);
     r.failing_since = r.since;
     for (const Run* run : {&m.health.meets, &m.health.keeps_up})

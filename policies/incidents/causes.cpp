@@ -43,6 +43,7 @@ bool lost_name_server(const Report& r, const std::string& datacenter, Instant at
 
 /// Whether what a target has shown from `since` is due to a switchover that has fenced its primary.
 bool Grouping::is_fenced_by_switchover(const MemberReport& m, Instant since) {
+    since = std::max(since, m.first_failed); // The fence may have stopped a target during its hold-down.
     bool explained = false;
     for (const std::string& name : m.services) {
         const Standing* s = standing(name);

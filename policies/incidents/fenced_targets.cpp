@@ -38,7 +38,7 @@ void mark_fenced_targets(Report& report) {
             const auto found = fences.find(service);
             if (found == fences.end()) return false;
             const Fencing& f = found->second;
-            const WallTime failed = report.at.wall_at(m.first_failed);
+            const WallTime failed = report.at.wall_at(std::min(m.first_failed, m.since));
             return f.datacenter == m.datacenter && failed >= f.since && failed <= f.until &&
                    (m.stateful ? f.of_working_database : f.powered_off);
         });
