@@ -80,8 +80,10 @@ bool no_database_serves(const ServiceContext& c, EndpointIndex e, bool silence_c
     each_database(c, e, [&](const MemberState& m) {
         any = true;
         const Observation& last = m.health.last;
-        const bool others_see_it =
-            m.health.shared && m.health.verdict() == Readiness::ready && last.outcome == Outcome::fail;
+        // A check that has passed without a role, such as that of a backup's age, hides no primary.
+        const bool has_no_role = m.health.last_pass && !m.health.claim.known;
+        const bool others_see_it = m.health.shared && !has_no_role &&
+                                   m.health.verdict() == Readiness::ready && last.outcome == Outcome::fail;
         const bool unknown = last.begun == Instant{} || last.outcome == Outcome::unknown || m.health.held ||
                              others_see_it || hides_role(last, m.spec.check->kind);
         const bool silent = last.outcome == Outcome::fail && is_silence(last.reason);

@@ -700,3 +700,38 @@ TEST_CASE("L16a: a node that starts after the promotion waits for the applicatio
     s.runs(2min);
     CHECK(s.answers("ns3", "shop") == "west");
 }
+
+TEST_CASE("L16a: a failback that fences an application during its hold-down is planned work") {
+    for (const Checks checks : both_kinds) {
+        Drill s{configured(checks)};
+        Deployment d(s);
+        s.program(Hook::Step::promote).takes = 14s;
+        d.starts_within = 1s;
+        s.runs(1min);
+        Pages pages(s);
+        REQUIRE(s.move("shop", "west").accepted);
+        CHECK(pages.after(36s) == "");
+        REQUIRE(s.answers("shop") == "west");
+        REQUIRE(s.move("shop", "east").accepted);
+        CHECK(pages.after(2min) == "");
+        CHECK(s.answers("shop") == "east");
+    }
+}
+
+TEST_CASE("L16a: a slow check that reports no role does not delay the request for approval in a pair") {
+    std::string yaml = configured(Checks::database, "standby: backup");
+    const std::string facts = "facts: {lag: /lag}";
+    yaml.replace(yaml.find(facts), facts.size(), "facts: {role: /role, lag: /lag}, interval: 10s");
+    for (Duration phase = 0s; phase < 10s; phase += 2s) {
+        INFO(brief(phase));
+        ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+        s.allow_outages();
+        Deployment d(s);
+        s.runs(1min + phase);
+        s.power_off("ns1");
+        s.kill("east");
+        s.runs(11s);
+        const auto running = s.report("ns2").services.back().running;
+        CHECK((running && running->waits()));
+    }
+}
