@@ -51,6 +51,7 @@ Observation once(CheckKind kind, std::uint16_t port, Duration timeout) {
     check.name = "once";
     check.kind = std::move(kind);
     check.timing.timeout = timeout;
+    check.timing.interval += 2 * timeout; // No second probe is due when the first one ends.
     const auto look = [&] { return looks(check, {IpAddress::parse("127.0.0.1").value(), port}, 1).front(); };
     Observation seen = look();
     for (int i = 0; i < 50 && seen.detail.starts_with("this node was"); ++i) seen = look();
