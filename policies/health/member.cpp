@@ -146,8 +146,8 @@ bool is_absence(Reason r) {
 
 /// The target cannot tell yet whether it has the required quorum. That keeps it healthy, and is no recovery.
 bool leaves_quorum_open(const Observation& seen, const Check& check) {
-    return check.requirements.quorum && seen.outcome == Outcome::degraded && seen.reason == Reason::no_quorum &&
-           !seen.facts->quorum && !seen.facts->role;
+    return check.requirements.quorum && seen.outcome == Outcome::degraded &&
+           seen.reason == Reason::no_quorum && !seen.facts->quorum && !seen.facts->role;
 }
 
 bool in_motion(const Run& run, const CheckTiming& timing) {
@@ -283,10 +283,17 @@ void MemberHealth::rise(const Observation& seen, const Check& check, Facts facts
     silent_since.reset();
     last_pass = seen.ended;
     proved = true;
-    if (works.verdict != Readiness::unready || !leaves_quorum_open(seen, check))
-        step.works = works.pass(check.timing, seen.ended);
+    const bool was_down = works.verdict == Readiness::unready;
+    if (!was_down || !leaves_quorum_open(seen, check)) step.works = works.pass(check.timing, seen.ended);
     step.meets = take(meets, facts.meet, regaining(check), seen.ended);
     step.keeps_up = take(keeps_up, facts.keep_up, check.timing, seen.ended);
+    // A requirement that no probe has met since the outage is lost, also if `rise` is less than `fall`.
+    const auto is_outdated = [&](const Run& run) {
+        return was_down && step.works == Moved::up && run.verdict == Readiness::ready &&
+               run.fails >= works.passes;
+    };
+    if (is_outdated(meets)) step.meets = meets.condemn(seen.ended);
+    if (is_outdated(keeps_up)) step.keeps_up = keeps_up.condemn(seen.ended);
     step.ranked = take(whole, seen.outcome == Outcome::pass, check.timing, seen.ended) != Moved::no;
     step.ranked |= std::exchange(weight, seen.facts->weight) != seen.facts->weight;
 }

@@ -200,6 +200,9 @@ Vote vote_of(const MemberHealth& h, Vote before, bool witnessed) {
     const Observation& last = h.last;
     if (last.begun == Instant{} || last.outcome == Outcome::unknown || h.held) return Vote::none;
     if (h.works.verdict == Readiness::undecided) return Vote::none;
+    // A pass also votes on the requirements, so it waits for their first verdict.
+    const auto is_open = [](const Run& run) { return run.verdict == Readiness::undecided && run.fails > 0; };
+    if (h.works.verdict == Readiness::ready && (is_open(h.meets) || is_open(h.keeps_up))) return Vote::none;
     // A node without a vote does not begin to vote for a target that has just failed.
     if (h.works.verdict == Readiness::ready)
         return before == Vote::none && last.outcome == Outcome::fail ? Vote::none : Vote::pass;

@@ -45,7 +45,7 @@ scenarios = files(
   'cluster/active_site.cpp', 'cluster/follower.cpp', 'cluster/like_one_server.cpp', 'cluster/maintenance.cpp',
   'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/pair.cpp', 'cluster/pair_pages.cpp',
   'cluster/pair_abstention.cpp', 'cluster/pair_stateless.cpp', 'cluster/deployments.cpp', 'drills/l10_deployments.cpp',
-  'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp',
+  'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp', 'cluster/required_role.cpp',
   'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/votes.cpp')
 if get_option('unity') != 'off'
   scenarios = custom_target(input: scenarios, output: 'scenarios_joined.cpp', command: join, capture: true)
