@@ -182,7 +182,8 @@ void HookJudge::judge_fence(const Run& run, const DrawnService& s, const std::st
     // The node needs the time of `rise` to notice that such a fault has ended.
     const bool was_unsighted =
         !sees_application(stage_, server, s, from) || server.blind.within(now, known) ||
-        stage_.public_link_faults.within(now, known) || stage_.public_uplink_faults.within(now, known);
+        stage_.site_link_faults.within(now, known) || stage_.public_link_faults.within(now, known) ||
+        stage_.public_uplink_faults.within(now, known);
     const bool cut_from_peer = stage_.setup.pair && !stage_.pair_linked.held_for(now, known) && was_unsighted;
     const bool acts_alone =
         (stage_.setup.acts_without_quorum && server.blind.within(now, known)) || cut_from_peer;

@@ -63,6 +63,7 @@ void cut_link(Happening& h) {
     stage.story.cut(a, b);
     stage.hold(stage.network, h.event.lasts);
     stage.hold(stage.isolations, h.event.lasts);
+    stage.hold(stage.site_link_faults, h.event.lasts);
     for (auto& [name, s] : stage.servers)
         if (const std::string& home = stage.story.eye(name).home->name;
             !stage.setup.cluster && (home == a || home == b))

@@ -122,6 +122,7 @@ class Stage {
     Period rollout;      ///< the nodes have different checks or lists of nodes
     Period probe_errors; ///< a database tells Fairway less than the truth
     Fact pair_linked;
+    Period site_link_faults; ///< both links between two sites
     Period public_link_faults, public_uplink_faults, private_link_faults, power_switch_faults;
     Period hook_faults, etcd_faults, isolations, drills, freezes, doubts, name_changes;
     Moment disturbed = long_ago;   ///< the latest start or end of what G6 counts as a second fault
