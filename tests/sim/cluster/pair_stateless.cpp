@@ -170,3 +170,21 @@ TEST_CASE("L12: a node with a new disk does not bypass the approval that its pee
     CHECK(s.answers("ns1", "www") == "east");
     CHECK(s.answers("ns2", "www") == "east");
 }
+
+TEST_CASE("L30: the timeouts of a partition start no hook when the nodes connect again") {
+    const std::string keys =
+        ordered("east, west") + "failback: manual\nhooks: {prepare: {exec: [/srv/prepare]}}\n";
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ClusterStory s{
+            sites(2, {{"www", keys}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair, seed};
+        s.compare_answers(false);
+        s.runs(1min);
+        s.cut("east", "west");
+        s.runs(30s + 700ms * seed);
+        REQUIRE(s.answers("ns2", "www") == "west");
+        const Moment mended = s.mend("east", "west");
+        s.runs(30s);
+        CHECK(s.runbook().text(mended) == "");
+        CHECK(s.equal("www"));
+    }
+}
