@@ -123,10 +123,21 @@ std::string read_triple(std::string_view word, TransferKey& key) {
     return why.empty() ? set_secret(key, word.substr(last + 1)) : why;
 }
 
+/// Knot accepts a repeated section, as in the joined output of several commands, and YAML does not.
+std::string as_one_section(std::string text) {
+    constexpr std::string_view header = "\nkey:";
+    std::size_t at = text.starts_with("key:") ? 0 : text.find(header);
+    while (at != text.npos) {
+        at = text.find(header, at + 1);
+        if (at != text.npos) text.replace(at, header.size(), "\n    ");
+    }
+    return text;
+}
+
 /// The `key` section of knot.conf(5), as `keymgr -t` prints it.
 TransferKeyFile parse_knot_keys(std::string_view text) {
     Diagnostics unseen; // they might quote the secret
-    const auto root = parse_yaml(std::string(text), "", unseen);
+    const auto root = parse_yaml(as_one_section(std::string(text)), "", unseen);
     const Node* list = root && unseen.ok() ? root->find("key") : nullptr;
     if (!list || list->items.empty())
         return {.error = "this (not shown here) is no key as `keymgr -t` writes it",

@@ -37,6 +37,15 @@ TEST_CASE("a file of keys is also read as keymgr -t writes it, and as dig -y tak
           TransferKey::Algorithm::sha512);
 }
 
+TEST_CASE("the joined outputs of keymgr -t are read in their order") {
+    const auto expected = parse_transfer_keys("new:AAEC\nold:AwQF\n").keys;
+    REQUIRE(expected.size() == 2);
+    const std::string first = "key:\n  - id: new\n    secret: AAEC\n";
+    const std::string second = "key:\r\n  - id: old\r\n    secret: AwQF\r\n";
+    CHECK(parse_transfer_keys(first + second).keys == expected);
+    CHECK(parse_transfer_keys("# new:AAEC\n" + first + "# old:AwQF\n" + second).keys == expected);
+}
+
 TEST_CASE("what is wrong with a file of keys is said with its line, and without a word of a secret") {
     for (const auto& [text, error, line] : std::vector<std::tuple<std::string, std::string, int>>{
              {"", "no key in it", 1},
