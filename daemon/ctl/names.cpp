@@ -123,7 +123,7 @@ int complete_scope(Context& c) {
     }
     c.said.erase("what");
     c.said.erase("where");
-    return ok;
+    return complete_service(c, "service");
 }
 
 bool complete_reason(Context& c) {

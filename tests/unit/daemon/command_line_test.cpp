@@ -199,6 +199,8 @@ TEST_CASE("what people type: a datacenter, or a service by its first label") {
     CHECK(daemon.told.find(R"("datacenter":"west")") != std::string::npos);
     CHECK(daemon.runs("drain shop --reason x").exit == 0);
     CHECK(daemon.told.find(R"("service":"shop.a.test")") != std::string::npos);
+    CHECK(daemon.runs("drain west --service shop --reason x").exit == 0);
+    CHECK(daemon.told.find(R"("service":"shop.a.test")") != std::string::npos);
     CHECK(daemon.runs("drain shop west --reason x").exit == 0);
     CHECK(daemon.told.find(R"("service":"shop.a.test")") != std::string::npos);
     CHECK(daemon.told.find(R"("datacenter":"west")") != std::string::npos);
