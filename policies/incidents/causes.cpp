@@ -39,6 +39,16 @@ bool lost_name_server(const Report& r, const std::string& datacenter, Instant at
     return returned && steady;
 }
 
+/// Where the cause of a service's alarm is looked for first.
+const std::string& site_of_cause(const Alarm& a, const ServiceReport& s) {
+    if (a.id == AlarmId::approval && s.running) return s.running->from;
+    // An abstention outlasts the recovery of the node's own site.
+    if (a.id == AlarmId::abstains && s.followed)
+        for (const EndpointReport& e : s.endpoints)
+            if (e.datacenter != s.followed->datacenter) return e.datacenter;
+    return a.datacenter;
+}
+
 } // namespace
 
 /// Whether what a target has shown from `since` is due to a switchover that has fenced its primary.
@@ -317,8 +327,7 @@ Incident& Grouping::cause_of(const Alarm& a, Standing& s) {
     };
     const bool interrupted = a.id == AlarmId::preflight && std::ranges::any_of(s.failing, failed_meanwhile);
     if (!is_of_class(a, alarm_class::standalone) || interrupted) {
-        const std::string& where = a.id == AlarmId::approval && r.running ? r.running->from : a.datacenter;
-        if (Incident* cause = cause_in(s, where, is_urgent(r_, a, r))) return *cause;
+        if (Incident* cause = cause_in(s, site_of_cause(a, r), is_urgent(r_, a, r))) return *cause;
         if (s.database) return *s.database;
     }
     Incident& i = open(IncidentKind::service, r.name + "-" + a.id, as_sentence(r.name + ": " + a.prose()),

@@ -149,7 +149,10 @@ std::string client_experience(const PageContent& c) {
         std::vector<std::string> sites;
         for (const EndpointReport& e : s->endpoints)
             if (e.in_plan && e.share > 0) sites.push_back(e.datacenter);
-        if (s->failing || is_down(*s)) failing.push_back(s->name);
+        // The new primary is seen one probe before it is followed.
+        const auto& w = s->running;
+        const bool is_fenced = w && !w->requested() && w->fence.done() && sites == std::vector{w->from};
+        if (s->failing || is_down(*s) || is_fenced) failing.push_back(s->name);
         else if (!sites.empty()) served[some_names(sites, most_in_summary)].push_back(s->name);
     }
     std::string text;

@@ -27,7 +27,10 @@ std::string failure_in_words(const MemberReport& m) {
 /// "web fails on 10.1.0.1:80 and 10.1.0.2:80 (connection refused)", for each check and cause.
 std::vector<std::string> failing_checks(const std::set<const MemberReport*>& members) {
     std::map<std::pair<std::string, std::string>, std::vector<std::string>> targets;
-    for (const MemberReport* m : members) targets[{m->check, failure_in_words(*m)}].push_back(m->target);
+    std::set<std::pair<std::string_view, std::string_view>> seen; // Services may share a target.
+    for (const MemberReport* m : members)
+        if (seen.emplace(m->check, m->target).second)
+            targets[{m->check, failure_in_words(*m)}].push_back(m->target);
     std::vector<std::string> clauses;
     for (const auto& [check, names] : targets)
         if (clauses.size() < most_checks)

@@ -1,5 +1,6 @@
 // What the pager hears from a pair of name servers (L30).
 #include "policies/incidents/incidents.hpp"
+#include "policies/incidents/page_text.hpp"
 #include "tests/sim/cluster/pager.hpp"
 #include "tests/sim/cluster/pair_story.hpp"
 
@@ -143,4 +144,37 @@ TEST_CASE("pages: a mistyped check pages as what it is, and a later failure page
     story.target("10.1.0.1:8080", saying::status(503));
     pager.runs(1min);
     CHECK(mentions(pager.take(), "site-east"));
+}
+
+TEST_CASE("pages: no moment of a failover reports the service as served from the lost site") {
+    OnCallPair c;
+    c.story.runbook().programs[fairway::Hook::Step::promote].takes = 14s;
+    c.story.kill("east");
+    int texts = 0;
+    for (int n = 0; n < 400; ++n) {
+        c.story.runs(100ms);
+        for (const auto& [uid, text] : fairway::policies::page_texts(c.story.report("ns2"))) {
+            CHECK_FALSE(mentions(text.summary, "is served from east"));
+            ++texts;
+        }
+    }
+    CHECK(texts > 0);
+    CHECK(c.story.answers("ns2", "shop") == "west");
+}
+
+TEST_CASE("pages: an abstention belongs to the unreachable site, while the node's own site recovers") {
+    PairStory s(false);
+    s.lose_power(s.home);
+    s.runs(2min);
+    s.links(false, false);
+    s.regain_power(s.home);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(5s);
+    s.target_works("10.1.0.1:8080");
+    s.runs(15s);
+    auto report = s.report(s.home.node);
+    fairway::policies::group_incidents(report);
+    const auto alarm = std::ranges::find_if(report.alarms, [](const auto& a) { return a.id == "abstains"; });
+    REQUIRE(alarm != report.alarms.end());
+    CHECK(alarm->incident == "datacenter-west");
 }
