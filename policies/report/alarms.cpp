@@ -26,7 +26,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "`fairwayctl status SERVICE` shows which checks fail."},
     {A::checks_never_passed, "checks_never_passed", critical, standalone,
      "A reload changed the checks, and no datacenter has passed them. DNS answers as before, unless a site becomes"
-     " unreachable or another node fails over.",
+     " unreachable while another responds, or another node fails over.",
      "Correct the checks, then `fairwayctl reload`.", {{C::checks_never_passed}}},
     {A::endpoint_unfit, "endpoint_unfit", warning, secondary,
      "The service is unhealthy in one datacenter. With weight 0 there, it pages after 10 minutes.",

@@ -269,6 +269,7 @@ Chosen under_wrong_checks(const Turn& t) {
     };
     Chosen in = those(t, [&](EndpointIndex e) { return is_preferred(e) && responds(e); });
     if (in.empty() && probed) in = those(t, responds);
+    if (in.empty() && moved) in = those(t, is_preferred); // Under a wrong port no site responds.
     const auto is_answered = [&](EndpointIndex e) {
         return std::ranges::count(t.s.plan.choices, e, &Choice::endpoint) > 0;
     };
@@ -427,8 +428,8 @@ void open_follower(Turn& t, bool claim_confirmed) {
 } // namespace
 
 std::string never_passed_text(const ServiceState& s, const ServiceContext& c) {
-    std::string text = "Its checks have never passed since the configuration was read. DNS answers as "
-                       "before. Verify the checks and their targets.";
+    std::string text = "Its checks have never passed since the configuration was read. A site that fails "
+                       "may stay in rotation. Verify the checks and their targets.";
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
         if (!s.endpoints[e].excluded) add_sentence(text, c.datacenter(e) + ": " + unfit_reason(s, c, e));
     return text;

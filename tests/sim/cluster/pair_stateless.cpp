@@ -115,23 +115,24 @@ TEST_CASE("L25: a node that restarts just after the loss of the other site takes
 }
 
 TEST_CASE("L20: a node with a mistyped check follows the failover of its peer") {
-    std::string yaml = sites(2, {{"www", ordered("east, west")}}, with_references);
-    ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
-    s.compare_answers(false);
-    s.runs(1min);
-    for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"})
-        s.target_for("ns1", target, saying::status(404));
-    s.reload("ns1", yaml.replace(yaml.find("/healthz"), 8, "/helthz"));
-    s.runs(1min);
-    REQUIRE(s.alarm("ns1", "checks_never_passed") != "");
-    CHECK(s.answers("ns1", "www") == "east");
-    s.target("10.1.0.1:8080", saying::status(503));
-    s.runs(15s);
-    CHECK(s.answers("ns2", "www") == "west");
-    CHECK(s.answers("ns1", "www") == "west");
-    s.reload("ns1", yaml.replace(yaml.find("/helthz"), 7, "/health"));
-    s.runs(15s);
-    CHECK(s.answers("ns1", "www") == "west");
+    for (const Sight& result : {saying::status(404), saying::refused(), saying::nothing()}) {
+        std::string yaml = sites(2, {{"www", ordered("east, west")}}, with_references);
+        ClusterStory s{yaml, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+        s.compare_answers(false);
+        s.runs(1min);
+        for (const char* target : {"10.1.0.1:8080", "10.2.0.1:8080"}) s.target_for("ns1", target, result);
+        s.reload("ns1", yaml.replace(yaml.find("/healthz"), 8, "/helthz"));
+        s.runs(1min);
+        REQUIRE(s.alarm("ns1", "checks_never_passed") != "");
+        CHECK(s.answers("ns1", "www") == "east");
+        s.target("10.1.0.1:8080", saying::status(503));
+        s.runs(15s);
+        CHECK(s.answers("ns2", "www") == "west");
+        CHECK(s.answers("ns1", "www") == "west");
+        s.reload("ns1", yaml.replace(yaml.find("/helthz"), 7, "/health"));
+        s.runs(15s);
+        CHECK(s.answers("ns1", "www") == "west");
+    }
 }
 
 TEST_CASE("L12: a node that starts while a failover needs approval moves no half of a service") {
