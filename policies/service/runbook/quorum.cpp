@@ -66,8 +66,12 @@ NodeSet passing_nodes(const ServiceContext& c, const MemberState& m) {
 }
 
 NodeSet disputing_nodes(const ServiceContext& c, const MemberState& m) {
-    if (m.health.verdict() != Readiness::unready) return 0;
-    return passing_nodes(c, m) & nodes_where(c, m, [](const Cast& k) { return !k.failing; });
+    if (m.health.verdict() != Readiness::unready || is_drilled(c, m)) return 0;
+    // A node that waits for its hold-down still votes against the target, although its probes pass.
+    const Cast& own = casts_of(c, m)[c.votes->self()];
+    const NodeSet recovering = own.failing ? own.despite & c.votes->present() : 0;
+    return (passing_nodes(c, m) | recovering) &
+           nodes_where(c, m, [](const Cast& k) { return k.vote != Vote::none && !k.failing; });
 }
 
 NodeSet disputing_nodes(const ServiceContext& c, EndpointIndex e) {

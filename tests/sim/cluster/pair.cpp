@@ -385,3 +385,14 @@ TEST_CASE("L30: a reload that changes the list of nodes keeps the permission to 
     s.runs(25s);
     CHECK(s.answer(s.away) == s.away.site);
 }
+
+TEST_CASE("G5: a node that sees the application recover disputes its failure during the hold-down") {
+    PairStory s(false);
+    s.target("10.1.0.1:8080", saying::refused());
+    s.runs(45s);
+    s.target_works("10.1.0.1:8080");
+    s.target_for(s.away.node, "10.1.0.1:8080", saying::nothing());
+    s.runs(2min);
+    CHECK(s.hooks_run() == "");
+    CHECK(s.both_answer(s.home.site));
+}
