@@ -1,6 +1,7 @@
 // Where the nodes of a cluster have each active/passive service without `follow` (L27).
 #include "policies/engine/record_sync.hpp"
 #include "policies/service/provisional.hpp"
+#include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/wrong_checks.hpp"
 
@@ -97,8 +98,12 @@ void RecordSync::take_provisional_place(NodeIndex from, ServiceState& s, const S
         return;
     const bool had_majority =
         votes_.majority_since && now_.mono - *votes_.majority_since >= majority_counts_after;
-    if (had_majority && !s.provisional && s.active && !has_wrong_checks(s)) {
-        if (!s.frozen && !movable_here(s.endpoints[*s.active])) return; // this node is about to move it, too
+    const bool leaves = s.active && !s.frozen && !movable_here(s.endpoints[*s.active]);
+    // This node would wait for a switch that the sender has completed already.
+    const bool awaits_sender = leaves && !service.hooks.empty() && !switch_elsewhere(s, context(s.index)) &&
+                               runs_hooks(s, context(s.index), *to, true) == from;
+    if (had_majority && !s.provisional && s.active && !has_wrong_checks(s) && !awaits_sender) {
+        if (leaves) return; // this node is about to move it, too
         outgoing_.latches.push_back(shared_latch_of(s, model_));
         outgoing_.latches.back().refutes = true;
         return;

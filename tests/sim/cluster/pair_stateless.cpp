@@ -189,3 +189,21 @@ TEST_CASE("L30: the timeouts of a partition start no hook when the nodes connect
         CHECK(s.equal("www"));
     }
 }
+
+TEST_CASE("L27: a node adopts the failover that its peer has run alone, instead of waiting for it") {
+    const std::string keys = ordered("east, west") + "hooks: {after_failover: {exec: [/srv/after]}}\n";
+    ClusterStory s{sites(2, {{"www", keys}}, with_references), {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.without_invariants();
+    s.runs(1min);
+    s.stop_node("ns2");
+    s.runs(1s);
+    s.cut("east", "west");
+    s.start_node("ns2");
+    s.runs(30s);
+    REQUIRE(s.answers("ns2", "www") == "west");
+    s.target("10.1.0.1:8080", saying::status(503));
+    s.runs(5s);
+    s.mend("east", "west");
+    s.runs(1min);
+    CHECK(s.answers("ns1", "www") == "west");
+}
