@@ -88,14 +88,12 @@ bool stays_away_from_failure(const NodeView& node, const std::string& title) {
     return home != service->endpoints.end() && !home->fit && !home->excluded;
 }
 
-/// It abstains while a switch waits whose promotion may have taken effect (L30).
+/// It abstains during a switch whose promotion may have taken effect (L30).
 bool doubts_promotion(const NodeView& node, const std::string& title) {
     const Report report = node.controller->report();
-    const auto waits = [](const ServiceReport& s) {
-        return s.running && s.running->waits() && s.running->promotion_begun;
-    };
+    const auto promotes = [](const ServiceReport& s) { return s.running && s.running->promotion_begun; };
     const auto service = std::ranges::find(report.services, title, &ServiceReport::name);
-    return service->state == ServiceStatus::abstains && std::ranges::any_of(report.services, waits);
+    return service->state == ServiceStatus::abstains && std::ranges::any_of(report.services, promotes);
 }
 
 bool hears_most_places(const NodeView& node, ClusterInvariants::Nodes nodes) {

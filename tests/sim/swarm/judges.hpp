@@ -44,6 +44,7 @@ class OutageJudge {
     struct Outage {
         Moment since{}, judged{}, seen{};
         std::optional<Moment> unreported{};
+        Moment conflict = long_ago; ///< when two claims last explained it
     };
     void judge_empty(const Subject& s);
     bool is_explained(const Subject& s, const policies::Report& report, Sites dead, Sites healthy);

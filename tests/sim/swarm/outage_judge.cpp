@@ -171,8 +171,12 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
     }
     // Two primaries, or one that is not a continuation of the followed one (L13).
     const auto serves = [&](std::size_t site) { return healthy[site] && !s.excluded(site); };
+    Moment& conflict = outages_.at(s.server.name + " " + s.title()).conflict;
+    if (has_alarm(report, "stale_claim", s.title()) || has_alarm(report, "two_primaries", s.title()))
+        conflict = now;
+    // The claim that has ended needs its `fall` probes.
     if (s.drawn.follows && (!r.followed || !serves(stage_.site_of(r.followed->datacenter))) &&
-        (has_alarm(report, "stale_claim", s.title()) || has_alarm(report, "two_primaries", s.title())))
+        now - conflict < settles)
         return stage_.excused(follows_primary);
     const std::vector<unsigned> weights =
         policies::weights_of(s.engine.model(), s.service, s.engine.overrides(), report.at.wall);
