@@ -6,6 +6,7 @@
 #include "policies/service/wrong_checks.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace fairway::policies {
 
@@ -33,6 +34,14 @@ void RecordSync::add_latches(const State& engine, RecordSet& all) {
     for (const ServiceState& s : engine.services)
         if (s.active && (s.moves > 0 || began_elsewhere(s, *engine.model)))
             all.latches.push_back(shared_latch_of(s, *engine.model));
+}
+
+/// A message gathers several steps of its sender. A place that it has left again moves nothing here.
+void RecordSync::take_latches(NodeIndex from, std::span<const SharedLatch> latches) {
+    std::map<std::string_view, const SharedLatch*> newest;
+    for (const SharedLatch& latch : latches) newest[latch.service] = &latch;
+    for (const SharedLatch& latch : latches)
+        if (!latch.provisional || newest.at(latch.service) == &latch) take_latch(from, latch);
 }
 
 void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch) {

@@ -41,7 +41,7 @@ void RecordSync::take(NodeIndex from, const RecordSet& records, bool whole) {
     }
     if (from != votes_.self()) take_early_uses(from, records, whole);
     take_overrides(records.overrides, whole);
-    for (const SharedLatch& latch : records.latches) take_latch(from, latch);
+    take_latches(from, records.latches);
     for (const SharedClaim& claim : records.claims) take_claim(claim);
     take_documents(records, "frozen/", &RecordSync::take_frozen);
     take_documents(records, "ends/", &RecordSync::take_ends);

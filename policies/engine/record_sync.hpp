@@ -60,6 +60,7 @@ class RecordSync {
 
     // ---- latches.cpp
     static void add_latches(const State& engine, RecordSet& all);
+    void take_latches(NodeIndex from, std::span<const SharedLatch> latches);
     void take_latch(NodeIndex from, const SharedLatch& latch);
     void take_agreed_place(ServiceState& s, const SharedLatch& latch);
     void take_provisional_place(NodeIndex from, ServiceState& s, const SharedLatch& latch);

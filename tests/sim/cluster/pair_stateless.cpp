@@ -207,3 +207,23 @@ TEST_CASE("L27: a node adopts the failover that its peer has run alone, instead 
     s.runs(1min);
     CHECK(s.answers("ns1", "www") == "west");
 }
+
+TEST_CASE("L27: a move that the peer has adopted and undone in one message is not repeated") {
+    ClusterStory s{sites(2, {{"www", ordered("east, west") + "failback: manual\n"}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}},
+                   as_pair};
+    s.without_invariants();
+    s.runs(1min);
+    s.cut_streams();
+    s.runs(10s);
+    s.target_for("ns1", "10.2.0.1:8080", saying::refused());
+    s.target_for("ns2", "10.1.0.1:8080", saying::refused());
+    s.runs(10s);
+    s.target_works("10.1.0.1:8080");
+    s.runs(1min);
+    REQUIRE(s.answers("ns2", "www") == "west");
+    s.mend_streams();
+    s.runs(20s);
+    CHECK(s.answers("ns2", "www") == "east");
+    CHECK(s.count("ns2", Change::failover) == 2);
+}
