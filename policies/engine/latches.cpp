@@ -41,7 +41,7 @@ void RecordSync::take_latches(NodeIndex from, std::span<const SharedLatch> latch
     std::map<std::string_view, const SharedLatch*> newest;
     for (const SharedLatch& latch : latches) newest[latch.service] = &latch;
     for (const SharedLatch& latch : latches)
-        if (!latch.provisional || newest.at(latch.service) == &latch) take_latch(from, latch);
+        if (latch.refutes || newest.at(latch.service) == &latch) take_latch(from, latch);
 }
 
 void RecordSync::take_latch(NodeIndex from, const SharedLatch& latch) {
