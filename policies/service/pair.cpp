@@ -192,8 +192,11 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     PairStanding next = s.pair;
     OwnSite site{.contact = is_in_contact(s, c)};
     site.informed = site.contact || is_seen_as_standby(claims[sites.other], s, c);
-    // A pooler hides a fence, because it goes on responding. The other database may show the promotion.
-    const bool is_outranked = !claims[sites.own].fresh && is_promoted(claims[sites.other], s);
+    // A pooler hides a fence, because it goes on responding, and so does a start without the peer. The other
+    // database may show the promotion, also after it has been seen as a standby.
+    const bool may_hide_fence =
+        !claims[sites.own].fresh || (!c.votes->informed && s.pair.basis != Basis::sole);
+    const bool is_outranked = may_hide_fence && is_promoted(claims[sites.other], s);
     site.being_replaced = replacing_switch(s, c) != nullptr;
     // The failures of a drill are no break. A real one ends the drill, unless it is that of a known fence.
     const bool simulated = c.drill && c.drill->datacenter == c.datacenter(sites.own) && !site.being_replaced;

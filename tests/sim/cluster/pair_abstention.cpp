@@ -385,3 +385,20 @@ TEST_CASE(
         CHECK(s.both_answer(s.away.site));
     });
 }
+
+TEST_CASE("G4: a node that has started alone abstains if the standby is promoted after it has seen it") {
+    PairStory s(false);
+    s.lose_power(s.home);
+    s.power_off(s.away.node);
+    s.runs(30s);
+    s.regain_power(s.home);
+    s.runs(5s);
+    REQUIRE(s.answer(s.home) == s.home.site);
+    s.database(s.away).promote();
+    s.runs(5s);
+    CHECK(s.answer(s.home) == "SERVFAIL");
+    s.start_node(s.away.node);
+    s.runs(30s);
+    CHECK(s.answer(s.home) != "SERVFAIL");
+    CHECK(s.answer(s.home) == s.answer(s.away));
+}
