@@ -359,9 +359,10 @@ TEST_CASE("L28: a service without `follow` is not fenced either once a node reac
     ClusterStory s{sites(3, {{"shop", keys}}), trio, with_etcd};
     s.runbook().programs[fairway::Hook::Step::prepare].takes = 80s;
     s.runs(30s);
-    s.target(db_east, saying::refused());
+    s.world().database("east").crash();
     s.runs(70s);
-    s.target_works(db_east);
+    REQUIRE(s.runbook().text() == "prepare west");
+    s.world().database("east").recover();
     for (const char* n : {"ns2", "ns3"}) s.target_for(n, db_east, saying::refused());
     s.runs(90s);
     CHECK(s.runbook().text() == "prepare west");
