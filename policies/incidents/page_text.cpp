@@ -195,6 +195,14 @@ std::string failover_prospects(const PageContent& c, Now now) {
     return text;
 }
 
+/// A page outlasts its critical cause, and Alertmanager delivers the latest text, also as the first one.
+std::string past_severity(const IncidentPage& page, const PageContent& c) {
+    const auto is_critical = [](const Incident* i) { return i->severity == Severity::critical; };
+    if (page.severity != Severity::critical || !page.switches.empty()) return {};
+    if (c.causes.empty() || std::ranges::any_of(c.causes, is_critical)) return {};
+    return "The incident was critical at " + clock_time(page.since) + ".";
+}
+
 std::string summary_of(const Report& r, const IncidentPage& page, const PageContent& c, Figures figures) {
     std::string cause = page.text;
     for (const Alarm* a : c.alarms)
@@ -210,6 +218,7 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
     parts.push_back(cause.ends_with('.') ? cause : cause + ".");
     parts.push_back(switches_text(page.switches, r.at.wall, most_in_summary));
     parts.push_back(failover_prospects(c, r.at));
+    parts.push_back(past_severity(page, c));
     std::set<std::string_view> told;
     for (const Incident* i : c.causes) {
         if (i->node_lost && !c.services.empty()) continue; // the rows name the node

@@ -80,3 +80,28 @@ TEST_CASE("incidents: the summary of a page names a split brain, whatever else h
     CHECK(summary.starts_with("Split brain in shop.gtm.example.com. "));
     CHECK(summary.find("All checks in west have been failing since") != std::string::npos);
 }
+
+TEST_CASE("incidents: a critical page of which only a warning is left says when it was critical") {
+    Drill s{sites(2, {{"shop", automatic}})};
+    s.runs(1min);
+    fairway::policies::IncidentTracker tracker({}, s.report().at.mono);
+    const auto summary_after = [&](int seconds) {
+        fairway::policies::Report report;
+        for (int second = 0; second < seconds; ++second) {
+            s.runs(1s);
+            report = s.report();
+            tracker.update(report);
+        }
+        REQUIRE(report.pages.size() == 1);
+        REQUIRE(report.pages.front().severity == fairway::policies::Severity::critical);
+        return page_texts(report).begin()->second.summary;
+    };
+    s.target(db_west, saying::refused());
+    s.target(db_east, saying::refused());
+    CHECK_FALSE(mentions(summary_after(30), "was critical"));
+    s.target_works(db_east);
+    const std::string summary = summary_after(60);
+    CAPTURE(summary);
+    CHECK(summary.starts_with("shop.gtm.example.com is served from east. "));
+    CHECK(mentions(summary, "The incident was critical at 07:01:"));
+}
