@@ -214,6 +214,14 @@ def _(w: World) -> None:
     w.has("east", writer)
 
 
+@story("unfence uses all of its time to start the server", stop=True)
+def _(w: World) -> None:
+    w.hooks.run("fence", "east", "west")
+    w.crash("east")
+    w.hooks.run("unfence", "east", "west", more='start[east]="sleep 2; ${start[east]}"', seconds_left=22)
+    w.settle("east", "west", "north")
+
+
 @story("a planned switch to a replica that lacks writes is refused and rolled back", stop=True)
 def _(w: World) -> None:
     w.sql("west", f"STOP {REPLICA} IO_THREAD")

@@ -12,7 +12,7 @@ set -euo pipefail
 unlock() { must "$from" 20 unlock_accounts; [ -z "$said" ] || echo "$said"; }
 
 start_at_position() {
-    must "$from" "$(at_most 3600 15)" start_server
+    must "$from" 3600 start_server
     must "$from" 20 adopt_position "${fact[$to.replicated]}" "${fact[$to.history]}"
     [ -z "$said" ] || echo "$said"
     look "$from" || fail "$said"

@@ -17,7 +17,7 @@ for site in "${others[@]}"; do
     if look "$site" 6 && { writable "$site" || is "$site" role promoting; }; then fail "$site is a primary, so $from stays fenced"; fi
 done
 
-must "$from" "$(at_most 600 20)" start_server
+must "$from" 600 start_server
 look "$from" || fail "$said"
 ! is_replica "$from" || fail "$from is a replica, not a fenced primary: use promote.sh"
 [[ $target_is_off ]] || has_all_of "$from" "$to" || names_own "$to" ||
