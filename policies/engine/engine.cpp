@@ -309,6 +309,18 @@ bool Engine::State::all_users_fail(const MemberState& m) const {
            std::ranges::none_of(m.services, [&](ServiceIndex s) { return users.served[*m.datacenter].contains(s); });
 }
 
+/// An incomplete switch of the service has fenced the database, which has not been the primary since.
+static bool is_stopped_by_fence(const MemberState& m, const ServiceState& s, Now now) {
+    if (!m.spec.stateful) return false;
+    if (const auto& w = s.running; w && w->from == m.spec.datacenter && w->fence.begun())
+        return w->fence.state == Fence::State::begun ||
+               (w->fence.done() && m.health.claim.claimed <= now.at(w->fence.ended));
+    // An end does not record whether its fence succeeded, but the error after a failed one has not counted.
+    const auto& end = s.last_switch;
+    return end && !end->done && end->fence_begun && end->from == m.spec.datacenter &&
+           m.health.claim.claimed <= now.at(end->at) && !m.health.last.about_us();
+}
+
 /// The check requires the primary, and another target of the service has become that since this one was last.
 bool Engine::State::is_succeeded(const MemberState& m, Now now) const {
     if (m.spec.check->requirements.role != Role::primary || m.services.empty()) return false;
@@ -326,7 +338,8 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     auto slot = static_cast<MemberSlot>(slot_of[seen.member]);
     MemberState& m = members[slot];
     if (const auto failure = cnames.failure(m.spec, seen)) return take(*failure, out, now);
-    if (seen.cause_open && all_users_fail(m)) {
+    const auto has_fenced = [&](ServiceIndex s) { return is_stopped_by_fence(m, services[s], now); };
+    if (seen.cause_open && (all_users_fail(m) || std::ranges::any_of(m.services, has_fenced))) {
         Observation failure = seen;
         failure.outcome = Outcome::fail;
         failure.reason = Reason::reported_down;

@@ -302,6 +302,50 @@ TEST_CASE("L1a: an error with an open cause counts only while the application fa
     }
 }
 
+TEST_CASE("L1a: the fence explains an error with an open cause") {
+    Verified s(2, runbook_with(""));
+    s.runbook().programs[Hook::Step::fence].takes = 15s;
+    Sight pooler = saying::about_us(Reason::not_admitted);
+    pooler.cause_open = true;
+    const auto lose_target_briefly = [&] {
+        s.target(db_west, saying::refused());
+        s.runs(30s);
+        REQUIRE_FALSE(s.report("shop").running);
+        s.runbook().programs[Hook::Step::promote].failure.clear();
+        s.target_works(db_west);
+    };
+    s.database("east").crash();
+    s.runs_until_hook(Hook::Step::fence);
+    s.target(db_east, pooler);
+    SUBCASE("the failover continues") {}
+    SUBCASE("the target is lost during the fence") { lose_target_briefly(); }
+    SUBCASE("the target is lost during its promotion") {
+        s.runbook().programs[Hook::Step::promote].failure = "exit status 1";
+        s.runs_until_hook(Hook::Step::promote);
+        lose_target_briefly();
+    }
+    s.runs(3min);
+    if (s.report("shop").running) REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
+    s.runs(1min);
+    CHECK(s.answers("shop") == "west");
+}
+
+TEST_CASE("L1a: a fence that has failed explains no error with an open cause") {
+    Verified s(2, runbook_with(""));
+    s.runbook().programs[Hook::Step::fence].failure = "exit status 1";
+    s.database("east").crash();
+    s.runs_until_hook(Hook::Step::fence);
+    s.database("east").recover();
+    Sight pooler = saying::about_us(Reason::not_admitted);
+    pooler.cause_open = true;
+    s.target(db_east, pooler);
+    s.runs(1min);
+    s.runbook().programs[Hook::Step::fence].failure.clear();
+    s.runs(5min);
+    CHECK_FALSE(s.report("shop").running);
+    CHECK(s.database("east").takes_writes());
+}
+
 TEST_CASE("L14: a primary that cannot commit raises a critical alarm and starts no failover") {
     Verified s(2, runbook_with(""));
     s.database("east").read_only = true;
