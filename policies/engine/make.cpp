@@ -300,6 +300,9 @@ void Engine::State::restore(const Restored& restored, Now now) {
         auto verdict = [](bool up) { return up ? Readiness::ready : Readiness::unready; };
         const bool risen = r.up || r.passes >= m.spec.check->timing.rise;
         m.health.works = {verdict(r.up), risen, now.at(r.since), r.passes, r.fails, now.at(r.run_since)};
+        // Otherwise the failure would begin with this process, and the last lag would be too old (L16).
+        if (r.fails > 0 && m.health.claim.was_primary && !votes.was_away)
+            m.health.claim.unclaimed = m.health.works.begin - m.spec.check->timing.timeout;
         if (r.requirements_hold) m.health.meets.verdict = verdict(*r.requirements_hold);
         if (r.keeps_up) m.health.keeps_up.verdict = verdict(*r.keeps_up);
         if (r.degraded) m.health.whole = {.verdict = Readiness::unready, .since = now.mono};

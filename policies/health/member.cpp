@@ -201,6 +201,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     bool good = seen.outcome != Outcome::fail && facts.meet && facts.keep_up;
     step.changed |= good && failing();
     count_unanswered(*this, seen);
+    step.changed |= unanswered == check.timing.fall; // It may have been down before it fell silent.
     if (good) first_failed.reset();
     else if (!first_failed) first_failed = seen.begun;
 

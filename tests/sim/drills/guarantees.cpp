@@ -161,6 +161,34 @@ TEST_CASE("G2: after a restart a standby behind the first sample has an unknown 
     CHECK_FALSE(s.waiting_switch("shop").empty());
 }
 
+TEST_CASE("G6: an upgrade while the loss of a site is being detected keeps the failover automatic") {
+    const auto play = [](Duration silent_link, Duration until_upgrade, Duration absence) {
+        Verified s(2, runbook_with(""));
+        // Until wal_receiver_timeout, a standby reports the last message of its primary.
+        s.world().target(db_west).script = [&s, facts = s.database("west").facts(s.now()), at = s.now()] {
+            Sight standby{.facts = facts};
+            standby.facts.told_position = facts.position;
+            standby.facts.told_ago = s.now() - at;
+            return standby;
+        };
+        s.runs(silent_link);
+        s.kill("east");
+        s.runs(until_upgrade);
+        fairway::daemon::StateWrite handover;
+        handover.alive = s.report().at.wall;
+        s.disk().apply(handover);
+        s.restart(absence);
+        const bool starts = s.runs_until([&] { return !s.runbook().runs().empty(); }, 1min);
+        CHECK(starts == (silent_link == 0s && absence < 1s));
+    };
+    for (Duration delay = 0s; delay <= 6s; delay += 500ms) {
+        CAPTURE(delay / 1ms);
+        play(0s, delay, 100ms);
+        play(15s, delay, 100ms);
+        play(0s, delay, 10s);
+    }
+}
+
 TEST_CASE("G3: a switch whose fence failed ends when the primary is back") {
     Verified s(2, runbook_with(""));
     s.program(Hook::Step::fence).failure = "exit status 1: no route";
