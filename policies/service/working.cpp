@@ -157,7 +157,10 @@ bool inherits_hold_down(const ServiceContext& c, EndpointIndex e) {
     const auto is_down = [](const MemberState& m) { return m.health.ready() == Readiness::unready; };
     const auto has_failed = [&](const MemberState& m) {
         const MemberHealth& h = m.health;
-        const bool is_held_down = h.shared && h.shared->recovers && h.recent_failures->back().empty();
+        const bool was_back = h.shared && h.works.verdict == Readiness::ready && h.works.passes > 0 &&
+                              h.works.begin < h.shared->since;
+        const bool is_held_down =
+            h.shared && h.shared->recovers && (was_back || h.recent_failures->back().empty());
         return is_down(m) && !is_held_down && !fails_by_outdated_vote(c, m);
     };
     return c.any_needed_member(e, is_down) && !c.any_needed_member(e, has_failed);

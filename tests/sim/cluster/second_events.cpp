@@ -285,6 +285,23 @@ TEST_CASE("L5: a node that restarts while a site recovers does not take that for
     }
 }
 
+TEST_CASE("L5: a node that reconnects during the others' hold-down counts one outage once") {
+    ClusterStory s{sites(2, {{"www", weighted}}), outside};
+    s.runs(1min);
+    s.cut_streams_of("ns2");
+    s.runs(10s);
+    s.target(web_west, saying::status(503));
+    s.runs(10s);
+    s.target_for("ns2", web_west, {});
+    s.runs(1min);
+    REQUIRE(s.answers("ns2", "www") == "east+west");
+    s.target_works(web_west);
+    s.runs(5s);
+    s.cut_streams_of("ns2", false);
+    s.runs(1min);
+    for (const char* node : {"ns1", "ns2", "ns3"}) CHECK(s.answers(node, "www") == "east+west");
+}
+
 TEST_CASE("G6: a switch that waits for another service's application leaves failover ready on every node") {
     ClusterStory s{
         sites(2, {{"shop", automatic}}, with_references) +
