@@ -309,16 +309,17 @@ bool Engine::State::all_users_fail(const MemberState& m) const {
            std::ranges::none_of(m.services, [&](ServiceIndex s) { return users.served[*m.datacenter].contains(s); });
 }
 
-/// An incomplete switch of the service has fenced the database, which has not been the primary since.
+/// A switch of the service has fenced the database, which has not been seen working since.
 static bool is_stopped_by_fence(const MemberState& m, const ServiceState& s, Now now) {
     if (!m.spec.stateful) return false;
     if (const auto& w = s.running; w && w->from == m.spec.datacenter && w->fence.begun())
         return w->fence.state == Fence::State::begun ||
                (w->fence.done() && m.health.claim.claimed <= now.at(w->fence.ended));
-    // An end does not record whether its fence succeeded, but the error after a failed one has not counted.
     const auto& end = s.last_switch;
-    return end && !end->done && end->fence_begun && end->from == m.spec.datacenter &&
-           m.health.claim.claimed <= now.at(end->at) && !m.health.last.about_us();
+    if (!end || !end->fence_begun || end->from != m.spec.datacenter) return false;
+    if (m.health.last_pass > now.at(end->at) || m.health.claim.claimed > now.at(end->at)) return false;
+    // An abandoned switch does not record the result of its fence. After a failed one the error has not counted.
+    return end->done ? !end->unfenced : !m.health.last.about_us();
 }
 
 /// The check requires the primary, and another target of the service has become that since this one was last.

@@ -356,6 +356,7 @@ TEST_CASE("L1a: the fence explains an error with an open cause") {
     if (s.report("shop").running) REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
     s.runs(1min);
     CHECK(s.answers("shop") == "west");
+    CHECK(alarm_text(s, "unreadable").empty());
 }
 
 TEST_CASE("L1a: a fence that has failed explains no error with an open cause") {
