@@ -462,6 +462,7 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         if (std::ranges::any_of(overrides, [](const Override& o) { return o.kind == Override::Kind::drill; }))
             return "a drill is running. End it first: fairwayctl drill abort";
         if (auto why = not_stored(); !why.empty()) return why;
+        carry_out(engine.hand_over(loop.now()));
         still = true;
         return "";
     }

@@ -206,6 +206,13 @@ struct MemberRecord {
     bool proved = true; ///< it has passed once; versions before did not write it
     bool excused = false; ///< as in MemberHealth
     std::optional<Reason> standing_error{}; ///< likewise
+    /// The last position of a primary, which only the process of an upgrade takes over (L16).
+    struct Sample {
+        std::uint64_t position = 0;
+        std::string log;
+        WallTime at{}, handed_over{};
+    };
+    std::optional<Sample> sample{};
 };
 
 /// What an alias' name had (L3): a restart while it cannot be resolved loses nothing.

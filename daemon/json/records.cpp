@@ -62,6 +62,19 @@ Json named(const std::optional<MemberRecord::Named>& n) {
             {"paused", n->paused}};
 }
 
+std::optional<MemberRecord::Sample> sample_of(const Json& j) {
+    const auto found = j.find("sample");
+    if (found == j.end() || found->is_null()) return std::nullopt;
+    return MemberRecord::Sample{.position = found->at("position"),
+                                .log = found->at("log"),
+                                .at = wall(found->at("at")),
+                                .handed_over = wall(found->at("handed_over"))};
+}
+
+Json sample_json(const MemberRecord::Sample& s) {
+    return {{"position", s.position}, {"log", s.log}, {"at", ms(s.at)}, {"handed_over", ms(s.handed_over)}};
+}
+
 MemberRecord member_of(const Json& j) {
     return {.key = j.at("key"),
             .decided = j.value("decided", true),
@@ -77,7 +90,8 @@ MemberRecord member_of(const Json& j) {
             .named = named_of(j),
             .proved = j.value("proved", true),
             .excused = j.value("excused", false),
-            .standing_error = parse_reason(j.value("standing_error", ""))};
+            .standing_error = parse_reason(j.value("standing_error", "")),
+            .sample = sample_of(j)};
 }
 
 AliasRecord alias_of(const Json& j) {
@@ -212,6 +226,7 @@ std::string to_json(const MemberRecord& r) {
         .field("proved", r.proved)
         .field("excused", r.excused)
         .field("standing_error", r.standing_error ? to_string(*r.standing_error) : "")
+        .field("sample", r.sample ? sample_json(*r.sample) : Json(nullptr))
         .close('}')
         .take();
 }

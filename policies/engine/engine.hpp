@@ -44,6 +44,7 @@ class Engine {
     Effects observe(std::span<const Observation> batch, Now now);
     Effects resolved(std::span<const NameObservation> seen, Now now); ///< of names()
     Effects tick(Now now);                                            ///< call at next_due() or later
+    Effects hand_over(Now now) const; ///< the records that are stored only for an upgrade
     Effects hook_ended(const HookResult& result, Now now);
     Effects hook_reported(const HookProgress& progress, Now now);
     Effects reload(ModelPtr model, Now now); ///< what did not change keeps its history

@@ -303,6 +303,9 @@ void Engine::State::restore(const Restored& restored, Now now) {
         // Otherwise the failure would begin with this process, and the last lag would be too old (L16).
         if (r.fails > 0 && m.health.claim.was_primary && !votes.was_away)
             m.health.claim.unclaimed = m.health.works.begin - m.spec.check->timing.timeout;
+        if (r.sample && std::chrono::abs(now.wall - r.sample->handed_over) <= unnoticed_absence)
+            tracks[{m.health.claim.system, track_name(m.spec)}].sample(
+                now.at(r.sample->at), r.sample->position, m.health.claim.epoch, r.sample->log);
         if (r.requirements_hold) m.health.meets.verdict = verdict(*r.requirements_hold);
         if (r.keeps_up) m.health.keeps_up.verdict = verdict(*r.keeps_up);
         if (r.degraded) m.health.whole = {.verdict = Readiness::unready, .since = now.mono};

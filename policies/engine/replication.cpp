@@ -254,6 +254,31 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     return {.meet = role && quorum, .keep_up = keep_up};
 }
 
+/// A primary may be lost before the next process has probed it. Its sample is left out if replication had
+/// broken by then, because that process would not know since when.
+Effects Engine::hand_over(Now now) const {
+    std::map<std::string_view, Instant> first_cut; // by system
+    for (const MemberState& m : state_->members)
+        if (const auto& cut = m.replication->cut) {
+            Instant& first = first_cut.try_emplace(m.health.claim.system, *cut).first->second;
+            first = std::min(first, *cut);
+        }
+    Effects out;
+    for (const MemberState& m : state_->members) {
+        const RoleTrack& claim = m.health.claim;
+        if (claim.known != Role::primary || m.fallen) continue;
+        const auto found = state_->tracks.find({claim.system, track_name(m.spec)});
+        if (found == state_->tracks.end()) continue;
+        const PrimaryTrack& track = found->second;
+        const auto sampled = track.newest();
+        const auto cut = first_cut.find(claim.system);
+        if (!sampled || (cut != first_cut.end() && cut->second < *sampled)) continue;
+        MemberRecord& record = out.members.emplace_back(record_of(m, now));
+        record.sample = {track.newest_position(), track.log(), now.wall_at(*sampled), now.wall};
+    }
+    return out;
+}
+
 void Engine::State::forget_tracks() {
     std::set<std::string> probed;
     if (!tracks.empty())

@@ -82,6 +82,7 @@ class PrimaryTrack {
 
     /// When the primary was last sampled; nullopt: never.
     std::optional<Instant> newest() const;
+    std::uint64_t newest_position() const { return samples_.empty() ? 0 : samples_.back().position; }
 
     /// nullopt before the first sample.
     std::optional<Lag> behind(std::uint64_t received) const;

@@ -162,29 +162,25 @@ TEST_CASE("G2: after a restart a standby behind the first sample has an unknown 
 }
 
 TEST_CASE("G6: an upgrade while the loss of a site is being detected keeps the failover automatic") {
-    const auto play = [](Duration silent_link, Duration until_upgrade, Duration absence) {
+    const auto play = [](Duration broken_link, Duration until_upgrade, Duration absence) {
         Verified s(2, runbook_with(""));
-        // Until wal_receiver_timeout, a standby reports the last message of its primary.
-        s.world().target(db_west).script = [&s, facts = s.database("west").facts(s.now()), at = s.now()] {
-            Sight standby{.facts = facts};
-            standby.facts.told_position = facts.position;
-            standby.facts.told_ago = s.now() - at;
-            return standby;
-        };
-        s.runs(silent_link);
+        if (broken_link > 0s) s.world().cut("east", "west");
+        s.runs(broken_link);
         s.kill("east");
         s.runs(until_upgrade);
+        REQUIRE(s.hold_still().empty());
+        s.runs(10ms);
         fairway::daemon::StateWrite handover;
         handover.alive = s.report().at.wall;
         s.disk().apply(handover);
         s.restart(absence);
-        const bool starts = s.runs_until([&] { return !s.runbook().runs().empty(); }, 1min);
-        CHECK(starts == (silent_link == 0s && absence < 1s));
+        s.runs(20s);
+        CHECK(s.answers("shop") == (broken_link == 0s && absence < 1s ? "west" : "east"));
     };
     for (Duration delay = 0s; delay <= 6s; delay += 500ms) {
         CAPTURE(delay / 1ms);
         play(0s, delay, 100ms);
-        play(15s, delay, 100ms);
+        play(5s, delay, 100ms);
         play(0s, delay, 10s);
     }
 }
