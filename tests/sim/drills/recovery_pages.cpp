@@ -98,10 +98,10 @@ TEST_CASE("incidents: a critical page of which only a warning is left says when 
     };
     s.target(db_west, saying::refused());
     s.target(db_east, saying::refused());
-    CHECK_FALSE(mentions(summary_after(30), "was critical"));
+    CHECK(summary_after(30).find("was critical") == std::string::npos);
     s.target_works(db_east);
     const std::string summary = summary_after(60);
     CAPTURE(summary);
     CHECK(summary.starts_with("shop.gtm.example.com is served from east. "));
-    CHECK(mentions(summary, "The incident was critical at 07:01:"));
+    CHECK(summary.find("The incident was critical at 07:01:") != std::string::npos);
 }
