@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from lab.network import partition
 
-from ..history import Fault
+from ..history import Fault, Page
 from ..page_rules import DEADLINE, open_pages
 from .world import REFERENCES, TEST
 
@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 CONFIGURATION = "/etc/fairway/fairway.yaml"
 PARTITIONS = (24, 90)  # seconds: shorter and longer than a node that is cut off holds back its own page
 ROLLOUT_STEP = 45      # seconds between two nodes, so that the nodes differ for long enough to raise their alarms
+SHORTEST_PAGED_OUTAGE = 4  # seconds for which an incident has to settle
 
 
 def expect_resolution(scenario: "Scenario", what: str) -> None:
@@ -30,12 +31,21 @@ def expect_pages(scenario: "Scenario", what: str, since: float, count: int) -> N
     scenario.expect("PAGES", f"the number of pages for {what} is {count} (received: {pages})", lambda: len(pages) == count, 0)
 
 
+def excuse_page(pages: list[Page], severity: str, pattern: str) -> None:
+    """Removes the first that matches."""
+    if page := next((page for page in pages if page.severity == severity and re.search(pattern, page.summary)), None):
+        pages.remove(page)
+
+
 def expect_quiet_start(scenario: "Scenario") -> None:
-    """The installation and the start of all machines page nobody, unless the store reports a fault."""
-    pages, warning = scenario.history.pages, scenario.variant.start_warning
-    if warning and pages and pages[0].severity == "warning" and re.search(warning, pages[0].summary):
-        expect_resolution(scenario, "the first copy")
-        pages[:] = [page for page in pages[1:] if page.severity]
+    """The installation and the start of all machines page nobody, unless the store starts slowly or reports a fault."""
+    history, warning = scenario.history, scenario.variant.start_warning
+    if warning:
+        expect_resolution(scenario, "the start of the store")
+        history.pages[:] = [page for page in history.pages if page.severity]
+        excuse_page(history.pages, "warning", warning)
+        if history.writes[0].sent - history.start > SHORTEST_PAGED_OUTAGE:
+            excuse_page(history.pages, "critical", "^check-web-")
     expect_pages(scenario, "the installation and the start of all machines", 0, 0)
 
 
