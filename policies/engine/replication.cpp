@@ -248,8 +248,9 @@ MemberHealth::Facts Engine::State::judge_facts(MemberState& m, const Observation
     const bool role = !want.role || f.role == want.role, quorum = !want.quorum || f.quorum != false;
     // A standby whose replication stands falls behind by an unknown amount, which is within no limit (L1).
     const bool stands = seen.reason == Reason::lag && f.role == Role::standby && !f.lag;
-    // After a restart only a lower bound is known, which does not show that a standby has caught up.
-    const bool still_behind = m.lag && m.lag->at_least && m.health.keeps_up.verdict == Readiness::unready;
+    // After a restart at most a lower bound is known, which does not show that a standby has caught up.
+    const bool unmeasured = m.lag ? m.lag->at_least : f.role == Role::standby && f.receives == false;
+    const bool still_behind = unmeasured && m.health.keeps_up.verdict == Readiness::unready;
     const bool keep_up = !want.max_lag || (!stands && !still_behind && (!lag || *lag <= *want.max_lag));
     return {.meet = role && quorum, .keep_up = keep_up};
 }
