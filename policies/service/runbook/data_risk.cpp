@@ -136,15 +136,16 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
                when(c.now.wall_at(m.lag->sampled), c.now.wall);
     const std::string limit = " (max_lag is " + brief(*database.max_lag) + ")";
     if (m.lag->time > *database.max_lag) return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
+    const std::string or_earlier = m.lag->at_least ? " or earlier" : "";
     if (from && may_have_missed_writes(m, *database.max_lag, *from, c))
         return standby_name(m, c) + " has received nothing since " +
-               when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) +
+               when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) + or_earlier +
                ", and the primary may have written since" + limit;
     const Duration tolerated = std::max(*database.max_lag, c.service.no_primary_hold);
     if (const auto seen = fault ? outlived_by_application(m, tolerated, *from, c) : std::nullopt)
         return "the application in " + c.datacenter(*from) +
                " passed while its database was unreachable. Any writes since " +
-               when(c.now.wall_at(*seen), c.now.wall) + " would be lost" + limit;
+               when(c.now.wall_at(*seen - m.lag->time), c.now.wall) + or_earlier + " would be lost" + limit;
     return m.lag->at_least ? unknown : "";
 }
 

@@ -95,14 +95,20 @@ std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, En
     const auto from = seat(s, c);
     if (!from) return {};
     std::optional<Instant> since;
+    bool lag_unknown = false;
     each_exposed(s, c, *from, to, [&](const MemberState& standby, const SiteDatabase&, Instant observed) {
-        if (silence(c, *from, observed) > believed_for(standby.spec.check->timing))
-            since = std::min(since.value_or(observed), observed);
+        if (silence(c, *from, observed) <= believed_for(standby.spec.check->timing)) return;
+        // A page shows this text without the lag, so the time has to include it.
+        const auto& lag = standby.lag;
+        const Instant data_ends = lag ? observed - lag->time : observed;
+        since = std::min(since.value_or(data_ends), data_ends);
+        lag_unknown |= !lag || lag->at_least || lag->basis == Lag::Basis::hearsay;
     });
     if (!since) return {};
     return "the primary in " + c.datacenter(*from) +
            " may have accepted writes while it was unreachable, so any writes since " +
-           when(c.now.wall_at(*since), c.now.wall) + " would be lost";
+           when(c.now.wall_at(*since), c.now.wall) + " would be lost" +
+           (lag_unknown ? ". Earlier writes may be missing too" : "");
 }
 
 bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c,

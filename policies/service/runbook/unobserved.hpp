@@ -11,7 +11,7 @@
 
 namespace fairway::policies {
 
-/// What a promotion of `to` may lose beyond its lag, in a sentence. Empty: nothing.
+/// What a promotion of `to` may lose, including its lag. Empty: nothing beyond the lag.
 std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
 /// Whether the silence has lasted longer than the ordinary loss of a datacenter takes to be noticed, plus the

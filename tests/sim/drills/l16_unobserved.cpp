@@ -27,16 +27,16 @@ std::string preview(Story& s) {
     return text;
 }
 
-void check_states_loss(Story& s) {
+void check_states_loss(Story& s, const std::string& statement = "any writes since 07:0") {
     REQUIRE_FALSE(s.waiting_switch("shop").empty());
     for (const std::string& text : {preview(s), s.report("shop").stake->loss, alarm_text(s, "approval")}) {
         CAPTURE(text);
-        CHECK(text.find("any writes since 07:0") != text.npos);
+        CHECK(text.find(statement) != text.npos);
         CHECK(text.find("data loss is expected") == text.npos);
     }
     std::string outcomes; // as the brief `status` and the pager show them
     for (const auto& incident : s.report().incidents) outcomes += incident.outcome;
-    CHECK(outcomes.find("any writes since 07:0") != outcomes.npos);
+    CHECK(outcomes.find(statement) != outcomes.npos);
 }
 
 } // namespace
@@ -58,6 +58,26 @@ TEST_CASE("L16: a name server that returns from an isolation does not promote it
     SUBCASE("the operator accepts the loss") { REQUIRE(s.approve(s.waiting_switch("shop")).accepted); }
     s.runs(30s);
     CHECK(s.runbook().text() == "fence east, promote west");
+}
+
+TEST_CASE("L16: the stated loss begins where the standby's data ends") {
+    Drill s{shop()};
+    s.runs(90s);
+    s.world().cut("east", "west");
+    s.runs(5min);
+    s.kill("east");
+    s.runs(30s);
+    check_states_loss(s, "any writes since 07:01 UTC would be lost.");
+
+    s.restart();
+    for (const auto& incident : s.report().incidents)
+        CHECK(incident.text.find("recovering") == std::string::npos);
+    s.runs(2min);
+    check_states_loss(s, "would be lost. Earlier writes may be missing too");
+    CHECK(s.report("shop").endpoints[1].stateful == policies::Readiness::unready);
+    REQUIRE(s.approve(s.waiting_switch("shop")).accepted);
+    s.runs(30s);
+    CHECK(s.answers("shop") == "west");
 }
 
 TEST_CASE("L16: a silence still counts when the datacenter responds again without its primary") {
