@@ -392,7 +392,9 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
         !(s.endpoints[e].group_excused && only_inconclusive(c, e));
     note(w.application_down, others_fail || (application_fails(c, e) && !may_be_ours(c, e)));
     const bool by_us = s.running && (s.running->fence.begun() || s.running->promotion_begun);
-    if (w.database_down && !failed && site.known && !by_us) {
+    // A new process detects the failure again that its predecessor has counted.
+    const bool counted = !w.losses.empty() && w.losses.back() < s.born && site.claimed <= w.losses.back();
+    if (w.database_down && !failed && site.known && !by_us && !counted) {
         w.losses.push_back(c.now.mono);
         if (w.losses.size() > SiteWatch::many) w.losses.erase(w.losses.begin());
     }

@@ -200,6 +200,20 @@ TEST_CASE("L15: a primary that has come and gone three times waits for a person"
     CHECK(s.runbook().runs().empty());
 }
 
+TEST_CASE("L15: restarts of fairwayd during one failure of the primary count as no further failures") {
+    Drill s{sites(2, {{"shop", automatic}})};
+    s.runs(1min);
+    s.database("east").crash();
+    s.runs(15s);
+    s.restart();
+    s.runs(15s);
+    s.database("east").recover();
+    s.runs(2min);
+    s.database("east").crash();
+    s.runs(2min);
+    CHECK(s.runbook().text() == "fence east, promote west");
+}
+
 TEST_CASE("L15: two services on one database have one switch") {
     std::string yaml = sites(2, {{"cart", automatic}, {"shop", automatic}});
     for (const std::string of_its_own : {"10.1.0.2", "10.2.0.2"})
