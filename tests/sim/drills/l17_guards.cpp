@@ -176,9 +176,9 @@ TEST_CASE("L17: a switchover that has fenced the primary waits for approval with
 }
 
 TEST_CASE("L28: a switch that waits for the lock of its last hook has moved the service, and asks once") {
-    const std::string hooks = "failover: automatic\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
+    const std::string steps = "failover: automatic\nhooks: {promote: {exec: [/srv/promote], timeout: 10s}, "
                               "after_failover: {exec: [/srv/after], timeout: 10s}}\n";
-    ClusterStory s{sites(2, {{"shop", follow + hooks}}, with_references),
+    ClusterStory s{sites(2, {{"shop", follow + steps}}, with_references),
                    {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "cloud"}},
                    with_etcd};
     s.runbook().programs[Step::promote].takes = 5s;
