@@ -78,7 +78,7 @@ class Walk {
         if (view_.role_elsewhere) return end(Change::switch_obsolete, "the primary database is at another site");
         const bool needs_reason = !s_.fence.begun() || (view_.repeats_fence && !arrived);
         if (!view_.cause_holds && needs_reason && s_.step <= SwitchStep::promote && !rolls_back)
-            return give_up("the cause of the switch is resolved: " + s_.reason);
+            return give_up("the cause of the switch is resolved. It was: " + s_.reason);
         if (view_.target_failed && s_.step < SwitchStep::await_role && !rolls_back) {
             std::string why = s_.to + " can no longer take over";
             if (!s_.no_loss()) return end(Change::switch_obsolete, std::move(why));
