@@ -137,6 +137,7 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
                     .has_database = c.service.stateful.has_value(),
                     .switchover = s.running && s.running->no_loss(),
                     .joined_during_drill = state_->drill && state_->drill->spared.contains(c.service.name)};
+    view.sites.reserve(s.endpoints.size());
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         c.each_stateful(e, [&](const MemberState& m) {
             view.unsampled = std::max(view.unsampled, 2 * m.spec.check->timing.interval);

@@ -281,10 +281,13 @@ Effects Engine::hand_over(Now now) const {
 }
 
 void Engine::State::forget_tracks() {
-    std::set<std::string> probed;
-    if (!tracks.empty())
-        for (const MemberState& m : members) probed.insert(track_name(m.spec));
-    std::erase_if(tracks, [&](const auto& track) { return !probed.contains(track.first.second); });
+    std::set<std::string> unprobed;
+    for (const auto& [key, track] : tracks) unprobed.insert(key.second);
+    for (const MemberState& m : members) {
+        if (unprobed.empty()) return;
+        unprobed.erase(track_name(m.spec));
+    }
+    std::erase_if(tracks, [&](const auto& track) { return unprobed.contains(track.first.second); });
 }
 
 } // namespace fairway::policies

@@ -48,6 +48,7 @@ void name_followed_database(SiteClaim& site, const Followed& followed, const Ser
 
 std::vector<SiteClaim> claims_of(const ServiceState& s, const ServiceContext& c) {
     std::vector<SiteClaim> claims;
+    claims.reserve(c.bound.size());
     for (EndpointIndex e = 0; e < c.bound.size(); ++e) {
         claims.push_back(claim_of(e, c.bound[e], c.members, c.now.mono));
         if (s.followed) name_followed_database(claims.back(), *s.followed, c);

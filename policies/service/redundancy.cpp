@@ -43,8 +43,13 @@ bool everybody_out_was_sent(const ServiceState& s, const ServiceContext& c) {
     return true;
 }
 
+Redundancy redundancy_of(const ServiceState& s, const ServiceContext& c) {
+    const std::vector<unsigned> weights = weights_of(c.model, c.service, c.overrides, c.now.wall);
+    return redundancy(c.model, c.service, able(s, c), weights);
+}
+
 void tell_redundancy(Turn& t) {
-    const Redundancy now = standing(t.s, t.c).redundancy;
+    const Redundancy now = redundancy_of(t.s, t.c);
     const Redundancy before = t.s.redundancy.value_or(Redundancy{now.designed, now.designed});
     t.s.redundancy = now;
     if (now.survives == before.survives) return;
@@ -98,9 +103,7 @@ bool looks_around(Turn& t) {
 Standing standing(const ServiceState& s, const ServiceContext& c) {
     bool reports = false;
     for (const BoundEndpoint& e : c.bound) reports |= !e.stateful.empty();
-    return {
-        redundancy(c.model, c.service, able(s, c), weights_of(c.model, c.service, c.overrides, c.now.wall)),
-        reports, lag_at_risk(s, c)};
+    return {redundancy_of(s, c), reports, lag_at_risk(s, c)};
 }
 
 /// "two"; as figures from ten on.

@@ -106,9 +106,11 @@ OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, 
 std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed || s.unreadable || !s.primaries.empty() || c.doubt) return std::nullopt;
     if (s.running && !s.running->waits()) return std::nullopt;
+    const EndpointIndex followed = s.followed->endpoint;
+    if (!claim_of(followed, c.bound[followed], c.members, c.now.mono).dark) return std::nullopt;
     const auto claims = claims_of(s, c);
-    const SiteClaim& own = claims[s.followed->endpoint];
-    const SiteClaim* other = own.unconfirmed && own.dark ? claims_elsewhere(s, claims) : nullptr;
+    const SiteClaim& own = claims[followed];
+    const SiteClaim* other = own.unconfirmed ? claims_elsewhere(s, claims) : nullptr;
     if (!other || !other->serves || c.now.mono - other->since < unreadable_patience) return std::nullopt;
     const std::string &here = c.datacenter(own.endpoint), &there = c.datacenter(other->endpoint);
     return RivalClaim{{"The database in " + there + " reports that it is primary. The one in " + here +

@@ -195,6 +195,9 @@ std::string promotion_obstacle(const MemberState& standby, const ServiceState& s
 std::string cannot_be_promoted(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     std::string text;
     if (!c.service.hooks.contains(Hook::Step::promote) && !c.service.follows_primary()) return text;
+    bool any = false; // the alarms ask this of every endpoint, and site_data() is expensive
+    c.each_stateful(to, [&](const MemberState& m) { any |= !promotion_obstacle(m, s, c).empty(); });
+    if (!any) return text;
     site_data(s, c, to).each_counted([&](const MemberState& m, const SiteDatabase&) {
         if (const std::string why = text.empty() ? promotion_obstacle(m, s, c) : ""; !why.empty())
             text = "the standby " + m.spec.target_text() + " in " + c.datacenter(to) +
