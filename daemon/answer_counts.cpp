@@ -7,6 +7,22 @@
 
 namespace fairway::daemon {
 
+namespace {
+
+/// A line for each service, with its datacenters in the order of its endpoints.
+std::string endpoints_of(const Model& model) {
+    std::string text;
+    for (const Service& service : model.services) {
+        text += service.title();
+        for (const Endpoint& e : service.endpoints)
+            text.append("\t").append(model.datacenters[e.datacenter].name);
+        text += '\n';
+    }
+    return text;
+}
+
+} // namespace
+
 std::uint32_t AnswerCounts::counter_of(const Key& key) {
     if (const auto known = counters_.find(key); known != counters_.end()) return known->second.number;
     const std::lock_guard hold(mutex_);
@@ -22,6 +38,9 @@ std::uint32_t AnswerCounts::counter_of(const Key& key) {
 }
 
 void AnswerCounts::adopt(const Model& model, const Sums& sums) {
+    std::string endpoints = endpoints_of(model);
+    if (endpoints == endpoints_) return;
+    endpoints_ = std::move(endpoints);
     std::string title; // the counters of a service are adjacent
     std::optional<ServiceIndex> index;
     const auto is_gone = [&](const auto& entry) {

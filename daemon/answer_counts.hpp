@@ -55,6 +55,7 @@ class AnswerCounts {
     std::uint32_t next_ = 1;                              ///< likewise
     std::deque<Counter> released_;                        ///< used again only when there are no new ones
     std::vector<std::vector<std::uint32_t>> by_endpoint_; ///< by service
+    std::string endpoints_;                               ///< those of the model that was adopted last
     std::deque<Sample> samples_;                          ///< oldest first
 };
 

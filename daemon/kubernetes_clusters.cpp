@@ -333,11 +333,13 @@ void KubernetesClusters::review_start() {
     review_unheard();
     if (parts_.loop.now().mono >= started_ + start_lasts) return;
     const auto is_external_dns = [](const UnheardSource& u) { return u.source.external_dns; };
-    if (!first_services_ && !std::ranges::all_of(model().unheard, is_external_dns)) return;
-    std::set<std::string> first;
-    for (const Service& s : model().services)
-        if (!first_services_ || first_services_->contains(s.title())) first.insert(first.end(), s.title());
-    first_services_ = std::move(first);
+    if (first_services_) {
+        std::erase_if(*first_services_,
+                      [&](const std::string& title) { return !model().find_titled(title); });
+    } else if (std::ranges::all_of(model().unheard, is_external_dns)) {
+        first_services_.emplace();
+        for (const Service& s : model().services) first_services_->insert(s.title());
+    }
 }
 
 /// All name servers see the same objects, so one that made a server unready would take all of them away.

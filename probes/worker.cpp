@@ -409,11 +409,12 @@ ProbeWorker::~ProbeWorker() = default;
 void ProbeWorker::assign(std::vector<Assignment> members) {
     std::vector<std::vector<Assignment>> parts(threads_.size());
     for (auto& part : parts) part.reserve(members.size() / parts.size());
-    bench_of_.clear();
+    auto known = std::exchange(bench_of_, {});
+    bench_of_.reserve(members.size());
     for (Assignment& a : members) {
-        const std::size_t place = target_hash(a.spec) % threads_.size();
-        bench_of_[a.member] = place;
-        parts[place].push_back(std::move(a));
+        if (auto entry = known.extract(a.member)) bench_of_.insert(std::move(entry));
+        else bench_of_[a.member] = target_hash(a.spec) % threads_.size();
+        parts[bench_of_.at(a.member)].push_back(std::move(a));
     }
     for (std::size_t i = 0; i < threads_.size(); ++i)
         threads_[i]->loop().post(
