@@ -1,5 +1,6 @@
 #include "daemon/adoption.hpp"
 
+#include "daemon/base/memory.hpp"
 #include "daemon/files/served.hpp"
 #include "daemon/json/value.hpp"
 
@@ -47,23 +48,27 @@ void Adoption::start(const Loaded& first) {
 }
 
 Loader::Callbacks Adoption::callbacks() {
-    return {
-        .adopt = [this](const Loaded& l,
-                        bool forced) { return in_control([=, this] { reload(l, forced); }); },
-        .ended = [this](const Asker& asker, const CommandResult& r) { reloaded(asker, r); },
-        .update = [this](const Loaded& l, auto what) { return in_control([=, this] { update(l, what); }); },
-        .refused = [this](auto what,
-                          const std::string& why) { in_control([=, this] { refused(what, why); }); },
-        .kept = [this](const std::string& error) { parts_.alarms.configuration_copy(error); },
-        .withheld =
-            [this] {
-                const auto ask = [this] { return parts_.controller.engine().withheld(parts_.loop.now()); };
-                return parts_.control_thread.ask(ask).value_or("");
-            },
-        .requests_reviewed =
-            [this](const Diagnostics& warnings) {
-                parts_.loop.post([this, warnings] { parts_.kubernetes.requests_reviewed(warnings); });
-            }};
+    return {.adopt =
+                [this](const Loaded& l, bool forced) {
+                    return hand_over(l.model,
+                                     [=, this](BoundModel b) { return reload(l, std::move(b), forced); });
+                },
+            .ended = [this](const Asker& asker, const CommandResult& r) { reloaded(asker, r); },
+            .update = [this](const Loaded& l, auto what) { return hand_over_update(l, what); },
+            .refused = [this](auto what,
+                              const std::string& why) { in_control([=, this] { refused(what, why); }); },
+            .kept = [this](const std::string& error) { parts_.alarms.configuration_copy(error); },
+            .withheld =
+                [this] {
+                    const auto ask = [this] {
+                        return parts_.controller.engine().withheld(parts_.loop.now());
+                    };
+                    return parts_.control_thread.ask(ask).value_or("");
+                },
+            .requests_reviewed =
+                [this](const Diagnostics& warnings) {
+                    parts_.loop.post([this, warnings] { parts_.kubernetes.requests_reviewed(warnings); });
+                }};
 }
 
 bool Adoption::in_control(std::function<void()> f) {
@@ -71,10 +76,36 @@ bool Adoption::in_control(std::function<void()> f) {
     return parts_.control_thread.ask(run, adoption_patience, ControlThread::until_done).has_value();
 }
 
-void Adoption::reload(const Loaded& loaded, bool forced) {
+/// Control runs `take`. The calling thread binds the model before that, and frees the old state afterwards.
+bool Adoption::hand_over(ModelPtr model, std::function<Discarded(BoundModel)> take) {
+    auto run = [bound = BoundModel(std::move(model)), take = std::move(take)]() mutable {
+        return take(std::move(bound));
+    };
+    auto discarded = parts_.control_thread.ask(std::move(run), adoption_patience, ControlThread::until_done);
+    if (!discarded) return false;
+    discarded.reset();
+    give_back_heap(); // else control merges the freed blocks in its next allocation
+    return true;
+}
+
+bool Adoption::hand_over_update(const Loaded& loaded, Loader::Update what) {
+    if (what == Loader::Update::signatures || what == Loader::Update::serials)
+        return in_control([=, this] {
+            parts_.front.renew(*loaded.names);
+            updated(loaded, what);
+        });
+    return hand_over(loaded.model, [=, this](BoundModel bound) {
+        parts_.front.adopt(loaded);
+        Discarded discarded = parts_.controller.update(std::move(bound));
+        updated(loaded, what);
+        return discarded;
+    });
+}
+
+Discarded Adoption::reload(const Loaded& loaded, BoundModel bound, bool forced) {
     parts_.neighbours.configure(loaded.model->cluster);
     parts_.front.adopt(loaded);
-    parts_.controller.reload(loaded.model);
+    Discarded discarded = parts_.controller.reload(std::move(bound));
     parts_.zones.served(loaded);
     parts_.kubernetes.configure(loaded.joining, forced);
     parts_.alarms.data_files("");
@@ -86,9 +117,10 @@ void Adoption::reload(const Loaded& loaded, bool forced) {
     parts_.alerts.configure(loaded.model->alerts, loaded.model->node.name);
     parts_.controller.announce(Change::configuration_loaded, Severity::info, file_ + " is in force.");
     prove_good();
+    return discarded;
 }
 
-void Adoption::update(const Loaded& loaded, Loader::Update what) {
+void Adoption::updated(const Loaded& loaded, Loader::Update what) {
     using enum Loader::Update;
     const Log& log = parts_.log;
     if (what == joins)
@@ -99,12 +131,6 @@ void Adoption::update(const Loaded& loaded, Loader::Update what) {
                   {{"networks", std::to_string(parts_.learner.networks())}});
     if (what == data_files) log.write(Severity::info, "data-files-read", {});
     if (what == signatures) log.write(Severity::info, "signatures-renewed", {});
-    if (what == signatures || what == serials) {
-        parts_.front.renew(*loaded.names);
-    } else {
-        parts_.front.adopt(loaded);
-        parts_.controller.update(loaded.model);
-    }
     parts_.zones.served(loaded);
     refused(what, "");
 }

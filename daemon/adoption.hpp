@@ -48,9 +48,11 @@ class Adoption {
 
   private:
     bool in_control(std::function<void()> f);
-    void reload(const Loaded& loaded, bool forced);
+    bool hand_over(ModelPtr model, std::function<policies::Discarded(policies::BoundModel)> take);
+    bool hand_over_update(const Loaded& loaded, Loader::Update what);
+    policies::Discarded reload(const Loaded& loaded, policies::BoundModel bound, bool forced);
     void reloaded(const Asker& asker, const policies::CommandResult& result);
-    void update(const Loaded& loaded, Loader::Update what);
+    void updated(const Loaded& loaded, Loader::Update what);
     void refused(Loader::Update what, const std::string& why);
     void reload_remote(const ControlSettings& settings);
     void prove_good();

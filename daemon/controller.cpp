@@ -475,11 +475,12 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
     }
 
     /// Services are numbered anew: every plan is handed over, and what still waits becomes all of them.
-    void take_over(Effects e) {
+    Discarded take_over(Effects e) {
+        Discarded discarded = std::move(e.discarded);
         publisher.renumber(e.plans);
-        assign();
-        prober.resolve(engine.names());
+        e.members_changed = e.names_changed = true;
         carry_out(std::move(e));
+        return discarded;
     }
 
     void assign() {
@@ -537,15 +538,15 @@ CommandResult Controller::command(const Command& command, StateStore::Done store
     return std::move(done.result);
 }
 
-void Controller::reload(ModelPtr model) {
+Discarded Controller::reload(BoundModel next) {
     state_->configured = state_->loop.now().mono;
     state_->prober.read_again();
-    state_->incidents.cluster(model->cluster, state_->configured);
-    state_->take_over(state_->engine.reload(std::move(model), state_->loop.now()));
+    state_->incidents.cluster(next.model->cluster, state_->configured);
+    return state_->take_over(state_->engine.reload(std::move(next), state_->loop.now()));
 }
 
-void Controller::update(ModelPtr model) {
-    state_->take_over(state_->engine.update(std::move(model), state_->loop.now()));
+Discarded Controller::update(BoundModel next) {
+    return state_->take_over(state_->engine.update(std::move(next), state_->loop.now()));
 }
 
 void Controller::told(NodeIndex from, const NodeMessage& votes) {

@@ -39,8 +39,8 @@ class Controller {
     /// What came of a command, at once. `stored` is called once, perhaps before that: what it decided is on
     /// disk (""), or why it is not.
     policies::CommandResult command(const policies::Command& command, StateStore::Done stored = {});
-    void reload(ModelPtr model);
-    void update(ModelPtr model); ///< see Engine::update()
+    policies::Discarded reload(policies::BoundModel next);
+    policies::Discarded update(policies::BoundModel next); ///< see Engine::update()
 
     /// Decides nothing until go_on(): another process is about to decide in its place. What is seen meanwhile
     /// waits, commands are refused. Why it cannot be now, or empty.

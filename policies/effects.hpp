@@ -6,9 +6,13 @@
 #include "policies/observation.hpp"
 #include "policies/transition.hpp"
 
+#include <memory>
 #include <vector>
 
 namespace fairway::policies {
+
+/// Memory that the engine no longer uses. Freeing it takes long, and any thread may do that.
+using Discarded = std::shared_ptr<const void>;
 
 /// What a step wants done. What is durable is stored first; then latched plans are published and hooks run.
 /// All other plans, withdrawals above all, wait for nothing.
@@ -28,6 +32,7 @@ struct Effects {
     bool aliases = false;                                           ///< write all of aliases()
     bool names_changed = false;   ///< other names() are to be resolved than before
     bool members_changed = false; ///< others are to be looked at than before
+    Discarded discarded;          ///< by a new model
 
     void append(Effects other);
     bool empty() const;

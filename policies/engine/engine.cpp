@@ -47,6 +47,7 @@ void Effects::append(Effects other) {
     aliases |= other.aliases;
     names_changed |= other.names_changed;
     members_changed |= other.members_changed;
+    if (other.discarded) discarded = std::move(other.discarded);
 }
 
 bool Effects::empty() const {
@@ -57,7 +58,7 @@ bool Effects::empty() const {
 
 Engine::Engine(ModelPtr model, const Restored& restored, Now now) : state_(std::make_unique<State>()) {
     state_->started = now.mono;
-    state_->adopt(std::move(model), restored, now, {}, nullptr);
+    state_->adopt(std::move(model), restored, now, nullptr);
     state_->restore(restored, now);
     state_->adopt_drill(now);
 }

@@ -9,6 +9,7 @@
 #include "policies/answer_plan.hpp"
 #include "policies/command.hpp"
 #include "policies/effects.hpp"
+#include "policies/health/binding.hpp"
 #include "policies/observation.hpp"
 #include "policies/report/report.hpp"
 #include "policies/zones/standing.hpp"
@@ -47,10 +48,10 @@ class Engine {
     Effects hand_over(Now now) const; ///< the records that are stored only for an upgrade
     Effects hook_ended(const HookResult& result, Now now);
     Effects hook_reported(const HookProgress& progress, Now now);
-    Effects reload(ModelPtr model, Now now); ///< what did not change keeps its history
+    Effects reload(BoundModel next, Now now); ///< what did not change keeps its history
     /// The same configuration with other joined services or other clients. Unlike reload(), it leaves drills,
     /// timers and the services that it does not concern as they are.
-    Effects update(ModelPtr model, Now now);
+    Effects update(BoundModel next, Now now);
     /// Whether what is decided can be stored. As long as it cannot, no switch starts by itself (L17).
     Effects store(bool writes, Now now);
     /// Whether the state directory has less than `least_free_space`. That withdraws readiness, and stops no switch.

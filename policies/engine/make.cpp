@@ -87,15 +87,17 @@ std::vector<MemberState> successors(std::vector<MemberState>& old, std::span<con
     return members;
 }
 
+/// An assignment for two specs that ProbeIdentities::same() has found equal.
+void take_settings(ProbeSpec& to, const ProbeSpec& from) {
+    const auto& [check, target, port, host, sni, datacenter, stateful] = from;
+    to.check = check;
+    to.datacenter = datacenter;
+    to.stateful = stateful;
+}
+
 /// Replaces a record whose verdict is no longer kept current, so that no later restart takes it for recent.
 MemberRecord without_verdict(const MemberRecord& r) {
     return {.key = r.key, .decided = false, .named = r.named, .proved = r.proved};
-}
-
-/// How far down in its service's order an endpoint stands: first looks are taken in that order (L20).
-unsigned rank_of(const Service& service, EndpointIndex e) {
-    const auto* p = std::get_if<ActivePassive>(&service.policy);
-    return p ? static_cast<unsigned>(std::ranges::find(p->order, e) - p->order.begin()) : 0;
 }
 
 /// Names that were answered by something else than a service of theirs keep that answer until the service is
@@ -130,8 +132,10 @@ void take_over_names(std::vector<ServiceState>& services, const Handover& models
 
 std::string place_in(const std::string& key) { return key.substr(0, key.find("\" host=\"")); }
 
-void Engine::State::bind_members(Now now) {
-    auto bound = std::make_shared<Binding>(policies::bind(*model, retired_addresses(*model, services)));
+void Engine::State::bind_members(Now now, std::optional<Binding> prepared) {
+    const std::set<RetiredAddress> frozen = retired_addresses(*model, services);
+    if (!prepared || !frozen.empty()) prepared = policies::bind(*model, frozen);
+    auto bound = std::make_shared<Binding>(std::move(*prepared));
     auto tells = std::make_shared<std::vector<Member>>();
     ProbeIdentities identities;
     const auto same = [&](const MemberState& m, const ProbeSpec& spec) {
@@ -151,7 +155,8 @@ void Engine::State::bind_members(Now now) {
     for (std::size_t i = 0; i < members.size(); ++i) {
         MemberState& m = members[i];
         m.services.clear(); // depend() lists them again
-        m.spec = bound->probes[i];
+        if (stay) take_settings(m.spec, bound->probes[i]);
+        else m.spec = bound->probes[i];
         m.datacenter = model->find_datacenter(m.spec.datacenter);
         tells->push_back({m.id, std::move(bound->probes[i])});
     }
@@ -184,28 +189,42 @@ void Engine::State::bind_members(Now now) {
         if (!gone(slot)) doubt.witnesses.push_back(slot);
 }
 
-void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
-                          const std::vector<ServiceState>& old_services, const Model* old_model,
-                          bool reload) {
-    configured = std::move(next);
+std::vector<ServiceState> Engine::State::adopt_services(const std::optional<Handover>& models, Now now) {
+    const auto same = [](const Service& a, const Service& b) {
+        return a.name == b.name && a.family == b.family;
+    };
+    // Most reloads keep the list of services, and a copy of all states would take many megabytes.
+    if (models && std::ranges::equal(models->before.services, model->services, same)) {
+        for (ServiceState& s : services) carry_over(s, s.index, *models, now);
+        return {};
+    }
+    auto old = std::exchange(services, {});
+    services.reserve(model->services.size());
+    for (ServiceIndex s = 0; s < model->services.size(); ++s) {
+        if (const auto o = models ? predecessor(models->before, model->services[s]) : std::nullopt) {
+            services.push_back(old[*o]);
+            carry_over(services.back(), s, *models, now);
+            absent.erase(model->services[s].title());
+        } else {
+            services.push_back(fresh_state(s, *model, now.mono));
+            if (models) recall(services.back(), now);
+        }
+    }
+    return old;
+}
+
+std::vector<ServiceState> Engine::State::adopt(BoundModel next, const Restored& restored, Now now,
+                                               const Model* old_model, bool reload) {
+    configured = std::move(next.model);
     adopt_aliases(restored, now);
     review_names();
-    services.clear();
-    services.reserve(model->services.size());
     std::optional<Handover> models;
     const bool same_clients = old_model && old_model->clients.is(model->clients);
     if (reload || !same_clients) plans = {};
     if (old_model) models.emplace(Handover{*old_model, *model, {}, renamed(*old_model, *model), reload});
     if (old_model && !same_clients) models->heirs = heirs(*old_model->clients, *model->clients);
-    for (ServiceIndex s = 0; s < model->services.size(); ++s) {
-        services.push_back(fresh_state(s, *model, now.mono));
-        if (!models) continue;
-        if (auto o = predecessor(*old_model, model->services[s])) {
-            carry_over(services.back(), old_services[*o], *models, now);
-            absent.erase(model->services[s].title());
-        } else recall(services.back(), now);
-    }
-    bind_members(now);
+    std::vector<ServiceState> old_services = adopt_services(models, now);
+    bind_members(now, std::move(next.binding));
     forget_tracks();
     convene(now);
     if (models) take_over_names(services, *models, old_services);
@@ -217,6 +236,7 @@ void Engine::State::adopt(ModelPtr next, const Restored& restored, Now now,
     users = {};
     users.served.resize(model->datacenters.size());
     mark_all();
+    return old_services;
 }
 
 /// The role that a database named last outlasts any restart: it says where the primary was, never where it
@@ -327,16 +347,6 @@ void Engine::State::restore(const Restored& restored, Now now) {
     }
 }
 
-std::vector<unsigned> Engine::ranks() const {
-    const State& st = *state_;
-    std::vector<unsigned> ranks(st.told->size(), ~0u);
-    for (ServiceIndex s = 0; s < st.model->services.size(); ++s)
-        for (EndpointIndex e = 0; e < st.binding->services[s].size(); ++e)
-            for (auto* tier : {&st.binding->services[s][e].application, &st.binding->services[s][e].stateful})
-                for (const BoundCheck& b : *tier)
-                    for (const MemberSlot slot : b.members)
-                        ranks[slot] = std::min(ranks[slot], rank_of(st.model->services[s], e));
-    return ranks;
-}
+std::vector<unsigned> Engine::ranks() const { return state_->binding->ranks; }
 
 } // namespace fairway::policies

@@ -3,6 +3,7 @@
 #include "policies/service/unheard.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace fairway::policies {
 
@@ -16,16 +17,14 @@ std::optional<EndpointIndex> same_site(const Handover& models, const Service& ol
 }
 
 /// The plan in the new model's endpoint numbers, so that only what really changed is told.
-AnswerPlan moved_plan(const ServiceState& from, const ServiceState& to, const Handover& models) {
-    AnswerPlan plan = from.plan;
-    const Service& before = models.before.services[from.index];
+AnswerPlan moved_plan(AnswerPlan plan, const Service& before, ServiceIndex to, const Handover& models) {
     std::vector<Choice> left;
     std::vector<std::uint16_t> number(plan.choices.size(),
                                       0); // clients of a site that is gone get the first there is
     for (std::size_t i = 0; i < plan.choices.size(); ++i) {
-        Choice k = plan.choices[i];
+        Choice& k = plan.choices[i];
         auto e = k.endpoint == no_endpoint ? std::optional(no_endpoint)
-                                           : same_site(models, before, k.endpoint, to.index);
+                                           : same_site(models, before, k.endpoint, to);
         if (!e) continue;
         k.endpoint = *e;
         number[i] = static_cast<std::uint16_t>(left.size());
@@ -63,7 +62,7 @@ std::string joined(const std::set<std::string>& sites) {
 }
 
 /// A reload that takes a site out of a service changes its answer: that has a transition too.
-void tell_reloaded(Effects& out, const Model& old_model, const std::vector<ServiceState>& old_services,
+void tell_reloaded(Effects& out, const Model& old_model, std::span<const std::set<std::string>> old_sites,
                    const Model& model, const std::vector<ServiceState>& services, bool reload, Now now) {
     std::set<std::string> told;
     for (const Transition& t : out.transitions)
@@ -72,8 +71,8 @@ void tell_reloaded(Effects& out, const Model& old_model, const std::vector<Servi
         const std::string name = model.services[s.index].title();
         const auto o = old_model.find_titled(name);
         if (!o || told.contains(name)) continue;
-        auto before = sites_of(old_services[*o].plan, old_model, *o),
-             after = sites_of(s.plan, model, s.index);
+        const auto& before = old_sites[*o];
+        const auto after = sites_of(s.plan, model, s.index);
         if (before != after)
             out.transitions.push_back(
                 {.change = Change::plan_changed,
@@ -101,6 +100,37 @@ bool is_overtaken(const ServiceState& from, ServiceIndex s, const Handover& mode
             endpoints_above(after, *seat) > endpoints_above(before, *from.active));
 }
 
+/// By old endpoint: its index now. Unset: it is gone.
+using EndpointNumbers = std::vector<std::optional<EndpointIndex>>;
+
+std::vector<EndpointIndex> remaining(const std::vector<EndpointIndex>& list, const EndpointNumbers& number) {
+    std::vector<EndpointIndex> result;
+    for (const EndpointIndex e : list)
+        if (number[e]) result.push_back(*number[e]);
+    return result;
+}
+
+/// Adapts the state to a service that has `count` endpoints now, except for its plan and its shedding.
+void move_endpoints(ServiceState& s, const EndpointNumbers& number, std::size_t count) {
+    if (std::ranges::equal(number, std::views::iota(std::size_t{0}, count),
+                           [](auto is, std::size_t was) { return is == was; }))
+        return;
+    renumber(s, number);
+    s.primaries = remaining(s.primaries, number);
+    s.refused_claims = remaining(s.refused_claims, number);
+    auto old = std::exchange(s.endpoints, std::vector<EndpointState>(count));
+    for (EndpointIndex e = 0; e < number.size(); ++e)
+        if (number[e]) s.endpoints[*number[e]] = std::move(old[e]);
+}
+
+void move_shedding(ServiceState& s, const EndpointNumbers& number, std::optional<Instant> acted) {
+    std::vector<double> limits(s.endpoints.size(), 1);
+    for (EndpointIndex e = 0; e < s.shedding.limits.size(); ++e)
+        if (number[e]) limits[*number[e]] = s.shedding.limits[e];
+    if (std::ranges::count(limits, 1.0) == std::ssize(limits)) s.shedding = {.lag = s.shedding.lag};
+    else s.shedding = {.limits = std::move(limits), .acted = acted, .lag = s.shedding.lag};
+}
+
 } // namespace
 
 ClassTable inherited(const ClassTable& had, const Handover& models) {
@@ -115,86 +145,69 @@ ClassTable inherited(const ClassTable& had, const Handover& models) {
     return after = std::move(have);
 }
 
-void carry_over(ServiceState& to, const ServiceState& from, const Handover& models, Now now) {
-    const Service& before = models.before.services[from.index];
-    const bool overtaken = is_overtaken(from, to.index, models, now);
-    if (!models.reload && !overtaken && before.revision == models.after.services[to.index].revision) {
-        const ServiceIndex index = to.index;
-        to = from;
-        to.index = index;
-        to.due.reset(); // its next turn sets it
-        to.plan.by_client = inherited(from.plan.by_client, models);
-        if (to.frozen) to.frozen->by_client = inherited(from.frozen->by_client, models);
+void carry_over(ServiceState& s, ServiceIndex index, const Handover& models, Now now) {
+    const Service &before = models.before.services[s.index], &after = models.after.services[index];
+    const bool overtaken = is_overtaken(s, index, models, now);
+    s.due.reset(); // its next turn sets it
+    if (s.frozen) s.frozen->by_client = inherited(s.frozen->by_client, models);
+    if (!models.reload && !overtaken && before.revision == after.revision) {
+        s.index = index;
+        s.plan.by_client = inherited(s.plan.by_client, models);
         return;
     }
-    std::vector<std::optional<EndpointIndex>> number; // of each endpoint now
-    for (EndpointIndex e = 0; e < from.endpoints.size(); ++e)
-        number.push_back(same_site(models, before, e, to.index));
-    const auto there = [&](const std::vector<EndpointIndex>& list) {
-        std::vector<EndpointIndex> result;
-        for (const EndpointIndex e : list)
-            if (number[e]) result.push_back(*number[e]);
-        return result;
-    };
+    EndpointNumbers number;
+    number.reserve(s.endpoints.size());
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+        number.push_back(same_site(models, before, e, index));
 
     // All of it goes on; what is otherwise stands below.
-    ServiceState next = from;
-    next.index = to.index;
-    renumber(next, number);
-    auto endpoints = std::exchange(next.endpoints, std::move(to.endpoints));
-    for (EndpointIndex e = 0; e < number.size(); ++e)
-        if (number[e]) {
-            next.endpoints[*number[e]] = std::move(endpoints[e]);
-            next.endpoints[*number[e]].assessment = {};
-        }
-    next.primaries = there(from.primaries);
-    if (next.primaries.size() == 1) next.primaries.clear();
-    next.refused_claims = there(from.refused_claims);
-    if (next.followed) next.site.endpoint = next.followed->endpoint;
-    if (next.frozen) {
-        next.plan = *next.frozen; // is answered as it was
-        next.plan.by_client = inherited(from.frozen->by_client, models);
-        next.frozen = next.plan;
-    } else next.plan = moved_plan(from, next, models);
+    if (!s.frozen) s.plan = moved_plan(std::move(s.plan), before, index, models);
+    s.index = index;
+    move_endpoints(s, number, after.endpoints.size());
+    move_shedding(s, number, models.reload ? now.mono : s.shedding.acted);
+    for (EndpointState& e : s.endpoints) e.assessment = {};
+    if (s.primaries.size() == 1) s.primaries.clear();
+    if (s.followed) s.site.endpoint = s.followed->endpoint;
+    if (s.frozen) s.plan = *s.frozen; // is answered as it was
 
-    if (next.running) rename(*next.running, models.names);
-    if (next.rejoin) rename(*next.rejoin, models.names);
-    if (next.fault) rename(next.fault->datacenter, models.names);
+    if (s.running) rename(*s.running, models.names);
+    if (s.rejoin) rename(*s.rejoin, models.names);
+    if (s.fault) rename(s.fault->datacenter, models.names);
 
     // What is under way goes on where it still can.
-    if (next.running && !models.after.endpoint_in(models.after.services[to.index], next.running->to)) {
-        if (from.hook_running) next.orphan = from.running->id;
-        next.running.reset();
+    if (s.running && !models.after.endpoint_in(after, s.running->to)) {
+        if (s.hook_running) s.orphan = s.running->id;
+        s.running.reset();
     }
-    next.hook_running &= next.running.has_value();
-    next.rejoin_running &= next.rejoin.has_value();
-    next.shedding = {.limits = std::vector<double>(next.endpoints.size(), 1),
-                     .acted = models.reload ? now.mono : from.shedding.acted,
-                     .lag = from.shedding.lag};
-    for (EndpointIndex e = 0; e < from.shedding.limits.size(); ++e)
-        if (number[e]) next.shedding.limits[*number[e]] = from.shedding.limits[e];
-    if (std::ranges::count(next.shedding.limits, 1.0) == std::ssize(next.shedding.limits))
-        next.shedding = {.lag = from.shedding.lag};
+    s.hook_running &= s.running.has_value();
+    s.rejoin_running &= s.rejoin.has_value();
 
-    if (from.start.has_answer()) next.born = to.born;
-    next.start.reload(next.frozen.has_value());
-    if (overtaken) next.active.reset();
-    if (overtaken) next.first_place.expects_until = now.mono + objects_arrive_within;
-    if (!next.active) next.first_place.unsure = false;
+    if (s.start.has_answer()) s.born = now.mono;
+    s.start.reload(s.frozen.has_value());
+    if (overtaken) s.active.reset();
+    if (overtaken) s.first_place.expects_until = now.mono + objects_arrive_within;
+    if (!s.active) s.first_place.unsure = false;
 
     // These begin anew.
-    next.claimed = next.thawed = next.unquiet = false;
-    next.backers = 0;
-    next.drill_held.clear();
-    next.objectives_turned.reset();
-    next.due.reset();
-    to = std::move(next);
+    s.claimed = s.thawed = s.unquiet = false;
+    s.backers = 0;
+    s.drill_held.clear();
+    s.objectives_turned.reset();
 }
 
-void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now) {
+void Engine::State::take_over(BoundModel next, bool reload, Effects& out, Now now) {
     const ModelPtr old = model;
-    const auto old_services = std::move(services);
-    adopt(std::move(next), {}, now, old_services, old.get(), reload);
+    struct Previous {
+        std::vector<ServiceState> services;
+        std::shared_ptr<const Binding> binding;
+        std::shared_ptr<const std::vector<Member>> told;
+    };
+    const auto previous = std::make_shared<Previous>(Previous{.binding = binding, .told = told});
+    out.discarded = previous;
+    std::vector<std::set<std::string>> old_sites;
+    old_sites.reserve(services.size());
+    for (const ServiceState& s : services) old_sites.push_back(sites_of(s.plan, *old, s.index));
+    previous->services = adopt(std::move(next), {}, now, old.get(), reload);
     RecordSync(*this, out, now).join_cluster();
     if (reload) forget_removed(out, now);
     out.aliases = !aliases.empty();
@@ -205,27 +218,27 @@ void Engine::State::take_over(ModelPtr next, bool reload, Effects& out, Now now)
         if (drilling() && !old->find_service(s.name)) drill->spared.insert(s.name);
     review_doubt(out, now);
     out.append(settle(now));
-    tell_reloaded(out, *old, old_services, *model, services, reload, now);
+    tell_reloaded(out, *old, old_sites, *model, services, reload, now);
 }
 
-Effects Engine::reload(ModelPtr model, Now now) {
+Effects Engine::reload(BoundModel next, Now now) {
     State& st = *state_;
     Effects all = st.step(now, [&](Effects& out) {
         if (st.drilling()) st.end_drill(out, "the configuration was reloaded", Severity::info, now);
-        const Renamed names = renamed(*st.model, *model);
+        const Renamed names = renamed(*st.model, *next.model);
         st.rename_overrides(names, out, now);
         for (auto& [service, elsewhere] : st.votes.switches) rename(elsewhere.is, names);
         for (auto& [service, returning] : st.votes.rejoins) rename(returning.is, names);
         st.about_to_fall.clear(); // the next look at each brings it back
-        st.take_over(std::move(model), true, out, now);
+        st.take_over(std::move(next), true, out, now);
     });
     st.publish_all(all);
     return all;
 }
 
-Effects Engine::update(ModelPtr model, Now now) {
+Effects Engine::update(BoundModel next, Now now) {
     Effects all =
-        state_->step(now, [&](Effects& out) { state_->take_over(std::move(model), false, out, now); });
+        state_->step(now, [&](Effects& out) { state_->take_over(std::move(next), false, out, now); });
     state_->publish_all(all);
     return all;
 }

@@ -70,6 +70,8 @@ struct AliasState {
 /// A cluster remembers the end of an override for so long (L27).
 inline constexpr std::chrono::days endings_kept{30};
 
+struct Handover;
+
 struct Engine::State {
     ModelPtr configured; ///< as it was loaded
     ModelPtr model;      ///< the same, with the addresses that aliases have
@@ -118,11 +120,14 @@ struct Engine::State {
     Instant clock_proved{};               ///< from then on what the wall clock says of an absence is believed
 
     // ---- making (make.cpp, reload.cpp)
-    void adopt(ModelPtr next, const Restored& restored, Now now, const std::vector<ServiceState>& old_services,
-               const Model* old_model, bool reload = true);
-    void take_over(ModelPtr next, bool reload, Effects& out, Now now);
+    /// These two return the previous states of the services, unless those were changed in place.
+    std::vector<ServiceState> adopt(BoundModel next, const Restored& restored, Now now,
+                                    const Model* old_model, bool reload = true);
+    std::vector<ServiceState> adopt_services(const std::optional<Handover>& models, Now now);
+    void take_over(BoundModel next, bool reload, Effects& out, Now now);
     void restore(const Restored& restored, Now now);
-    void bind_members(Now now); ///< to `model`; what is known keeps its history
+    /// To `model`, for which `prepared` was made. What is known keeps its history.
+    void bind_members(Now now, std::optional<Binding> prepared = {});
 
     // ---- what the configuration does not have (removed.cpp)
     struct Absent {
@@ -342,7 +347,7 @@ struct Handover {
 ClassTable inherited(const ClassTable& had, const Handover& models);
 /// Carries the latch, the followed claim, the running switch and the rest over to the same service of a new
 /// model.
-void carry_over(ServiceState& to, const ServiceState& from, const Handover& models, Now now);
+void carry_over(ServiceState& s, ServiceIndex index, const Handover& models, Now now);
 
 /// Not fit, perhaps, but it passes: it is used at once where nothing else is fit (L10).
 bool usable_if_needed(const ServiceState& s, const ServiceContext& c, EndpointIndex e);

@@ -29,6 +29,11 @@ bool should_pass(const Expression& e, CheckIndex check, bool negated = false) {
     return std::ranges::any_of(e.operands, [&](const Expression& o) { return should_pass(o, check, below); });
 }
 
+unsigned rank_of(const Service& service, EndpointIndex e) {
+    const auto* p = std::get_if<ActivePassive>(&service.policy);
+    return p ? static_cast<unsigned>(std::ranges::find(p->order, e) - p->order.begin()) : 0;
+}
+
 class Binder {
   public:
     explicit Binder(const Model& model) : model_(model) {}
@@ -40,6 +45,7 @@ class Binder {
                 slot({.check = reference_check(r.port == 0), .target = r.ip, .port = r.port}));
         for (const RetiredAddress& r : retired) result_.retired[r].application = bind(r);
         number_databases();
+        rank_members();
         return std::move(result_);
     }
 
@@ -119,6 +125,19 @@ class Binder {
         }
     }
 
+    void rank_members() {
+        std::vector<unsigned>& ranks = result_.ranks;
+        ranks.assign(result_.probes.size(), ~0U);
+        for (ServiceIndex s = 0; s < model_.services.size(); ++s)
+            for (EndpointIndex e = 0; e < result_.services[s].size(); ++e) {
+                const BoundEndpoint& bound = result_.services[s][e];
+                const unsigned rank = rank_of(model_.services[s], e);
+                for (const auto* tier : {&bound.application, &bound.stateful})
+                    for (const BoundCheck& b : *tier)
+                        for (const MemberSlot m : b.members) ranks[m] = std::min(ranks[m], rank);
+            }
+    }
+
     MemberSlot slot(ProbeSpec spec) {
         auto [it, fresh] =
             slots_.try_emplace(identities_.of(spec), static_cast<MemberSlot>(result_.probes.size()));
@@ -151,6 +170,11 @@ std::string track_name(const ProbeSpec& spec) {
 
 Binding bind(const Model& model, const std::set<RetiredAddress>& retired) {
     return Binder(model).run(retired);
+}
+
+BoundModel::BoundModel(ModelPtr configured) : model(std::move(configured)) {
+    const auto borrows = [](auto& s) { return std::ranges::any_of(s.endpoints, &Endpoint::borrows); };
+    if (std::ranges::none_of(model->services, borrows)) binding = policies::bind(*model);
 }
 
 std::vector<CheckIndex> checks_of(const Expression& e) {

@@ -45,9 +45,21 @@ struct Binding {
     std::vector<std::vector<std::uint32_t>> databases;
     /// Their application checks raise an alarm, and do not count for the health of an endpoint.
     std::map<RetiredAddress, BoundEndpoint> retired{};
+    /// By slot: the best position of its endpoints in a service's `order`. First probes run in this order
+    /// (L20).
+    std::vector<unsigned> ranks{};
 };
 
 Binding bind(const Model& model, const std::set<RetiredAddress>& retired = {});
+
+/// A model with its binding. It needs no engine, so a thread that decisions do not wait for can make it.
+struct BoundModel {
+    BoundModel(ModelPtr configured);
+
+    ModelPtr model;
+    /// Unset: an endpoint takes its addresses from a name or an object, and only the engine knows those.
+    std::optional<Binding> binding;
+};
 
 /// Names a server in PrimaryTracks, however its check is configured.
 std::string track_name(const ProbeSpec& spec);

@@ -167,3 +167,36 @@ TEST_CASE("probes have the same identity if and only if they have the same key")
         CHECK(std::ranges::all_of(all,
                                   [&](auto& b) { return (a.first == b.first) == (a.second == b.second); }));
 }
+
+TEST_CASE("L20: a shared member has the best rank of its endpoints") {
+    Model m = world_with_web(3, [](Check& c) { std::get<HttpCheck>(c.kind).host = "health"; });
+    ActivePassive reversed = in_order(3);
+    std::ranges::reverse(reversed.order);
+    serve(m, "a", in_order(3));
+    serve(m, "b", reversed);
+    CHECK(bind(m).ranks == std::vector<unsigned>{0, 1, 0});
+}
+
+TEST_CASE("a model is bound in advance only if it has all of its addresses") {
+    Model m = world(2);
+    Service& s = serve(m, "www", Weighted{});
+    CHECK(BoundModel(std::make_shared<Model>(m)).binding.value().probes.size() == 2);
+    s.endpoints[1].alias = s.name;
+    CHECK_FALSE(BoundModel(std::make_shared<Model>(m)).binding.has_value());
+}
+
+TEST_CASE("a new model leaves the freeing of the old probes to the caller") {
+    Model before = world_with_web(1, [](Check&) {}), after = world(1);
+    serve(before, "www", Weighted{});
+    serve(after, "www", Weighted{});
+    const std::weak_ptr<const Check> old_check = before.checks[web];
+    Engine engine(std::make_shared<Model>(std::move(before)), {}, at(0s));
+    engine.start(at(0s));
+    const ModelPtr next = std::make_shared<Model>(std::move(after));
+    Discarded discarded;
+    SUBCASE("reload") { discarded = engine.reload(next, at(1s)).discarded; }
+    SUBCASE("update") { discarded = engine.update(next, at(1s)).discarded; }
+    CHECK_FALSE(old_check.expired());
+    discarded.reset();
+    CHECK(old_check.expired());
+}
