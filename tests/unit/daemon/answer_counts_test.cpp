@@ -27,3 +27,21 @@ TEST_CASE("in a burst of changes, a service counts no earlier answer and misses 
         REQUIRE(service.endpoints[0].answers + 200 >= answers - n);
     }
 }
+
+TEST_CASE("a datacenter keeps its counter through reloads, also at another position") {
+    namespace make = policies::test;
+    Model model = make::world(2);
+    Service& service = make::serve(model, "www", Weighted{});
+    fairway::daemon::AnswerCounts counts;
+    const auto counters_after_reload = [&](EndpointIndex e) {
+        counts.adopt(model, {});
+        AnswerPlan plan{.choices = {{e, service.endpoints[e].addresses}}};
+        counts.mark(plan, model, 0);
+        return plan.choices[0].counters;
+    };
+    const AnswerCounters east = counters_after_reload(0);
+    CHECK(counters_after_reload(0) == east);
+    CHECK(counters_after_reload(1) != east);
+    std::swap(service.endpoints[0], service.endpoints[1]);
+    CHECK(counters_after_reload(1) == east);
+}
