@@ -258,7 +258,7 @@ Outage database_down(const ServiceState& s, const ServiceContext& c, const SiteC
                    " still reports that it is primary, although it serves no clients";
     const auto& losses = s.site.losses;
     if (losses.size() == SiteWatch::many && losses.back() - losses.front() <= losses_count_for) {
-        o.person = "the primary in " + c.datacenter(site.endpoint) + " has failed and recovered " +
+        o.person = "the primary in " + c.datacenter(site.endpoint) + " has failed " +
                    std::to_string(SiteWatch::many) + " times within 10 minutes";
         o.starts = o.asks = c.now.mono;
     }
