@@ -61,8 +61,10 @@ TEST_CASE("L30: the timeouts of a partition take no site out when the nodes conn
     s.mend("east", "west");
     s.runs(5s);
     CHECK(s.equal("www"));
-    for (const char* node : {"ns1", "ns2"})
-        for (const auto& endpoint : s.report(node).services.back().endpoints) CHECK(endpoint.fit);
+    for (const char* node : {"ns1", "ns2"}) {
+        const auto report = s.report(node);
+        for (const auto& endpoint : report.services.back().endpoints) CHECK(endpoint.fit);
+    }
 }
 
 TEST_CASE("L30: a site whose uplink fails twice is flapping") {
