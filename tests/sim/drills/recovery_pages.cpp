@@ -113,7 +113,8 @@ TEST_CASE("incidents: a probe without a result is no recovery") {
     s.runs(30s);
     s.target(db_west, {.outcome = fairway::Outcome::unknown, .reason = fairway::Reason::no_route});
     s.runs(10s);
-    const std::string text = headline(s.report());
+    std::string text;
+    for (const auto& incident : s.report().incidents) text += incident.text;
     CAPTURE(text);
     CHECK(text.find("has been unhealthy since") != std::string::npos);
     CHECK(text.find("recovering") == std::string::npos);
