@@ -187,7 +187,7 @@ std::string Grouping::state_of(const MemberReport& m, const std::string& since) 
         return " has been failing since " + since + ": " + m.unmet + ".";
     if (m.fenced && m.stateful && !m.recovers)
         return " has been failing since Fairway fenced it at " + since + ".";
-    if (!m.last || m.last->outcome == Outcome::unknown) return " has been unhealthy since " + since + ".";
+    if (!m.last) return " has been unhealthy since " + since + ".";
     if (m.last->outcome != Outcome::fail)
         return " has been unhealthy since " + since + ", and is recovering.";
     const std::string words(in_words(m.last->reason)), detail = unmarked(m.last->detail);

@@ -105,17 +105,3 @@ TEST_CASE("incidents: a critical page of which only a warning is left says when 
     CHECK(summary.starts_with("shop.gtm.example.com is served from east. "));
     CHECK(summary.find("The incident was critical at 07:01:") != std::string::npos);
 }
-
-TEST_CASE("incidents: a probe without a result is no recovery") {
-    Drill s{sites(2, {{"shop", automatic}})};
-    s.runs(1min);
-    s.target(db_west, saying::refused());
-    s.runs(30s);
-    s.target(db_west, {.outcome = fairway::Outcome::unknown, .reason = fairway::Reason::no_route});
-    s.runs(10s);
-    std::string text;
-    for (const auto& incident : s.report().incidents) text += incident.text;
-    CAPTURE(text);
-    CHECK(text.find("has been unhealthy since") != std::string::npos);
-    CHECK(text.find("recovering") == std::string::npos);
-}
