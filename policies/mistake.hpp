@@ -1,8 +1,10 @@
 // Expectations: what is true wherever such a line is reached, unless we have made a mistake.
 //
-// In a developer's build and in tests a broken one ends the process. In a packaged build (NDEBUG) it is
-// thrown, and the turn of the service ends there: the service keeps its last answer, and an alarm names the
-// place. Outside of a turn it ends the engine's step, with the same alarm.
+// A broken one is thrown, and the turn of the service ends there: the service keeps its last answer, and an
+// alarm names the place. Outside of a turn it ends the engine's step, with the same alarm.
+//
+// Under test it aborts the process instead. The tests define FAIRWAY_ABORT_ON_MISTAKE in their own builds,
+// and set it in the environment for any other build.
 #pragma once
 
 #include <cstdio>
@@ -24,10 +26,10 @@ inline std::string to_string(const Mistake& mistake) {
            ", expected: " + mistake.expected;
 }
 
-#ifdef NDEBUG
-inline bool mistakes_end_the_process = false;
+#ifdef FAIRWAY_ABORT_ON_MISTAKE
+inline bool mistakes_end_the_process = true;
 #else
-inline bool mistakes_end_the_process = true; ///< a test of the other case sets it
+inline bool mistakes_end_the_process = std::getenv("FAIRWAY_ABORT_ON_MISTAKE") != nullptr;
 #endif
 
 inline void expect(bool holds, const char* expected,

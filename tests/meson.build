@@ -1,8 +1,13 @@
 # The test programs in C++. tests/programs.table says when each runs; `meson test` runs the unit and simulator tests alone.
 
 # Debian's doctest is one header and tells only CMake of itself.
-assert(cpp.has_header('doctest/doctest.h'), 'doctest-dev is missing: packaging/install-packages build')
+if not cpp.has_header('doctest/doctest.h')
+  message('doctest is missing, so this build has no tests.')
+  subdir_done()
+endif
 doctest_dep = declare_dependency()
+
+add_test_setup('default', is_default: true, env: {'FAIRWAY_ABORT_ON_MISTAKE': '1'})
 
 join = [find_program('python3'), '-B', files('join.py'), '@INPUT@']
 

@@ -16,6 +16,8 @@ DEBUG = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=true", "-Db_staticpic=fa
 QUICK_GCC = "-ffold-simple-inlines --param=ggc-min-heapsize=524288"
 # -g1 gives stack traces their lines. The checks null and alignment cost a third of the time, and a null pointer crashes without them, too.
 SANITIZED = "-g1 -fno-sanitize=null,alignment"
+# A broken invariant aborts these builds, also under systemd, which passes on no environment (policies/mistake.hpp).
+STRICT = "-DFAIRWAY_ABORT_ON_MISTAKE"
 CLANG = ("clang++-16", ("clang-16", "libclang-rt-16-dev"))
 
 
@@ -28,14 +30,14 @@ class Build:
 
 
 BUILDS = {
-    "plain": Build([*DEBUG, f"-Dcpp_args={QUICK_GCC}"]),
+    "plain": Build([*DEBUG, f"-Dcpp_args={STRICT} {QUICK_GCC}"]),
     # clang needs two thirds of the time of g++ for this build.
-    "asan": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),
+    "asan": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={STRICT} {SANITIZED}"], *CLANG),
     # Finds objects that g++ 12 destroys twice in a coroutine.
-    "asan-gcc": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={QUICK_GCC} {SANITIZED}"]),
-    "tsan": Build([*DEBUG, "-Db_sanitize=thread", f"-Dcpp_args={QUICK_GCC} -g1"]),
-    "release": Build(["--buildtype=release", "-Dunity=on", "-Dunity_size=16"], targets=("bench",)),
-    "fuzz": Build([*DEBUG, "-Doptimization=1", "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),
+    "asan-gcc": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={STRICT} {QUICK_GCC} {SANITIZED}"]),
+    "tsan": Build([*DEBUG, "-Db_sanitize=thread", f"-Dcpp_args={STRICT} {QUICK_GCC} -g1"]),
+    "release": Build(["--buildtype=release", "-Dunity=on", "-Dunity_size=16", f"-Dcpp_args={STRICT}"], targets=("bench",)),
+    "fuzz": Build([*DEBUG, "-Doptimization=1", "-Db_sanitize=address,undefined", f"-Dcpp_args={STRICT} {SANITIZED}"], *CLANG),
     # Compiles each source by itself, so that none lacks an include.
     "separate": Build(["-Doptimization=0", "-Ddebug=false", "-Dwerror=true"], *CLANG, ("all", "meson-test-prereq")),
 }

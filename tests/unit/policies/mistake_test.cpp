@@ -16,6 +16,8 @@ struct Packaged {
 
 } // namespace
 
+TEST_CASE("under test a broken expectation aborts the process") { CHECK(mistakes_end_the_process); }
+
 TEST_CASE("a broken expectation keeps the service's last answer, and is told once with its place") {
     const Packaged build;
     Model m = world(2);
