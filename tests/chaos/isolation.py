@@ -11,6 +11,7 @@ import time
 from dataclasses import dataclass
 from typing import Protocol, TypeVar
 
+from lab import crashes
 from lab.world import run
 
 from . import processes
@@ -54,7 +55,7 @@ class Job:
 
 
 def run_isolated(job: Work[Result]) -> tuple[Result | None, float]:
-    """The result, unless the test itself failed (see test.log), and the CPU time."""
+    """The result, unless the test itself failed (see test.log) or Fairway crashed, and the CPU time."""
     job.logs.mkdir()
     (job.logs / "job.pickle").write_bytes(pickle.dumps(job))
     with open(job.logs / "test.log", "w") as log:
@@ -65,8 +66,9 @@ def run_isolated(job: Work[Result]) -> tuple[Result | None, float]:
         _, child.returncode, usage = os.wait4(child.pid, 0)
     finally:
         child.kill()  # if this process is interrupted
+    crashed = [log for log in job.logs.glob("*.log") if crashes.report_log(log)]
     result = job.logs / "history.pickle"
-    return pickle.loads(result.read_bytes()) if result.exists() else None, usage.ru_utime + usage.ru_stime
+    return pickle.loads(result.read_bytes()) if result.exists() and not crashed else None, usage.ru_utime + usage.ru_stime
 
 
 def init() -> None:
@@ -76,7 +78,7 @@ def init() -> None:
     worker = os.fork()
     if not worker:
         return _work(pickle.loads(pathlib.Path(sys.argv[1], "job.pickle").read_bytes()))
-    while os.wait()[0] != worker:
+    while _reap() != worker:
         pass
     while left := processes.started():
         processes.send(left, signal.SIGKILL)
@@ -84,6 +86,17 @@ def init() -> None:
         with contextlib.suppress(ChildProcessError):
             while os.waitpid(-1, os.WNOHANG)[0]:
                 pass
+
+
+def _reap() -> int:
+    """Waits for a process to end, and returns its id. Its name can only be read before it is reaped."""
+    ended = os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)
+    assert ended
+    name = pathlib.Path(f"/proc/{ended.si_pid}/comm").read_text(errors="replace").strip()
+    pid, status = os.waitpid(ended.si_pid, 0)
+    if name.startswith("fairway"):
+        crashes.report_status(name, os.waitstatus_to_exitcode(status))
+    return pid
 
 
 def _work(job: Work[object]) -> None:

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable
 
 from lab.network import inside, namespace
 
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C", "FAIRWAY_ABORT_ON_MISTAKE": "1"}
 
 
 def spawn(place: str | None, log: pathlib.Path, *words: object, user: str | None = None, **environment: str) -> None:

@@ -15,6 +15,7 @@ import time
 import urllib.error
 import urllib.request
 
+from . import crashes
 from .dns import Silence, ask
 from .world import Failure, PATIENCE, Process, ROOT, wait_until
 
@@ -170,8 +171,10 @@ class Fairwayd:
         return result.stdout if expect == 0 else result.stdout + result.stderr
 
     def try_ctl(self, *arguments, timeout=60):
-        return subprocess.run([program("fairwayctl"), "--socket", self.socket, *map(str, arguments)],
-                              capture_output=True, text=True, timeout=timeout, env={**os.environ, **SANITIZERS})
+        result = subprocess.run([program("fairwayctl"), "--socket", self.socket, *map(str, arguments)],
+                                capture_output=True, text=True, timeout=timeout, env={**os.environ, **SANITIZERS})
+        crashes.report_status("fairwayctl", result.returncode)
+        return result
 
     def reload(self, expect=0):
         return self.ctl("reload", expect=expect, timeout=60 * PATIENCE)

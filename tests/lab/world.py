@@ -14,6 +14,8 @@ import sys
 import tempfile
 import time
 
+from . import crashes
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]  # the source tree
 _libc = ctypes.CDLL(None, use_errno=True)
 _PR_SET_PDEATHSIG = 1
@@ -21,6 +23,7 @@ _PR_SET_CHILD_SUBREAPER = 36
 _CLONE_NEWNS = 0x20000
 # A deadline only ends a test that would otherwise hang, so a slow or busy machine gets this many times as long.
 PATIENCE = float(os.environ.get("FAIRWAY_PATIENCE", "3"))
+os.environ.setdefault("FAIRWAY_ABORT_ON_MISTAKE", "1")  # a broken `expect` ends a daemon under test
 
 
 class Failure(AssertionError):
@@ -257,6 +260,13 @@ class Lab:
                 if int(stat[1]) == os.getpid():
                     yield int(entry.name)
 
+    def _report_crashes(self) -> None:
+        daemons = [p for p in self.processes if p.name.startswith("fairway") or any(word.endswith("/fairwayd") for word in p.command)]
+        for process in daemons:
+            crashes.report_status(process.name, process.popen.returncode)
+        for log in {process.log for process in daemons}:
+            crashes.report_log(log)
+
     def close(self):
         """Ends every process by pid, latest first, and removes the directory."""
         if self._closed:
@@ -272,6 +282,7 @@ class Lab:
         for pid in self._left_behind():
             os.kill(pid, signal.SIGKILL)
             os.waitpid(pid, 0)
+        self._report_crashes()
         for function in self.at_close:
             function()
         shutil.rmtree(self.directory, ignore_errors=True)

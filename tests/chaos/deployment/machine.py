@@ -71,6 +71,8 @@ class Image:
             else:
                 path.unlink()
         (root / "etc/systemd/system/console-getty.service").symlink_to("/dev/null")
+        (root / "etc/systemd/system.conf.d").mkdir(exist_ok=True)
+        (root / "etc/systemd/system.conf.d/test.conf").write_text("[Manager]\nDefaultEnvironment=FAIRWAY_ABORT_ON_MISTAKE=1\n")
         with open(root / "etc/ssl/certs/ca-certificates.crt", "a") as bundle:
             bundle.write(authority.read_text())
         packages.prepare(root, tree)
