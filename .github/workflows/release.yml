@@ -12,6 +12,17 @@ jobs:
   tests:
     uses: ./.github/workflows/tests.yml
 
+  # Runs no test: it compares tests/release.results with the sources.
+  results:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Check that every test program has passed
+        run: ./tests/run --release --check
+
   package:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -45,7 +56,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [tests, package]
+    needs: [tests, results, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -34,7 +34,8 @@ def _(lab: Lab) -> None:
     release = WORKFLOWS["release"]
     equal(release[True], {"push": {"tags": ["v*"]}}, "events")  # YAML 1.1 reads `on` as a boolean
     equal(release["jobs"]["tests"]["uses"], "./.github/workflows/tests.yml", "the tests")
-    equal(release["jobs"]["publish"]["needs"], ["tests", "package"], "what publishing needs")
+    equal(release["jobs"]["publish"]["needs"], ["tests", "results", "package"], "what publishing needs")
+    equal(release["jobs"]["results"]["steps"][-1]["run"], "./tests/run --release --check", "the check of the results")
     scripts = "".join(step.get("run", "") for step in release["jobs"]["publish"]["steps"])
     equal(re.findall(r"ghcr\.io/[^\"]*", scripts), ["ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"], "places in the registry")
 

@@ -12,9 +12,11 @@ import signal
 import sys
 import time
 
+from . import release
 from .parts import parse_part, part_of
-from .results import Phase, failed_before, remember_failed, summarize
+from .results import Phase, summarize
 from .schedule import Schedule
+from .store import Store, all_records, failed_before
 from .table import TIERS, Program, campaign, read_table
 
 
@@ -25,7 +27,8 @@ def seed_of_today() -> int:
 def chosen(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list[Program]:
     table = read_table()
     if options.failed:
-        return [p for p in dict.fromkeys(table + [p.sanitized() for p in table]) if p.label in failed_before()]
+        failed = failed_before()
+        return [p for p in dict.fromkeys(table + [p.sanitized() for p in table]) if p.label in failed]
     patterns = [pattern for text in options.only for pattern in text.split(",")]
     for pattern in patterns:
         if not fnmatch.filter((p.name for p in table), pattern):
@@ -39,13 +42,16 @@ def chosen(parser: argparse.ArgumentParser, options: argparse.Namespace) -> list
     return [p.sanitized() if options.tier == "all" or (options.tier == "full" and "late-asan" not in p.flags) else p for p in table]
 
 
-def main() -> int:
-    before = float(os.environ.pop("FAIRWAY_SECONDS", "0"))  # that tests/run took to install the build's packages
+def make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="tests/run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--full", dest="tier", action="store_const", const="full", default="quick",
                         help="the first tier with ASan and UBSan; adds lint and more third-party servers")
     parser.add_argument("--all", dest="tier", action="store_const", const="all",
                         help="--full, and drills, slow stores, fuzzers, clang, packaging and random simulations; takes hours")
+    parser.add_argument("--release", action="store_true",
+                        help="the programs of --all that have no pass for these sources; exits with 0 only if none is missing")
+    parser.add_argument("--minutes", type=float, metavar="N", help="with --release: start nothing after N minutes; the next run continues")
+    parser.add_argument("--check", action="store_true", help="with --release: run nothing, and judge by tests/release.results")
     parser.add_argument("--campaign", action="store_true",
                         help="only the programs that draw random events, on new seeds; --all runs them on fixed ones")
     parser.add_argument("--seed", type=int, metavar="N", help="the first seed of --campaign; the default is made of today's date")
@@ -54,7 +60,22 @@ def main() -> int:
                        help="only these programs, of any tier: names or patterns such as 'wire-*', separated by commas")
     which.add_argument("--failed", action="store_true", help="only the programs that failed when they last ran")
     parser.add_argument("--part", type=parse_part, metavar="K/N", help="only the Kth of N parts, which take about equally long")
+    return parser
+
+
+def main() -> int:
+    before = float(os.environ.pop("FAIRWAY_SECONDS", "0"))  # that tests/run took to install the build's packages
+    origin = time.monotonic() - before
+    parser = make_parser()
     options = parser.parse_args()
+    if options.release:
+        if options.campaign or options.failed or options.tier == "full":
+            parser.error("--release excludes --campaign, --failed and --full")
+        if refusal := release.refusal():
+            parser.exit(2, f"tests/run: {refusal}\n")
+        options.tier = "all"
+    elif options.check or options.minutes is not None:
+        parser.error("--check and --minutes need --release")
     if options.seed is not None and not options.campaign:
         parser.error("--seed needs --campaign")
     programs = chosen(parser, options)
@@ -73,10 +94,13 @@ def main() -> int:
         return 0
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda n, _: sys.exit(128 + n))
-    schedule = Schedule(programs, time.monotonic() - before)
+    if options.release:
+        required = [p.sanitized() for p in read_table()]
+        fit = release.check(required) if options.check else release.Release(required, origin, options.minutes).run(programs)
+        return 0 if fit else 1
+    schedule = Schedule(programs, origin, Store(all_records()).add)
     schedule.phases["packages of the build"] = Phase(0, before, 0)
     schedule.run()
-    remember_failed(schedule.results)
     return 0 if summarize(schedule.results, schedule.phases, time.monotonic() - schedule.origin) else 1
 
 

@@ -43,6 +43,10 @@ class Child:
             self.failure = f"timeout after {self.limit:.0f} s"
         return self._process.returncode is not None
 
+    @property
+    def status(self) -> int | None:
+        return self._process.returncode
+
     def _starved(self) -> float:
         """Seconds for which the process has waited for a core."""
         with contextlib.suppress(OSError, IndexError):

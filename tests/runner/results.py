@@ -3,9 +3,7 @@
 import dataclasses
 import re
 
-from .table import ROOT, Program
-
-FAILED = ROOT / ".cache" / "failed"  # a label a line, for --failed
+from .table import Program
 
 
 @dataclasses.dataclass
@@ -15,6 +13,9 @@ class Result:
     failed: int = 0
     skipped: frozenset[str] = frozenset()  # "name of the case: why"
     why: str = ""
+    severe: bool = False
+    seconds: float = 0
+    ran: bool = True  # false: a step that it needs has failed
 
 
 def judge(program: Program, output: str, failure: str, strict: bool) -> Result:
@@ -38,15 +39,6 @@ def failures_in(output: str) -> list[str]:
     """The first lines of each report of a failed case or of a sanitizer."""
     reports = re.findall(r"^(?:FAILED .*|.*(?:ERROR|WARNING: ThreadSanitizer|runtime error):.*)(?:\n +.*){0,15}", output, re.M)
     return [line for report in reports[:8] for line in report.splitlines()]
-
-
-def failed_before() -> set[str]:
-    return set(FAILED.read_text().splitlines()) if FAILED.exists() else set()
-
-
-def remember_failed(results: list[Result]) -> None:
-    labels = failed_before() - {r.program.label for r in results} | {r.program.label for r in results if r.failed}
-    FAILED.write_text("".join(f"{label}\n" for label in sorted(labels)))
 
 
 def minutes(seconds: float) -> str:

@@ -5,12 +5,14 @@ import re
 import shlex
 import sys
 import time
+from collections.abc import Callable
 
 from lab.world import PATIENCE
 
 from .builds import DEB, Step, directory_of, needs_of, steps_for
 from .processes import LOW_PRIORITY, OWN_NETWORK, Child, can_isolate
 from .results import Phase, Result, failures_in, judge, minutes
+from .severity import severe_failure
 from .table import ROOT, Program
 
 CORES = len(os.sched_getaffinity(0))
@@ -30,15 +32,16 @@ def command_of(program: Program) -> list[str]:
 
 
 def environment_of(program: Program) -> dict[str, str]:
-    env = SANITIZER_OPTIONS | {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
+    env = SANITIZER_OPTIONS | {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1", "FAIRWAY_ABORT_ON_MISTAKE": "1"}
     if program.build == "deb":
         return env | {"FAIRWAY_DEB": str(next(DEB.glob("*.deb")))}
     return env | ({"FAIRWAY_BUILD": str(ROOT / directory_of(program.build))} if program.build else {})
 
 
 class Schedule:
-    def __init__(self, programs: list[Program], origin: float) -> None:
-        """`origin`: when the run began, by time.monotonic()."""
+    def __init__(self, programs: list[Program], origin: float, keep: Callable[[Result], None]) -> None:
+        """`origin`: when the run began, by time.monotonic(). `keep` gets each result when its program ends."""
+        self._keep = keep
         self.origin = origin
         self.results: list[Result] = []
         self.phases: dict[str, Phase] = {}
@@ -50,11 +53,20 @@ class Schedule:
         self._isolated = False
         self._said = time.monotonic()
 
-    def run(self) -> None:
+    def skip_steps(self) -> None:
+        """For programs whose packages and builds are ready."""
+        self._done, self._steps = {step.name for step in self._steps}, []
+        self._isolated = can_isolate()
+
+    def run(self, builds_first: bool = False, has_time: Callable[[], bool] = lambda: True) -> None:
+        """When the time is over, nothing more starts, and what runs may end."""
         try:
             while self._steps or self._programs or self._running:
+                if not has_time():
+                    self._steps, self._programs = [], []
                 self._start_steps()
-                self._start_programs()
+                if not (builds_first and self._is_building()):
+                    self._start_programs()
                 time.sleep(0.1)
                 for child in [child for child in self._running if child.ended()]:
                     job = self._running.pop(child)
@@ -64,6 +76,13 @@ class Schedule:
         finally:
             for child in self._running:
                 child.stop()
+
+    def _is_building(self) -> bool:
+        return bool(self._steps) or any(isinstance(job, Step) for job in self._running.values())
+
+    def _add(self, result: Result) -> None:
+        self._keep(result)
+        self.results.append(result)
 
     def _start_steps(self) -> None:
         busy = {job.lane for job in self._running.values() if isinstance(job, Step)}
@@ -80,7 +99,7 @@ class Schedule:
         for program in list(self._programs):
             if broken := needs_of(program) & self._broken:
                 self._programs.remove(program)
-                self.results.append(Result(program, failed=1, why=f"not run, because `{min(broken)}` failed"))
+                self._add(Result(program, failed=1, ran=False, why=f"not run, because `{min(broken)}` failed"))
             elif needs_of(program) <= self._done and self._has_room(program):
                 self._programs.remove(program)
                 self._running[self._start(program)] = program
@@ -115,8 +134,10 @@ class Schedule:
 
     def _program_ended(self, program: Program, child: Child) -> None:
         self._count(f"{program.build}: run" if program.build else "run without a build", child)
-        result = judge(program, child.output(), child.failure, os.environ.get("CI") == "true")
-        self.results.append(result)
+        severe = severe_failure(child.output(), child.status)
+        result = judge(program, child.output(), severe or child.failure, os.environ.get("CI") == "true")
+        result.severe, result.seconds = bool(severe), child.seconds
+        self._add(result)
         mark = "FAILED" if result.failed else "ok" if result.passed else "skipped"
         self._say(f"{mark:7} {program.label:34} {result.passed:4} passed {result.failed:3} failed {child.seconds:6.0f} s, CPU {child.cpu:4.0f} s")
         if result.failed:

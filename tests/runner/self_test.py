@@ -6,9 +6,12 @@ import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from lab import Lab, check, equal, story, tell  # noqa: E402
+from lab import Lab, Skip, check, equal, story, tell  # noqa: E402
+from runner import tree  # noqa: E402
+from runner.inputs import Inputs  # noqa: E402
 from runner.results import judge  # noqa: E402
 from runner.schedule import command_of  # noqa: E402
+from runner.severity import severe_failure  # noqa: E402
 from runner.table import FIXED_SEED, ROOT, Program, campaign, read_table  # noqa: E402
 
 
@@ -50,6 +53,36 @@ def _(lab: Lab) -> None:
     equal(seeds(table), [f"FAIRWAY_SWARM_FIRST={FIXED_SEED}"], "the seed of --all")
     equal(seeds(campaign(table, 5)), ["FAIRWAY_SWARM_FIRST=5"], "the seed of a campaign")
     equal([program.name for program in campaign(table, 5) if program.tier != "all"], [], "programs of the first tiers in a campaign")
+
+
+@story("sanitizer reports, crashes and breaches of G1 to G4 are severe, and other failures are not")
+def _(lab: Lab) -> None:
+    breaches = ["FAILED G3, postgresql 12: east accepted", "FAILED G2: west lacks writes", "swarm --pair 7 --events 0: G4: shop answers east",
+                "TEST CASE:  G1, G6: a planned switch", "  logged: G3: east accepts writes"]
+    crashes = ["==7==ERROR: LeakSanitizer: detected memory leaks", "WARNING: ThreadSanitizer: data race", "a.cpp:3:9: runtime error: shift",
+               "a.cpp:3: FATAL ERROR: test case CRASHED: SIGABRT"]
+    others = ["FAILED G6, postgresql 12: no write", "40\tG3: a hook runs alone", "ok      a fence violates G3", "panic: runtime error: index"]
+    lines = breaches + crashes + others
+    for status, severe in ((1, breaches + crashes), (0, crashes)):
+        equal([n for n, line in enumerate(lines) if bool(severe_failure(line, status)) != (line in severe)], [], f"misjudged lines at status {status}")
+    equal([status for status in (1, -6, -9, -11, -15, 134, 143) if severe_failure("", status)], [-6, -11, 134], "crashes")
+
+
+@story("a program depends on the product and on the tests, data and pages that it uses")
+def _(lab: Lab) -> None:
+    if not (files := tree.digests()):
+        raise Skip("needs a git checkout")
+    inputs, programs = Inputs(files, tree.read), {program.name: program for program in read_table()}
+    uses = {"checks": ["tests/integration/grpc_health.py", "tests/lab/gateways.yaml", "tests/runner/builds.py", "packaging/version", "meson.build"],
+            "cluster-procedures": ["docs/cluster-operations.md"], "routing-examples": ["tests/packaging/markdown_pages.py", "docs/traffic.md"],
+            "compat-f05b147": [name for name in files if name.startswith("tests/compat/")], "chaos-mariadb": ["tests/chaos/mariadb.py", "tests/chaos/ssh"],
+            "unit-policies": ["docs/alarms.md", "tests/join.py"], "sim-transcripts": ["docs/incidents.md", "tests/sim/pager/site-loss.pair.txt"]}
+    unrelated = {"tests/integration/zookeeper.py", "docs/internals/releasing.md", "tests/programs.table"}
+    for name, used in uses.items():
+        equal(inputs.of(programs[name]) & {*used, *unrelated}, set(used), f"inputs of {name}")
+    check("docs/internals/releasing.md" in inputs.of(programs["documents"]), "documents reads every page")
+    for name in ("lint", "package", "debian13", "tour", "separate-sources"):
+        equal(set(files) - inputs.of(programs[name]), set(), f"files that {name} does not depend on")
 
 
 tell()
