@@ -24,7 +24,6 @@ from chaos.playbooks.guards import Faults, Outages  # noqa: E402
 from chaos.playbooks.upgrade import Upgrade  # noqa: E402
 from chaos.release import UNLINKED, obtain  # noqa: E402
 from lab import Lab, Skip, check, needs_namespaces, needs_root, story, tell  # noqa: E402
-from lab.world import run  # noqa: E402
 
 SCENARIOS: dict[str, type[AnsibleScenario]] = {"example": Example, "faults": Faults, "outages": Outages, "upgrade": Upgrade, "cluster": Cluster}
 
@@ -46,8 +45,7 @@ class Packages:
 
 
 def old_tree(lab: Lab) -> pathlib.Path:
-    build, tree = obtain(lab, None, UNLINKED).programs, lab.directory / "old"
-    run("ninja", "-C", build, "package")
+    build, tree = obtain(None, UNLINKED, ("package",)).programs, lab.directory / "old"
     packages.stage(build, tree)
     return tree
 

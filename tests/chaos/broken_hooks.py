@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Proves that the chaos test demands success: each broken hook fails a schedule that the shipped hooks pass (`run --fixed short`). It needs root.
 
-The broken hooks are wrappers around the shipped ones for PostgreSQL. $FAIRWAY_BUILD has the programs.
+The broken hooks are wrappers around the shipped ones for PostgreSQL. Another wrapper keeps fairwayd from failing over. $FAIRWAY_BUILD has the programs.
 """
 
 import contextlib
@@ -11,20 +11,26 @@ import pathlib
 import shlex
 import shutil
 import sys
+import tempfile
+import textwrap
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[0] = str(ROOT / "tests")
-from chaos.campaign import run_campaign  # noqa: E402
+from chaos.campaign import find_program, run_campaign  # noqa: E402
 from chaos.name_server import HOOK_TIMEOUTS  # noqa: E402
 from chaos.report import Outcome, describe  # noqa: E402
-from chaos.schedule import FIXED, SHORT_NAMES  # noqa: E402
+from chaos.schedule import FIXED, SHORT_NAMES, Event, Schedule, Setup  # noqa: E402
 from lab import Lab, check, needs_namespaces, needs_root, story, tell  # noqa: E402
 
 STORE = "postgresql"
 SHIPPED = ROOT / "packaging/runbooks" / STORE
 BUILD = pathlib.Path(os.environ.get("FAIRWAY_BUILD", ROOT / "build")).resolve()
+# Its probes have to fail 100 times, so it promises a failover and does not notice the loss of a site.
+NEVER_FAILS_OVER = """#!/bin/sh
+sed -i 's/"rise": 2/"fall": 100, &/' "$2" && exec {fairwayd} "$@"
+"""
 
 
 @dataclass(frozen=True)
@@ -62,18 +68,36 @@ def run_all(lab: Lab) -> dict[Defect, Outcome]:
         return dict(zip(DEFECTS, pool.map(run_with, DEFECTS, (lab.directory / f"hooks-{number}" for number in range(len(DEFECTS))))))
 
 
+def expect_violations(outcome: Outcome, violations: tuple[tuple[str, str], ...]) -> None:
+    found = outcome.verdict.violations if outcome.verdict else []
+    quoted = textwrap.indent(describe(STORE, outcome), "    > ")  # so that tests/run does not take a provoked breach for a real one
+    for rule, words in violations:
+        check(any(v.guarantee == rule and words in v.text for v in found), f"no violation of {rule} has \"{words}\"; logs: {outcome.logs}\n{quoted}")
+    print(describe(STORE, outcome).splitlines()[0])
+    shutil.rmtree(outcome.logs.parent)
+
+
 def add_story(defect: Defect) -> None:
     @story(f"{defect.name} violates {' and '.join(rule for rule, _ in defect.violations)} in {defect.schedule}")
     def _(outcomes: dict[Defect, Outcome]) -> None:
         check(defect.schedule in SHORT_NAMES, "the shipped hooks are not tested with this schedule")
-        outcome = outcomes[defect]
-        found = outcome.verdict.violations if outcome.verdict else []
-        for rule, words in defect.violations:
-            check(any(v.guarantee == rule and words in v.text for v in found), f"no violation of {rule} has \"{words}\"; logs: {outcome.logs}\n{describe(STORE, outcome)}")
-        print(describe(STORE, outcome).splitlines()[0])
-        shutil.rmtree(outcome.logs.parent)
+        expect_violations(outcomes[defect], defect.violations)
 
 
 for each in DEFECTS:
     add_story(each)
+
+
+@story("a Fairway that never fails over violates G6")
+def _(outcomes: dict[Defect, Outcome]) -> None:
+    schedule = Schedule("never-fails-over", Setup(), (Event("power", "primary", 0, 25),))
+    with tempfile.TemporaryDirectory() as directory, contextlib.redirect_stdout(io.StringIO()):
+        programs = pathlib.Path(directory)
+        shutil.copy(find_program(BUILD, "fairwayctl"), programs)
+        (programs / "fairwayd").write_text(NEVER_FAILS_OVER.format(fairwayd=shlex.quote(str(find_program(BUILD, "fairwayd")))))
+        (programs / "fairwayd").chmod(0o755)
+        outcome, = run_campaign(STORE, [schedule], programs, SHIPPED.parent, 1, keep=True)
+    expect_violations(outcome, (("G6", ""),))
+
+
 tell(run_all)

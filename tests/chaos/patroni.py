@@ -57,4 +57,4 @@ class Patroni(Postgresql):
 
     def sites_conf(self, site: str) -> str:
         return (f"api[{site}]=http://{address(site)}:{API_PORT} stream_host[{site}]={address(site)}\n"
-                f"declare -A host data\nbin={BIN} host[{site}]={site} data[{site}]={self.data(site)}")  # the hooks of f05b147 declare neither
+                f"bin={BIN} host[{site}]={site} data[{site}]={self.data(site)}")

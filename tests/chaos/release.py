@@ -1,12 +1,18 @@
-"""The programs and the hooks of an earlier release."""
+"""The programs and the hooks of an earlier release. Each is built once, in .cache/releases, also if several tests ask at once."""
 
+import fcntl
+import os
 import pathlib
+import shutil
 import subprocess
+import zlib
 from dataclasses import dataclass
 
-from lab import Lab, needs_namespaces, needs_root
+from lab import needs_namespaces, needs_root
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+CACHE = ROOT / ".cache" / "releases"
+PROGRAMS = ("daemon/fairwayd", "daemon/ctl/fairwayctl")
 RELEASE = "f05b147"
 UNLINKED = "822f8e9"  # version 0.3.0, the last without `cluster.pair`
 HOOKS = {RELEASE: "packaging/examples/runbook", UNLINKED: "packaging/runbooks"}
@@ -17,20 +23,33 @@ UNITY_SIZE = {RELEASE: 8, UNLINKED: 16}
 class Release:
     programs: pathlib.Path
     hooks: pathlib.Path
-    directory: pathlib.Path
 
 
-def obtain(lab: Lab, built: pathlib.Path | None, commit: str = RELEASE) -> Release:
-    """The hooks come from git. So do the programs, unless a build of them is given."""
+def obtain(built: pathlib.Path | None, commit: str = RELEASE, targets: tuple[str, ...] = PROGRAMS) -> Release:
+    """The hooks come from git. So do the programs, unless a build of them is given. An interrupted build continues."""
     needs_root()
     needs_namespaces()
-    source = lab.directory / commit
-    source.mkdir()
-    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], check=True, stdout=subprocess.PIPE).stdout
-    subprocess.run(["tar", "-x", "-C", source], input=archive, check=True)
-    build = built or source / "build"
-    if not built:
-        # The unit size is that of its package. In larger units its private names collide.
-        subprocess.run(["meson", "setup", build, source, "-Doptimization=0", "-Ddebug=false", "-Dunity=on", f"-Dunity_size={UNITY_SIZE[commit]}"], check=True)
-        subprocess.run(["meson", "compile", "-C", build, "fairwayd:executable", "fairwayctl:executable"], check=True)
-    return Release(build.resolve(), source / HOOKS[commit], lab.directory)
+    # The unit size is that of its package. In larger units its private names collide.
+    options = ["-Doptimization=0", "-Ddebug=false", "-Dunity=on", f"-Dunity_size={UNITY_SIZE[commit]}"]
+    home = CACHE / f"{commit}-{zlib.crc32(str((ROOT, options)).encode()):08x}"  # a build directory cannot be moved
+    source, build = home / "source", home / "build"
+    home.mkdir(parents=True, exist_ok=True)
+    with open(home / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+
+        def run(*command: str | pathlib.Path) -> None:
+            # Without the ceiling, packaging/version would give the old programs the commit of this checkout.
+            subprocess.run(command, check=True, env=os.environ | {"GIT_CEILING_DIRECTORIES": str(CACHE.resolve())})
+
+        def make_once(directory: pathlib.Path, *command: str | pathlib.Path) -> None:
+            if not directory.with_suffix(".done").exists():
+                shutil.rmtree(directory, ignore_errors=True)
+                directory.mkdir()
+                run(*command)
+                directory.with_suffix(".done").touch()
+
+        make_once(source, "bash", "-o", "pipefail", "-c", 'git -C "$0" archive "$1" | tar -x -m -C "$2"', ROOT, commit, source)
+        if not built:
+            make_once(build, "meson", "setup", build, source, *options)
+            run("ninja", "-C", build, *targets)
+    return Release((built or build).resolve(), source / HOOKS[commit])

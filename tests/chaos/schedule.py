@@ -106,7 +106,7 @@ class Schedule:
 
 
 def draw(store: str, seed: int, states: bool = True) -> Schedule:
-    """One event that can move the primary, and one to three that overlap it or its consequences. proof.py names seeds: run it after a change here.
+    """One event that can move the primary, and one to three that overlap it or its consequences.
 
     With `states`, two of four consecutive seeds also get a state of the databases, and one of five ends with an isolated standby site.
     That changes no other choice.

@@ -62,4 +62,4 @@ parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.R
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="where the new fairwayd and fairwayctl are")
 parser.add_argument("--old", type=pathlib.Path, help=f"where those of {RELEASE} are; by default they are built from git")
 options = parser.parse_args()
-tell(lambda lab: obtain(lab, options.old))
+tell(lambda lab: obtain(options.old))
