@@ -178,6 +178,7 @@ struct Hook {
     std::string http;              ///< https:// (http:// to loopback only); empty if `exec` is given
     Duration timeout = 60s;
     bool required = true; ///< fence: without its success nothing is promoted
+    bool shipped = false; ///< `exec` is one of the programs that come with Fairway
     std::vector<std::string> environment{}; ///< NAME=VALUE, besides the variables of the switch
     bool operator==(const Hook&) const = default;
 };

@@ -416,6 +416,7 @@ void Engine::State::rebind(Now now) {
     model = with_addresses(configured, aliases);
     bind_members(now);
     convene(now);
+    regroup_databases(now);
     users.stranded.clear(); // the members have other slots
     for (const ServiceState& s : services) note_state(users, s, context(s.index, now));
     for (ServiceIndex s : std::exchange(realiased, {})) mark(s);

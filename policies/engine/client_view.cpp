@@ -70,16 +70,6 @@ std::optional<Duration> loss_if_left(const ServiceState& s, const ServiceContext
     return quorum ? std::optional(Duration{}) : std::nullopt;
 }
 
-/// The services that may have moved the database of this one.
-std::vector<const ServiceState*> movers(const ServiceState& s, const ServiceContext& c) {
-    std::vector<const ServiceState*> all{&s};
-    if (!c.service.follows_primary()) return all;
-    for (const auto* some : {&c.users->switching, &c.users->switched})
-        for (const ServiceIndex other : *some)
-            if (other != s.index && share_database(s, c, c.all[other])) all.push_back(&c.all[other]);
-    return all;
-}
-
 Unobserved unobserved_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
                              Instant failure) {
     Unobserved worst = Unobserved::none;
@@ -90,9 +80,10 @@ Unobserved unobserved_writes(const ServiceState& s, const ServiceContext& c, End
     const auto note_open = [&](const Switch& w) {
         note(w.from, w.fence.powered_off, w.promotion_begun && (w.fence.failed() || w.fence.skipped()));
     };
-    if (const auto* other = switch_elsewhere(s, c)) note_open(other->is);
-    for (const ServiceState* mover : movers(s, c)) {
-        if (mover->running) note_open(*mover->running);
+    for (const Operation<Switch>& w : switches_of(s, c))
+        if (!w.orphaned && moves_with(s, c, *w.initiator)) note_open(*w.is);
+    for (const ServiceState* mover : initiators_of(s, c)) {
+        if (!moves_with(s, c, *mover)) continue;
         if (const auto& end = mover->last_switch; end && c.now.at(end->at) >= failure)
             note(end->from, end->powered_off, end->unfenced);
     }
@@ -146,8 +137,9 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
         view.sites.back().simulated =
             c.drill && !view.joined_during_drill && c.datacenter(e) == c.drill->datacenter;
     }
-    for (const ServiceState* mover : movers(s, c))
-        if (mover->lost_writes && (!view.lost_writes || mover->lost_writes->at > view.lost_writes->at))
+    for (const ServiceState* mover : initiators_of(s, c))
+        if (moves_with(s, c, *mover) && mover->lost_writes &&
+            (!view.lost_writes || mover->lost_writes->at > view.lost_writes->at))
             view.lost_writes = mover->lost_writes;
     view.no_answer =
         (s.all_down || s.all_excluded) && std::ranges::none_of(view.sites, &ClientView::Site::answered);

@@ -144,6 +144,7 @@ ServiceContext Engine::State::context(ServiceIndex s, Now now) const {
             votes ? &votes : nullptr,
             &users,
             &tracks,
+            &databases,
             &plans,
             former_primaries,
             short_of_space};
@@ -189,6 +190,7 @@ void Engine::State::set_due(ServiceIndex s, Instant due) {
 void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     if (services[s].due) dues.insert({*services[s].due, s});
     note_state(users, services[s], context(s, now));
+    databases.note(services[s], context(s, now));
     if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
     share_switch(s, out, now);
     RecordSync(*this, out, now).share_frozen(services[s]);
@@ -205,6 +207,11 @@ void Engine::State::note_promotion(ServiceIndex index, const std::string& datace
     };
     if (note(index))
         for (const ServiceIndex other : sharing_database(services[index], context(index, now))) note(other);
+}
+
+void Engine::State::mark_database(ServiceIndex s, Now now) {
+    mark(s);
+    for (const ServiceIndex other : sharing_database(services[s], context(s, now))) mark(other);
 }
 
 void Engine::State::mark_all() {
@@ -289,6 +296,7 @@ Effects Engine::State::turns(Now now) {
         const ServiceContext c = context(s, now);
         note_served(users, s, c);
         note_state(users, services[s], c); // restored, or changed by a command
+        databases.note(services[s], c);
     }
     for (ServiceIndex s : todo)
         if (std::exchange(dirty[s], 0)) out.append(turn(s, now)); // else it went with its group

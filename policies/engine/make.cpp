@@ -189,6 +189,11 @@ void Engine::State::bind_members(Now now, std::optional<Binding> prepared) {
         if (!gone(slot)) doubt.witnesses.push_back(slot);
 }
 
+void Engine::State::regroup_databases(Now now) {
+    databases.regroup(*model, *binding);
+    for (const ServiceState& s : services) databases.note(s, context(s.index, now));
+}
+
 std::vector<ServiceState> Engine::State::adopt_services(const std::optional<Handover>& models, Now now) {
     const auto same = [](const Service& a, const Service& b) {
         return a.name == b.name && a.family == b.family;
@@ -235,6 +240,7 @@ std::vector<ServiceState> Engine::State::adopt(BoundModel next, const Restored& 
     group_pauses.assign(model->groups.size(), Instant{});
     users = {};
     users.served.resize(model->datacenters.size());
+    regroup_databases(now);
     mark_all();
     return old_services;
 }
@@ -282,6 +288,7 @@ void Engine::State::restore(const Restored& restored, Now now) {
         if (r == written.end()) r = written.find(service.name.to_string()); // its families were together
         if (r != written.end()) policies::restore(s, r->second->fields(), *model, now, other_names, &plans);
         s.pair = after_start(s.pair, age, now.mono);
+        databases.note(s, context(s.index, now));
     }
 
     std::unordered_map<std::string, const MemberRecord*> known;

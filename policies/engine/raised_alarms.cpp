@@ -52,21 +52,6 @@ std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
     return "The primary has left " + c.datacenter(s.followed->endpoint) + ", and traffic does not follow it.";
 }
 
-/// A node has a rejoin of the service's database in this datacenter that has not failed.
-bool is_being_rejoined(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const auto is_at_work = [&](const Rejoin& r) {
-        return r.datacenter == c.datacenter(e) && r.failure.empty();
-    };
-    std::vector<ServiceIndex> users = sharing_database(s, c);
-    users.push_back(s.index);
-    return std::ranges::any_of(users, [&](ServiceIndex user) {
-        if (c.all[user].rejoin) return is_at_work(*c.all[user].rejoin);
-        const auto peers = c.votes->rejoins.find(c.model.services[user].title());
-        return peers != c.votes->rejoins.end() && !c.votes->orphaned(peers->second) &&
-               is_at_work(peers->second.is);
-    });
-}
-
 /// The alarms of one service, derived from its state: raised and cleared with it.
 class Alarms {
   public:
@@ -179,7 +164,11 @@ class Alarms {
         const Duration lasts = c_.now.mono - s_.refused_since;
         a.quiet = c_.model.cluster.nodes.size() > 1 && c_.service.hooks.contains(Hook::Step::rejoin) &&
                   lasts < rejoin_stops_old_primary;
-        if (c_.votes && c_.votes->is_pair() && lasts < site_boots && is_being_rejoined(s_, c_, e))
+        const auto stops_it = [&](const Operation<Rejoin>& r) {
+            return !r.orphaned && r->datacenter == dc(e) && r->failure.empty();
+        };
+        if (c_.votes && c_.votes->is_pair() && lasts < site_boots &&
+            std::ranges::any_of(rejoins_of(s_, c_), stops_it))
             a.severity = Severity::warning;
     }
     void overload(const std::vector<LoadedSite>& sites) {

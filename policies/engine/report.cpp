@@ -218,7 +218,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
     r.coming_failover = coming_failover(s, c);
-    r.moved_by_another = s.no_primary && (switching_database(s, c) || switch_elsewhere(s, c));
+    r.moved_by_another = s.no_primary && (rival_switch(s, c) || switch_elsewhere(s, c));
     r.rejoins = c.service.hooks.contains(Hook::Step::rejoin);
     r.has_unlinked_servers = c.service.has_unlinked_servers;
     r.has_database = c.service.stateful.has_value();

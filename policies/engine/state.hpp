@@ -9,6 +9,7 @@
 #include "policies/health/cnames.hpp"
 #include "policies/health/doubt.hpp"
 #include "policies/health/votes.hpp"
+#include "policies/service/database.hpp"
 #include "policies/service/service.hpp"
 
 #include <map>
@@ -105,6 +106,7 @@ struct Engine::State {
     std::set<std::pair<Instant, ServiceIndex>> dues; ///< ServiceState::due of all that have one
     std::vector<Instant> group_pauses;               ///< by group: until when results wait for its next turn
     DatabaseUsers users;
+    Databases databases;
     mutable PlanCache plans; ///< of `model`
     std::vector<MemberRecord> outdated;              ///< to be stored without their verdicts
     std::optional<DrillState> drill;                 ///< the one under way, or the last
@@ -125,6 +127,7 @@ struct Engine::State {
                                     const Model* old_model, bool reload = true);
     std::vector<ServiceState> adopt_services(const std::optional<Handover>& models, Now now);
     void take_over(BoundModel next, bool reload, Effects& out, Now now);
+    void regroup_databases(Now now);
     void restore(const Restored& restored, Now now);
     /// To `model`, for which `prepared` was made. What is known keeps its history.
     void bind_members(Now now, std::optional<Binding> prepared = {});
@@ -173,6 +176,7 @@ struct Engine::State {
     void mark(ServiceIndex s);
     void mark(const MemberState& m);
     void mark(const Scope& scope);
+    void mark_database(ServiceIndex s, Now now); ///< the service, and the others of its database
     void mark_all();
     void update(const ServiceState& s, Effects& out, Now now); ///< stores the service and schedules its turn
     void stir(const MemberState& m, Now now); ///< as mark(), but a large group may finish its pause first

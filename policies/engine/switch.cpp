@@ -32,10 +32,10 @@ std::string not_one(const Model& model, const std::string& said) {
 
 /// Another service's switch moves the same database (L15). Empty: none does.
 std::string moved_by_another(const ServiceState& s, const ServiceContext& c) {
-    const ServiceState* other = c.service.follows_primary() ? switching_database(s, c) : nullptr;
+    const auto other = c.service.follows_primary() ? rival_switch(s, c) : Operation<Switch>{};
     if (!other) return {};
-    return "switch " + other->running->id + " moves the same database (" +
-           std::string(step_text(*other->running)) + "). Wait for it to finish";
+    return "switch " + other->id + " moves the same database (" + std::string(step_text(*other.is)) +
+           "). Wait for it to finish";
 }
 
 /// What a planned switch cannot prove (L16). Empty: it can, or moves no database.
@@ -256,7 +256,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     t.subject = s.running->id;
     t.from = s.running->from;
     t.to = t.datacenter = dc;
-    for (const ServiceIndex other : sharing_database(s, c)) mark(other); // what waits there is overtaken
+    mark_database(index, now); // what waits there is overtaken
     return {.accepted = true,
             .message = "switch " + s.running->id + " has started" + (caveat.empty() ? "" : ". " + caveat),
             .details = {s.running->id}};

@@ -136,23 +136,14 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
     const auto stir = [&](const std::string& service) {
         const auto index = model->find_titled(service);
         if (!index) return;
-        mark(*index);
-        for (const ServiceIndex other : sharing_database(services[*index], context(*index, now))) mark(other);
+        databases.note(services[*index], context(*index, now));
+        mark_database(*index, now);
     };
     if (message.locks) {
-        std::map<ServiceIndex, HeldLock> locked;
-        for (const HeldLock& lock : *message.locks) {
-            const auto index = service_of(lock.holder, *model);
-            if (!index) continue;
-            std::vector<ServiceIndex> sharing = sharing_database(services[*index], context(*index, now));
-            sharing.push_back(*index);
-            for (const ServiceIndex user : sharing) locked.emplace(user, lock);
-        }
-        for (ServiceState& s : services) {
-            const auto found = locked.find(s.index);
-            if (s.lock || found != locked.end()) mark(s.index);
-            s.lock = found == locked.end() ? std::nullopt : std::optional(found->second);
-        }
+        const std::vector<HeldLock> before = std::exchange(databases.locks, *message.locks);
+        for (const auto* locks : {&before, &*message.locks})
+            for (const HeldLock& lock : *locks)
+                if (const auto holder = service_of(lock.holder, *model)) mark_database(*holder, now);
     }
     // What the node still has follows. Another node continues what it has lost without an end.
     const auto forget = [&](auto& all, const auto& has_acted) {

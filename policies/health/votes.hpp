@@ -129,19 +129,17 @@ struct Assembly {
     std::uint16_t first_row = 0;         ///< another one after each start
     std::optional<Instant> cut_off;      ///< since when most places are not heard
 
-    struct Elsewhere {
+    /// A switch or a rejoin that another node has.
+    template<class T> struct Copy {
         NodeIndex node = 0;
-        Switch is;
+        T is;
         std::optional<Instant> forgotten{}; ///< the node is back without it, so it has lost its disk
     };
+    using Elsewhere = Copy<Switch>;
+    using Returning = Copy<Rejoin>;
     std::map<std::string, Elsewhere> switches; ///< by service: those that other nodes have
-    struct Returning {
-        NodeIndex node = 0;
-        Rejoin is;
-        std::optional<Instant> forgotten{};
-    };
-    std::map<std::string, Returning> rejoins; ///< likewise: old primaries that other nodes will bring back
-    bool records_answer = false;              ///< the etcd, to this node
+    std::map<std::string, Returning> rejoins;  ///< likewise: old primaries that other nodes will bring back
+    bool records_answer = false;               ///< the etcd, to this node
     struct EtcdFault {
         std::string problem;
         Instant since{};

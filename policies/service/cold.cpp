@@ -42,18 +42,10 @@ std::optional<Instant> copy_taken(const ServiceContext& c, EndpointIndex e) {
     return limited ? limited : other;
 }
 
-/// The switch that moves the service's database, on this node or another; null: there is none.
-const Switch* switch_of_database(const ServiceState& s, const ServiceContext& c) {
-    if (s.running) return &*s.running;
-    if (const ServiceState* other = switching_database(s, c)) return &*other->running;
-    const auto* elsewhere = switch_elsewhere(s, c);
-    return elsewhere ? &elsewhere->is : nullptr;
-}
-
 bool awaits_rejoin_hook(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     if (!c.service.hooks.contains(Hook::Step::rejoin)) return false;
     const std::string& site = c.datacenter(e);
-    if (const Switch* w = switch_of_database(s, c); w && w->from == site) return true;
+    if (const Switch* w = open_switch(s, c).is; w && w->from == site) return true;
     if (s.endpoints[e].owes_rejoin || (s.rejoin && s.rejoin->datacenter == site)) return true;
     if (!c.votes) return false;
     const auto other = c.votes->rejoins.find(c.service.title());
@@ -68,7 +60,7 @@ void time_start(Turn& t, EndpointState& state) {
         t.noted = true;
     }
     if (state.start_due && now >= *state.start_due) return;
-    const Switch* w = switch_of_database(t.s, t.c);
+    const Switch* w = open_switch(t.s, t.c).is;
     const bool promotes = w && !w->waits() && w->promotion_begun && w->step < SwitchStep::await_role;
     if (promotes == state.start_due.has_value()) {
         state.start_due = promotes ? std::nullopt : std::optional(now + t.c.service.start_timeout);
@@ -191,7 +183,7 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
         is_answered(t.s.followed->endpoint) || (lacks_address && !is_answered(old) && !t.s.all_down);
     if (!t.s.plan.undecided && has_left) return std::nullopt;
     // No client stays with a replaced primary that may accept writes (G4).
-    const Switch* w = switch_of_database(t.s, t.c);
+    const Switch* w = open_switch(t.s, t.c).is;
     const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed());
     // In a pair, the old datacenter may have started again behind a partition.
     if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
@@ -209,13 +201,13 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
 }
 
 bool is_stopped_by_switch(const ServiceState& s, const ServiceContext& c) {
-    const Switch* w = c.service.has_cold_standbys() && s.followed ? switch_of_database(s, c) : nullptr;
+    const Switch* w = c.service.has_cold_standbys() && s.followed ? open_switch(s, c).is : nullptr;
     return w && !w->waits() && (w->fence.begun() || w->promotion_begun) &&
            w->from == c.datacenter(s.followed->endpoint);
 }
 
 bool is_stopped_by_switchover(const ServiceState& s, const ServiceContext& c) {
-    return is_stopped_by_switch(s, c) && switch_of_database(s, c)->no_loss();
+    return is_stopped_by_switch(s, c) && open_switch(s, c)->no_loss();
 }
 
 } // namespace fairway::policies

@@ -92,8 +92,6 @@ struct Lasting {
     std::optional<FaultRecord> fault;        ///< the last one, and the data it put at risk
     Shedding shedding;                       ///< what its sites' load leaves them
 
-    std::optional<HeldLock> lock; ///< on its database; not stored here, because each poll of etcd renews it
-
     // What people were told last.
     Instant plan_since{};
     std::string reason;            ///< of the plan, one sentence

@@ -82,18 +82,12 @@ bool is_promoted(const SiteClaim& site, const ServiceState& s) {
 /// The current switch of the database that has begun to replace the followed primary, on either node.
 const Switch* replacing_switch(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed) return nullptr;
-    const auto replaces = [&](const Switch& w, const ServiceState& of) {
-        return w.from == c.datacenter(s.followed->endpoint) && (w.fence.begun() || w.promotion_begun) &&
-               !w.rolled_back() && void_reason(w, of, context_of(c, of.index)).empty();
+    const auto replaces = [&](const Operation<Switch>& w) {
+        return w->from == c.datacenter(s.followed->endpoint) && (w->fence.begun() || w->promotion_begun) &&
+               !w->rolled_back() &&
+               void_reason(*w.is, *w.initiator, context_of(c, w.initiator->index)).empty();
     };
-    for (const ServiceState* user : {&s, switching_database(s, c)})
-        if (user && user->running && replaces(*user->running, *user)) return &*user->running;
-    for (const auto& [title, elsewhere] : c.votes->switches) {
-        const auto index = c.model.find_titled(title);
-        const bool ours = index && (*index == s.index || share_database(s, c, c.all[*index]));
-        if (ours && replaces(elsewhere.is, c.all[*index])) return &elsewhere.is;
-    }
-    return nullptr;
+    return find_switch(s, c, replaces).is;
 }
 
 /// The promotion may have taken effect, and the old primary may have started again since its fence.
@@ -134,20 +128,15 @@ bool has_current_standby(const ServiceState& s, const ServiceContext& c, Endpoin
 bool has_permission(const PairStanding& standing, Instant now) { return standing.may_fail_over_until > now; }
 
 /// The peer's hook still works on this node's standby, and would go on beside a failover (G3).
-bool is_being_rejoined(const ServiceState& s, const ServiceContext& c) {
-    return std::ranges::any_of(c.votes->rejoins, [&](const auto& entry) {
-        const auto index = c.model.find_titled(entry.first);
-        return index && !entry.second.forgotten && entry.second.is.failure.empty() &&
-               (*index == s.index || share_database(s, c, c.all[*index]));
-    });
-}
+bool occupies_peer(const Operation<Rejoin>& r) { return r.copy && !r.copy->forgotten && r->failure.empty(); }
 
 /// Contact with the peer grants the permission to fail over, and responses of the primary extend it.
 std::optional<Instant> permission_until(const ServiceState& s, const ServiceContext& c, PairSites sites) {
     const Instant now = c.now.mono;
     if (seat(s, c) != sites.other || !c.votes->is_pair()) return std::nullopt;
     const auto held = has_permission(s.pair, now) ? s.pair.may_fail_over_until : std::nullopt;
-    if (!has_current_standby(s, c, sites.own) || is_being_rejoined(s, c)) return held;
+    if (!has_current_standby(s, c, sites.own) || std::ranges::any_of(rejoins_of(s, c), occupies_peer))
+        return held;
     const Assembly::Peer& peer = c.votes->peers[c.model.cluster.peer()];
     if (is_in_contact(s, c) && now - peer.since >= contact_settles) return now + permission_lasts;
     Instant response{};

@@ -152,13 +152,13 @@ struct ServiceState : Lasting {
 /// What a service needs to know of all others that may use its database, without visiting them (L15).
 struct DatabaseUsers {
     std::vector<std::set<ServiceIndex>> served; ///< by datacenter: no application of theirs fails there
-    std::set<ServiceIndex> switching;           ///< had a switch, or a rejoin hook, at their last turn
-    std::set<ServiceIndex> switched;            ///< knew of a power-off, a missing fence or lost writes
     std::set<ServiceIndex> moved;               ///< knew of a primary that Fairway has replaced
     /// By stateful member: they follow a primary, and could not be served from the member's datacenter.
     std::map<MemberSlot, std::set<ServiceIndex>> stranded;
     mutable FailoverOutlook outlook;
 };
+
+class Databases;
 
 /// Everything a turn may look at.
 struct ServiceContext {
@@ -176,6 +176,7 @@ struct ServiceContext {
     const Assembly* votes = nullptr;      ///< what the other name servers see; null: this one is alone
     const DatabaseUsers* users = nullptr; ///< set where `all` is
     const PrimaryTracks* tracks = nullptr; ///< set where `all` is
+    const Databases* databases = nullptr;  ///< set where `all` is
     PlanCache* plans = nullptr;            ///< set where `all` is
     std::span<const SharedClaim> former_primaries{}; ///< that removed services have followed
     bool short_of_space = false;                     ///< in the state directory

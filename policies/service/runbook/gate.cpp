@@ -77,9 +77,8 @@ void Gate::check_hooks() {
 }
 
 void Gate::check_rejoining() {
-    if (const ServiceState* other = rejoining_database(s_, c_))
-        add(hook_runs, waits, "a rejoin is in progress for " + other->rejoin->datacenter).due =
-            c_.now.mono + 1s;
+    if (const Rejoin* rejoin = running_rejoin(s_, c_))
+        add(hook_runs, waits, "a rejoin is in progress for " + rejoin->datacenter).due = c_.now.mono + 1s;
 }
 
 /// Until the fence begins, and before it is tried again, probes that began after the previous step

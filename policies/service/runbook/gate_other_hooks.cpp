@@ -34,8 +34,8 @@ void Gate::check_rejoin() {
     check_hooks();
     check_sole_runner();
     if (c_.votes && rejoin_needs_peer(w_.id, s_, c_)) add_without_peer();
-    const ServiceState* at_work = s_.running && !s_.running->waits() ? &s_ : switching_database(s_, c_);
-    if (at_work) add(hook_runs, waits, "switch " + at_work->running->id + " is under way");
+    const Switch* at_work = s_.running && !s_.running->waits() ? &*s_.running : rival_switch(s_, c_).is;
+    if (at_work) add(hook_runs, waits, "switch " + at_work->id + " is under way");
     if (c_.doubt || (follows() && (!s_.claimed || s_.another_history || !s_.primaries.empty())))
         add(not_ready, waits, "it is not certain which database is the primary");
 }
@@ -43,7 +43,7 @@ void Gate::check_rejoin() {
 /// A preflight that fails because a site is down, or is being switched, would report nothing new.
 void Gate::check_routine() {
     check_rejoining();
-    if (s_.running || switching_database(s_, c_)) add(hook_runs, waits, "a switch is under way");
+    if (s_.running || rival_switch(s_, c_)) add(hook_runs, waits, "a switch is under way");
     const bool runs_none =
         c_.votes &&
         (c_.votes->cluster.etcd ? c_.votes->cluster.nodes[c_.votes->self()].witness : !c_.model.node.runbook);

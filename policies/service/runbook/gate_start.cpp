@@ -88,10 +88,8 @@ void Gate::check_readiness() {
     if (s_.another_history) add(not_ready, waits, "the database in " + w_.from + " has a different history");
     add_if(never_passed, asks, mistyped(c_, *from_, SwitchCause::site_down));
     if (!s_.primaries.empty()) add(another_claim, waits, "two databases accept writes");
-    const bool has_begun = s_.running && is_at_work(*s_.running);
-    if (const ServiceState* at_work = has_begun ? &s_ : switching_database(s_, c_))
-        add(switch_open, waits, "switch " + at_work->running->id + " is under way", Flag::none,
-            at_work->running->id);
+    if (const auto at_work = find_switch(s_, c_, [](const auto& w) { return !w.copy && is_at_work(*w.is); }))
+        add(switch_open, waits, "switch " + at_work->id + " is under way", Flag::none, at_work->id);
     check_rejoining();
     check_sites();
     add_if(outage_unproved, asks, cannot_prove_loss(c_, *from_));

@@ -1,5 +1,6 @@
 #include "policies/service/runbook/lock.hpp"
 
+#include "policies/service/database.hpp"
 #include "policies/service/service.hpp"
 #include "policies/service/when.hpp"
 
@@ -21,8 +22,9 @@ std::string_view machine_of(std::string_view process) {
 }
 
 const HeldLock* current_lock(const ServiceState& s, const ServiceContext& c) {
-    const bool applies = s.lock && c.votes && c.votes->cluster.etcd && !c.service.hooks.empty();
-    return applies && s.lock->expires > c.now.mono ? &*s.lock : nullptr;
+    const bool applies = c.votes && c.votes->cluster.etcd && !c.service.hooks.empty();
+    const HeldLock* lock = applies ? lock_of(s, c) : nullptr;
+    return lock && lock->expires > c.now.mono ? lock : nullptr;
 }
 
 std::string lock_text(const HeldLock& lock, const ServiceContext& c) {

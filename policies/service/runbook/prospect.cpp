@@ -13,14 +13,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// Another service of the same database that has a switch, or null.
-const ServiceState* sharer_with_switch(const ServiceState& s, const ServiceContext& c) {
-    if (!c.users) return nullptr;
-    for (const ServiceIndex index : c.users->switching)
-        if (const ServiceState& o = c.all[index]; o.running && share_database(s, c, o)) return &o;
-    return nullptr;
-}
-
 /// Whether the gate would ask an operator if the failover started now.
 bool failover_would_ask(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     if (!s.followed) return false;
@@ -82,10 +74,12 @@ std::string who_could_take_over(const ServiceState& s, const ServiceContext& c) 
     const bool promotes = c.service.hooks.contains(Hook::Step::promote);
     const bool asks = promotes && best && failover_would_ask(s, c, *best);
     // A switch that only awaits approval does not hold back a service that can fail over automatically.
-    const ServiceState* other = promotes && !asks ? switching_database(s, c) : sharer_with_switch(s, c);
+    const auto other = find_switch(s, c, [&](const Operation<Switch>& w) {
+        return !w.copy && w.initiator != &s && (!promotes || asks || is_at_work(*w.is));
+    });
     if (other)
-        return switch_progress(*other->running, " for " + c.model.services[other->index].title() +
-                                                    ", which shares the database,");
+        return switch_progress(*other.is, " for " + c.model.services[other.initiator->index].title() +
+                                              ", which shares the database,");
     if (const auto* elsewhere = c.votes ? switch_elsewhere(s, c) : nullptr)
         return switch_progress(elsewhere->is, " on " + c.votes->cluster.nodes[elsewhere->node].name);
     if (const auto held = best ? std::nullopt : excluded_standby(s, c))

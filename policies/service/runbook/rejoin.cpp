@@ -226,7 +226,7 @@ std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext
     if (known)
         return known->failure.empty() && !is_held_by_lost_peer(*known, s, c) ? std::nullopt
                                                                              : std::optional(*known);
-    if (!s.followed || s.running || switch_elsewhere(s, c) || rejoining_database(s, c)) return std::nullopt;
+    if (!s.followed || s.running || switch_elsewhere(s, c) || running_rejoin(s, c)) return std::nullopt;
     // Its record was lost with a node. That shows once the old primary is back, and accepts writes or stays
     // fenced.
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {

@@ -194,14 +194,10 @@ RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContex
 
 const Assembly::Elsewhere* switch_elsewhere(const ServiceState& s, const ServiceContext& c) {
     if (!c.votes || c.votes->switches.empty()) return nullptr;
-    const auto own = c.votes->switches.find(c.service.title());
-    if (own != c.votes->switches.end() && !c.votes->orphaned(own->second)) return &own->second;
-    if (!c.service.follows_primary()) return nullptr;
-    for (const auto& [service, theirs] : c.votes->switches) {
-        const auto other = c.model.find_titled(service);
-        if (other && !c.votes->orphaned(theirs) && share_database(s, c, c.all[*other])) return &theirs;
-    }
-    return nullptr;
+    const auto is_elsewhere = [&](const Operation<Switch>& w) {
+        return w.copy && !w.orphaned && moves_with(s, c, *w.initiator);
+    };
+    return find_switch(s, c, is_elsewhere).copy;
 }
 
 bool yields_to(const Assembly::Elsewhere& other, const Switch& own, const ServiceState& s,

@@ -10,28 +10,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// In some datacenter one primary was further than the other one was later, so they are copies of a database.
-bool are_clones(const ServiceContext& c, const ServiceContext& its, const std::string& system) {
-    const auto track_of = [&](const MemberState& m) {
-        const auto found = c.tracks->find({system, track_name(m.spec)});
-        return found == c.tracks->end() ? nullptr : &found->second;
-    };
-    bool differ = false;
-    for (EndpointIndex e = 0; c.tracks && e < c.bound.size(); ++e) {
-        const auto there = its.service.endpoint_in(c.service.endpoints[e].datacenter);
-        if (!there) continue;
-        c.each_stateful(e, [&](const MemberState& ours) {
-            its.each_stateful(*there, [&](const MemberState& theirs) {
-                const PrimaryTrack *a = track_of(ours), *b = track_of(theirs);
-                differ |= a && b &&
-                          (a->was_ahead_of(*b, theirs.spec.check->timing.timeout) ||
-                           b->was_ahead_of(*a, ours.spec.check->timing.timeout));
-            });
-        });
-    }
-    return differ;
-}
-
 bool is_stranded(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     if (!s.followed) return false;
     const EndpointState& state = s.endpoints[e];
@@ -56,19 +34,8 @@ ServiceContext context_of(const ServiceContext& c, ServiceIndex other) {
             c.forgetful,
             c.votes,
             c.users,
-            c.tracks};
-}
-
-bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
-    if (!c.binding || other.index == s.index) return false;
-    const auto& theirs = c.binding->databases[other.index];
-    const auto probed_by_both = [&](std::uint32_t own) { return std::ranges::binary_search(theirs, own); };
-    if (std::ranges::any_of(c.binding->databases[s.index], probed_by_both)) return true;
-    const std::string& its_name = c.model.services[other.index].database;
-    if (!c.service.database.empty() && !its_name.empty()) return c.service.database == its_name;
-    return s.followed && other.followed && !s.followed->system.empty() &&
-           s.followed->system == other.followed->system &&
-           !are_clones(c, context_of(c, other.index), s.followed->system);
+            c.tracks,
+            c.databases};
 }
 
 void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c) {
@@ -87,20 +54,10 @@ void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContex
         if (is) those.insert(s.index);
         else those.erase(s.index);
     };
-    note(users.switching, s.running || s.rejoin_running);
-    const bool unobserved = s.last_switch && (s.last_switch->powered_off || s.last_switch->unfenced);
-    note(users.switched, unobserved || s.lost_writes);
     note(users.moved, std::ranges::any_of(s.endpoints, [](auto& e) { return e.superseded || e.rejoined; }));
     for (EndpointIndex e = 0; c.service.follows_primary() && e < c.bound.size(); ++e)
         for (const BoundCheck& b : c.bound[e].stateful)
             for (const MemberSlot slot : b.members) note(users.stranded[slot], is_stranded(s, c, e));
-}
-
-std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c) {
-    std::vector<ServiceIndex> others;
-    for (const ServiceState& o : c.all)
-        if (share_database(s, c, o)) others.push_back(o.index);
-    return others;
 }
 
 std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext& c) {
@@ -140,24 +97,6 @@ std::vector<std::string> lock_names(const ServiceState& s, const ServiceContext&
     return names;
 }
 
-bool is_at_work(const Switch& s) { return !s.waits() || s.fence.begun() || s.stepped.has_value(); }
-
-/// The first other service of the database that had a switch or a rejoin hook, and of which `is` is true.
-template<class F> static const ServiceState* busy_user(const ServiceState& s, const ServiceContext& c, F is) {
-    if (!c.users) return nullptr;
-    for (const ServiceIndex index : c.users->switching)
-        if (const ServiceState& o = c.all[index]; is(o) && share_database(s, c, o)) return &o;
-    return nullptr;
-}
-
-const ServiceState* rejoining_database(const ServiceState& s, const ServiceContext& c) {
-    return s.rejoin_running ? &s : busy_user(s, c, [](const ServiceState& o) { return o.rejoin_running; });
-}
-
-const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c) {
-    return busy_user(s, c, [](const ServiceState& o) { return o.running && is_at_work(*o.running); });
-}
-
 bool starts_automatically(const ServiceState& s, const ServiceContext& c) {
     if (c.service.failover == Service::Failover::approval || !c.service.follows_primary()) return false;
     const auto claims = claims_of(s, c);
@@ -166,9 +105,10 @@ bool starts_automatically(const ServiceState& s, const ServiceContext& c) {
 }
 
 bool another_moves_it(const ServiceState& s, const ServiceContext& c) {
-    if (busy_user(s, c, [](const ServiceState& o) { return o.running.has_value(); })) return true;
-    return std::ranges::any_of(c.all, [&](const ServiceState& other) {
-        return share_database(s, c, other) && starts_automatically(other, context_of(c, other.index));
+    if (find_switch(s, c, [&](const Operation<Switch>& w) { return !w.copy && w.initiator != &s; }))
+        return true;
+    return std::ranges::any_of(sharing_database(s, c), [&](ServiceIndex other) {
+        return starts_automatically(c.all[other], context_of(c, other));
     });
 }
 

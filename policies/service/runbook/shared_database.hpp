@@ -1,7 +1,7 @@
 // Services that share a database. It has one followed datacenter and one switch at a time (L15).
 #pragma once
 
-#include "policies/service/service.hpp"
+#include "policies/service/database.hpp"
 
 namespace fairway::policies {
 
@@ -17,27 +17,11 @@ template<class F> void each_in_group(const ServiceContext& c, EndpointIndex e, F
     }
 }
 
-/// Whether `other` is one of sharing_database().
-bool share_database(const ServiceState& s, const ServiceContext& c, const ServiceState& other);
-
 /// Brings a service's part of DatabaseUsers::served up to date with its members.
 void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext& c);
 
 /// Brings a service's part of the other sets of DatabaseUsers up to date with its state.
 void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContext& c);
-
-/// The other services of its database: they probe the same target, have the same `database`, or follow the
-/// same system without being known for its clones.
-std::vector<ServiceIndex> sharing_database(const ServiceState& s, const ServiceContext& c);
-
-/// Of those: the one whose switch is at work now. Null: none is.
-const ServiceState* switching_database(const ServiceState& s, const ServiceContext& c);
-
-/// The service of the database, this one included, whose rejoin hook runs. Null: none does.
-const ServiceState* rejoining_database(const ServiceState& s, const ServiceContext& c);
-
-/// Has a switch done anything yet, or is it about to? One that only asks for an approval has not.
-bool is_at_work(const Switch& s);
 
 /// The first of these services that is one of sharing_database(). Null: none is.
 const ServiceState* first_sharer(const ServiceState& s, const ServiceContext& c,

@@ -41,7 +41,7 @@ namespace {
 /// A database has one switch at a time, whichever service began it (L15). One that would only ask for an
 /// approval leaves it to the others to ask, or to go on without.
 bool left_to_another(const ServiceState& s, const ServiceContext& c, bool asks) {
-    return switching_database(s, c) || (asks && another_moves_it(s, c));
+    return rival_switch(s, c) || (asks && another_moves_it(s, c));
 }
 
 /// Decides about one service's switch. `d_.running` is the switch as it is from now on; the state keeps the
@@ -152,7 +152,7 @@ class Stage {
             d_.running && !d_.hook_running && !d_.running->requested() && !d_.running->fence.begun();
         if (replaceable && orphaned_switchover(s_, c_) && left->is.instance != d_.running->instance)
             end_waiting("switch " + left->is.id + " has fenced the primary, and is still open");
-        if (d_.running || (c_.service.follows_primary() && switching_database(s_, c_))) return;
+        if (d_.running || (c_.service.follows_primary() && rival_switch(s_, c_))) return;
         d_.running = left->is;
         Switch& w = *d_.running;
         w.waivers.erase({BlockerId::without_cluster});
@@ -201,9 +201,9 @@ class Stage {
     /// One that only waits for an approval ends when another service's switch moves the database.
     bool overtaken() {
         if (!d_.running || is_at_work(*d_.running) || !c_.service.follows_primary()) return false;
-        const ServiceState* other = switching_database(s_, c_);
-        if (other) end_waiting("switch " + other->running->id + " moves the same database");
-        return other != nullptr;
+        const auto other = rival_switch(s_, c_);
+        if (other) end_waiting("switch " + other->id + " moves the same database");
+        return static_cast<bool>(other);
     }
 
     /// A drain of the active site is all the approval that leaving it needs.
