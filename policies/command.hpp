@@ -112,6 +112,7 @@ struct Failover {
 };
 struct Failback {
     std::string service;
+    bool accept_unhealthy = false; ///< as for Failover
 };
 /// Lets a switch that waits go on; `dry_run` tells what is at stake and lets it wait.
 struct Approve {
@@ -125,6 +126,7 @@ struct Approve {
 struct Move {
     std::string service, to;
     bool dry_run = false;
+    bool accept_unhealthy = false; ///< as for Failover
 };
 /// Gives up the service's switch, before anything has been touched.
 struct Abort {

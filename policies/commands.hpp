@@ -114,6 +114,12 @@ template<class A> void describe_options(A& a, Is<Move> auto& c) {
     a.service("service", c.service, Need::required);
     a.datacenter("to", c.to, Need::required);
     a.flag("dry_run", c.dry_run);
+    a.flag("accept_unhealthy", c.accept_unhealthy);
+}
+
+template<class A> void describe_options(A& a, Is<Failback> auto& c) {
+    a.service("service", c.service, Need::required);
+    a.flag("accept_unhealthy", c.accept_unhealthy);
 }
 
 template<class A> void describe_options(A& a, Is<Abort> auto& c) {
@@ -122,7 +128,7 @@ template<class A> void describe_options(A& a, Is<Abort> auto& c) {
 }
 
 template<class A, class C>
-requires Is<C, Failback> || Is<C, Preflight> || Is<C, RetryRejoin>
+requires Is<C, Preflight> || Is<C, RetryRejoin>
 void describe_options(A& a, C& c) { a.service("service", c.service, Need::required); }
 
 template<class A> void describe_command(A& a, Is<Command> auto& command) {

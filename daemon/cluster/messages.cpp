@@ -266,11 +266,17 @@ FlatCommand flatten(const Command& command) {
                 .two_primaries = c->accept_two_primaries,
                 .unknown = c->accept_unknown,
                 .unhealthy = c->accept_unhealthy};
-    if (const auto* c = std::get_if<Failback>(&command.what)) return {Kind::failback, c->service};
+    if (const auto* c = std::get_if<Failback>(&command.what))
+        return {.kind = Kind::failback, .subject = c->service, .unhealthy = c->accept_unhealthy};
     if (const auto* c = std::get_if<Approve>(&command.what))
         return {Kind::approve,     c->switch_id,       {},    c->dry_run,         c->accept_two_primaries,
                 c->accept_unknown, c->without_cluster, false, c->accept_unhealthy};
-    if (const auto* c = std::get_if<Move>(&command.what)) return {Kind::move, c->service, c->to, c->dry_run};
+    if (const auto* c = std::get_if<Move>(&command.what))
+        return {.kind = Kind::move,
+                .subject = c->service,
+                .to = c->to,
+                .dry_run = c->dry_run,
+                .unhealthy = c->accept_unhealthy};
     if (const auto* c = std::get_if<Abort>(&command.what))
         return {.kind = Kind::abort, .subject = c->service, .force = c->force};
     if (const auto* c = std::get_if<RetryRejoin>(&command.what))
@@ -282,7 +288,7 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
     using Kind = FlatCommand::Kind;
     switch (c.kind) {
     case Kind::failover: return Failover{c.subject, c.to, false, c.two_primaries, c.unknown, c.unhealthy};
-    case Kind::failback: return Failback{c.subject};
+    case Kind::failback: return Failback{c.subject, c.unhealthy};
     case Kind::approve:
         if (c.subject.starts_with(rejoin_of)) return RetryRejoin{c.subject.substr(rejoin_of.size())};
         if (c.subject.starts_with(failover_dry_run_of))
@@ -294,7 +300,7 @@ decltype(Command::what) unflatten(const FlatCommand& c) {
                             c.unhealthy,
                             true};
         return Approve{c.subject, c.dry_run, c.two_primaries, c.unknown, c.without_cluster, c.unhealthy};
-    case Kind::move: return Move{c.subject, c.to, c.dry_run};
+    case Kind::move: return Move{c.subject, c.to, c.dry_run, c.unhealthy};
     default: return Abort{c.subject, c.force};
     }
 }

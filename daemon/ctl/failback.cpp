@@ -19,6 +19,8 @@ Command failback() {
     return {"failback",
             "Fail an active/passive service back to its preferred datacenter, and wait for completion.",
             {{positional, "service", "The service. The first label of its name is enough.", true},
+             {flag, "accept-unhealthy",
+              "Promote although an application of the database fails its checks in the target datacenter."},
              {flag, "no-wait", "Do not wait for the switch to complete."},
              optional_reason(),
              {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},

@@ -33,6 +33,8 @@ Command planned_switch() {
          {flag, "abort", "Abort the running switch before its promotion. The unfence hook reverts a fence."},
          {flag, "force",
           "With --abort: abort even after the fence has started. Revert the hooks' changes manually."},
+         {flag, "accept-unhealthy",
+          "Promote although an application of the database fails its checks in the target datacenter."},
          {flag, "no-wait", "Do not wait for the switch to complete."},
          optional_reason(),
          {flag, "while-frozen", "Proceed during a freeze. The freeze remains in effect."}},

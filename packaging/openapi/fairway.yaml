@@ -280,7 +280,7 @@ paths:
       summary: Fail a service back to its preferred datacenter
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service], properties: {service: {type: string}, accept_unhealthy: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/approve:
     post:
@@ -296,7 +296,7 @@ paths:
       summary: Start a planned switchover
       parameters: [{$ref: "#/components/parameters/Key"}]
       requestBody:
-        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, dry_run: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [service, to], properties: {service: {type: string}, to: {type: string}, dry_run: {type: boolean}, accept_unhealthy: {type: boolean}, while_frozen: {type: boolean}, reason: {type: string, description: shown in the history}}}}}
       responses: {"200": {$ref: "#/components/responses/Result"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Refused"}, "422": {$ref: "#/components/responses/Error"}}
   /v1/abort:
     post:

@@ -115,8 +115,9 @@ std::optional<LostService> takes_last(const ServiceState& s, const ServiceContex
         return are_last_addresses(gone, service.endpoints[*e], &s.endpoints[*e].assessment);
     };
     auto covered = [&](EndpointIndex e) { return covered_in(model.datacenter_of(service, e).name); };
-    if (s.running && covered_in(s.running->to)) // it is about to be moved to
-        return LostService{name, "switch " + s.running->id + " moves " + name + " to " + s.running->to +
+    const auto moving = open_switch(s, c);
+    if (moving && moves_with(s, c, *moving.initiator) && covered_in(moving->to)) // it is about to be moved to
+        return LostService{name, "switch " + moving->id + " moves " + name + " to " + moving->to +
                                      ". Wait for it to finish, or abort it: fairwayctl switch " + name +
                                      " --abort"};
     if (const auto address = IpAddress::parse(scope.address); address && is_last_ipv6_address(s, c, *address))

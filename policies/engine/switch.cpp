@@ -4,6 +4,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
@@ -121,6 +122,13 @@ static std::string standby_unknown(const ServiceState& s, const ServiceContext& 
     return {};
 }
 
+/// The command that requests such a switch.
+static std::string command_for(SwitchCause cause, const ServiceContext& c, EndpointIndex to) {
+    if (cause == SwitchCause::requested_failback) return "fairwayctl failback " + c.service.title();
+    return (cause == SwitchCause::requested_move ? "fairwayctl switch " : "fairwayctl failover ") +
+           c.service.title() + " --to " + c.datacenter(to);
+}
+
 /// Why the primary cannot be moved to `to`, with the options that would allow it. Empty: it can.
 static std::string unfit_to_promote(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
                                     Accepted accepted) {
@@ -202,7 +210,11 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
     if (follow && !runbook)
         return "no promote hook is configured: promote the database in " + dc +
                " manually, and traffic follows it";
-    return std::nullopt;
+    const auto stranded = stranded_follower(s, c, dc);
+    if (!stranded || stranded->is_waived(accepted)) return std::nullopt;
+    if (!stranded->is_waived({.unhealthy = true})) return stranded->text;
+    return as_sentence(stranded->text) + " To continue anyway: " + command_for(cause, c, to) +
+           " --accept-unhealthy";
 }
 
 /// The switch as it would begin.
@@ -236,7 +248,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     const auto claims = claims_of(s, c);
     // How far behind the standby is belongs to what is not known.
     if (accepted.unknown) accept_blockers(draft, view_of(draft, s, c, claims), accepted);
-    else if (accepted.unhealthy) draft.waivers.insert({BlockerId::target_unhealthy});
+    if (accepted.unhealthy) draft.waivers.insert({BlockerId::target_unhealthy});
     // No option of the request accepts a restore, because the age of the backup has not been shown yet.
     draft.waivers.erase({BlockerId::needs_approval, "restore"});
     if (accepted.two_primaries) accept_two_primaries(draft);
@@ -245,6 +257,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     std::string caveat = without_positions(draft, c);
     if (!draft.no_loss() && c.service.hooks.contains(Hook::Step::promote))
         add_sentence(caveat, unobserved_writes(s, c, to));
+    add_sentence(caveat, followers_text(s, c, dc));
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.hook_running = false;
@@ -350,7 +363,7 @@ CommandResult Engine::State::run(const Failback& f, const std::string& who, Effe
         to = e;
         break;
     }
-    return request_switch(*index, cause, to, {}, who, out, now);
+    return request_switch(*index, cause, to, {.unhealthy = f.accept_unhealthy}, who, out, now);
 }
 
 /// What the approval does not cover, with the next right act and the command that covers it.
@@ -381,6 +394,9 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
             return refused("the primary responds again, so there is nothing to approve. To move anyway: "
                            "fairwayctl failover " +
                            c.service.title() + " --to " + s.running->to);
+        if (const auto excluded = std::ranges::find(danger.blockers, BlockerId::not_ready, &Blocker::id);
+            excluded != danger.blockers.end())
+            return refused(excluded->text);
         if (auto why = not_accepted(a, danger)) return refused(*why);
         if (const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr)
             return refused(votes.cluster.nodes[other->node].name + " is reachable and has switch " +
@@ -410,8 +426,9 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     if (const std::string why = immovable(services[*index], context(*index, now), *to); !why.empty())
         return refused(why);
     constexpr auto cause = SwitchCause::requested_move;
-    if (!m.dry_run) return request_switch(*index, cause, *to, {}, who, out, now);
-    if (auto why = cannot_switch(*index, cause, *to, now)) return refused(*why);
+    const Accepted accepted{.unhealthy = m.accept_unhealthy};
+    if (!m.dry_run) return request_switch(*index, cause, *to, accepted, who, out, now);
+    if (auto why = cannot_switch(*index, cause, *to, now, accepted)) return refused(*why);
     ServiceContext c = context(*index, now);
     const Switch draft = drafted(*index, cause, *to, who, now);
     CommandResult result{.accepted = true,
@@ -419,10 +436,14 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
                          .details = steps_ahead(draft, service)};
     if (std::string caveat = without_positions(draft, c); !caveat.empty()) result.details.push_back(caveat);
     const ServiceState& s = services[*index];
+    if (std::string others = followers_text(s, c, draft.to); !others.empty())
+        result.details.push_back(std::move(others));
     for (const Blocker& b : danger_of(s, c, draft, claims_of(s, c)).blockers) {
         if (b.id == Blocker::Id::old_primary && !b.first.empty())
             result.details.push_back("Before it promotes, it waits until you have stopped the database in " +
                                      draft.from + ", because no fence hook does that.");
+        else if (b.id == Blocker::Id::target_unhealthy && accepted.unhealthy)
+            result.details.push_back(as_sentence(b.text));
         else if (b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none)
             result.details.push_back("Before it prepares, it needs approval: " + as_sentence(b.text));
         else if (b.id == Blocker::Id::hook_runs) result.details.push_back("It waits while " + b.text + ".");

@@ -66,6 +66,7 @@ void Gate::check_forward(GateStep step) {
     check_ranking();
     check_sites();
     check_target(patient);
+    check_followers();
     check_claims();
     if (step == GateStep::catch_up) check_catch_up();
 }

@@ -75,6 +75,9 @@ class Gate {
     void check_ranking();
     void check_catch_up();
 
+    // gate_followers.cpp
+    void check_followers();
+
     // gate_other_hooks.cpp
     void check_rollback();
     void check_rejoin();

@@ -1,0 +1,90 @@
+#include "policies/service/runbook/followers.hpp"
+
+#include "policies/service/cold.hpp"
+#include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
+#include "policies/service/unreadable.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+namespace {
+
+/// Whether the service, or one of its group, has a working application beside a working primary.
+bool serves_clients_now(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed || !s.claimed || !s.cannot_commit.empty()) return false;
+    if (s.endpoints[s.followed->endpoint].excluded) return false;
+    bool works = false;
+    each_in_group(c, s.followed->endpoint, [&](const ServiceContext& its, EndpointIndex there) {
+        works = works || !application_fails(its, there);
+    });
+    return works;
+}
+
+std::optional<Stranded> stranded_at(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
+    using enum Stranded::Cause;
+    const EndpointState& target = s.endpoints[to];
+    if (target.excluded) return Stranded{excluded, unfit_reason(s, c, to)};
+    if (group_fails(target)) return Stranded{unhealthy, target.group_reason};
+    if (lacks_address(c, to)) return Stranded{unhealthy, "it has no address there"};
+    if (c.service.has_cold_standbys()) return std::nullopt;
+    if (application_is_down(target)) return Stranded{unhealthy, unfit_reason(s, c, to)};
+    if (target_down(c, to) || stays_unreadable(c, to))
+        return Stranded{unreadable, "its checks see no standby there"};
+    if (target.assessment.application == Readiness::ready) return std::nullopt;
+    return Stranded{undecided, "its application there has not passed its checks yet"};
+}
+
+/// A database may have thousands of services.
+std::string first_titles(std::vector<std::string> titles) {
+    constexpr std::size_t most_named = 5;
+    if (titles.size() <= most_named) return listed(titles);
+    const std::size_t others = titles.size() - most_named;
+    titles.resize(most_named);
+    titles.push_back(counted(others, "other service"));
+    return listed(titles);
+}
+
+} // namespace
+
+std::vector<ServiceIndex> followers_of(const ServiceState& s, const ServiceContext& c) {
+    if (!c.service.follows_primary()) return {};
+    std::vector<ServiceIndex> all = sharing_database(s, c);
+    std::erase_if(all, [&](ServiceIndex other) { return !c.model.services[other].follows_primary(); });
+    return all;
+}
+
+std::optional<Stranded> stranded_follower(const ServiceState& s, const ServiceContext& c,
+                                          const std::string& to) {
+    if (s.no_primary) return std::nullopt;
+    std::optional<Stranded> gravest;
+    for (const ServiceIndex index : followers_of(s, c)) {
+        const ServiceContext its = context_of(c, index);
+        const auto there = its.endpoint_in(to);
+        auto found = there ? stranded_at(c.all[index], its, *there) : std::nullopt;
+        if (!found || (gravest && gravest->cause <= found->cause) || !serves_clients_now(c.all[index], its))
+            continue;
+        found->text = its.service.title() + " uses the same database, and cannot be served from " + to +
+                      ": " + found->text;
+        gravest = std::move(found);
+    }
+    return gravest;
+}
+
+std::string followers_text(const ServiceState& s, const ServiceContext& c, const std::string& to) {
+    std::vector<std::string> moving, left;
+    for (const ServiceIndex index : followers_of(s, c)) {
+        const Service& service = c.model.services[index];
+        (c.model.endpoint_in(service, to) ? moving : left).push_back(service.title());
+    }
+    std::string text;
+    if (!moving.empty()) add_sentence(text, "the database also moves for " + first_titles(moving));
+    if (!left.empty())
+        add_sentence(text, "without an endpoint in " + to + ", " + first_titles(left) +
+                               " cannot follow the database");
+    return text;
+}
+
+} // namespace fairway::policies

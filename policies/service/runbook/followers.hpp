@@ -1,0 +1,30 @@
+// What a move of a database means for its *followers*: its other services with `follow: primary` (L15a).
+#pragma once
+
+#include "policies/service/runbook/shared_database.hpp"
+
+namespace fairway::policies {
+
+/// A service that does not follow the primary itself has none.
+std::vector<ServiceIndex> followers_of(const ServiceState& s, const ServiceContext& c);
+
+/// A follower that works now, and could not be served from the target of a move.
+struct Stranded {
+    /// The order is from the gravest.
+    enum class Cause : std::uint8_t { excluded, unhealthy, unreadable, undecided };
+    Cause cause{};
+    std::string text;
+
+    bool is_waived(Accepted by) const {
+        return cause != Cause::excluded && (by.unhealthy || (cause == Cause::unreadable && by.unknown));
+    }
+};
+
+/// Returns the gravest case. After the loss of the primary there is none, because no service works then.
+std::optional<Stranded> stranded_follower(const ServiceState& s, const ServiceContext& c,
+                                          const std::string& to);
+
+/// Names the followers that move with the service, and those that have no endpoint in `to`.
+std::string followers_text(const ServiceState& s, const ServiceContext& c, const std::string& to);
+
+} // namespace fairway::policies

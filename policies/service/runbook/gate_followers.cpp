@@ -1,0 +1,20 @@
+// The gate: whether a switch would harm the other services of its database (L15a).
+#include "policies/service/runbook/followers.hpp"
+#include "policies/service/runbook/gate_checks.hpp"
+
+namespace fairway::policies {
+
+/// One unhealthy standby application does not hold back the failover from a lost primary.
+void Gate::check_followers() {
+    if (w_.cause == SwitchCause::primary_gone || w_.fence.begun() || w_.promotion_begun) return;
+    auto stranded = stranded_follower(s_, c_, w_.to);
+    if (!stranded || stranded->is_waived({.unknown = w_.accepts_unknown()})) return;
+    using enum Stranded::Cause;
+    if (stranded->cause == excluded) add(not_ready, waits, std::move(stranded->text));
+    else
+        add(target_unhealthy, stranded->cause == undecided ? patient : asks, std::move(stranded->text),
+            Flag::accept_unhealthy);
+    all_.back().due = c_.now.mono + 1s; // A change of that service gives this one no turn.
+}
+
+} // namespace fairway::policies
