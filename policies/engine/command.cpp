@@ -4,6 +4,7 @@
 #include "policies/engine/dry_run.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/when.hpp"
 
 #include <algorithm>
@@ -88,6 +89,13 @@ static bool is_dry_run(const Command& command) {
     return std::visit(asks, command.what);
 }
 
+/// Whether the command begins or approves a switch.
+static bool moves_primary(const Command& command) {
+    if (const auto* failover = std::get_if<Failover>(&command.what)) return !failover->accept_claim;
+    return std::holds_alternative<Move>(command.what) || std::holds_alternative<Failback>(command.what) ||
+           std::holds_alternative<Approve>(command.what);
+}
+
 /// The command that the dry run of a drain or a failover stands for. Unset: this is no such dry run.
 static std::optional<Command> rehearsed(Command command) {
     auto* failover = std::get_if<Failover>(&command.what);
@@ -144,8 +152,23 @@ CommandResult Engine::State::refuse_frozen(const Command& command, Now now) {
         const std::string name = model->services[i].title();
         const Override* f = services[i].frozen ? freezing_override(context(i, now)) : nullptr;
         if (f) return refused(deed(*f, name, now.wall) + " To do this anyway, add --while-frozen.");
+        const auto& w = services[i].running;
+        if (!moves_primary(command) || (w && (w->fence.begun() || w->promotion_begun))) continue;
+        if (const ServiceState* other = frozen_follower(services[i], context(i, now)))
+            return refused(model->services[other->index].title() +
+                           " uses the same database, and is frozen. To move it too, add --while-frozen.");
     }
     return {.accepted = true};
+}
+
+/// What a freeze of these services means for the others of their databases. Empty: nothing.
+std::string Engine::State::freeze_notice(std::span<const ServiceIndex> frozen, Now now) const {
+    for (const ServiceIndex i : frozen)
+        for (const ServiceIndex other : followers_of(services[i], context(i, now)))
+            if (!services[other].frozen)
+                return "The freeze also holds the database of " + model->services[other].title() +
+                       ". Its failover needs approval, unless the whole datacenter is lost.";
+    return {};
 }
 
 CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
@@ -193,11 +216,18 @@ CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
     };
     if (result.accepted && std::ranges::any_of(about, stays_here))
         result.details.emplace_back("This applies to this name server only. Give the command on the others, too.");
-    for (ServiceIndex i : about)
-        if (ServiceState& s = st.services[i]; s.frozen && result.accepted && command.while_frozen && !asks) {
-            s.thawed = true;
-            if (s.running && !set && !end) s.running->while_frozen = true;
-        }
+    if (result.accepted && set && set->kind == Override::Kind::freeze)
+        if (std::string notice = st.freeze_notice(about, now); !notice.empty()) result.details.push_back(std::move(notice));
+    if (!result.accepted || !command.while_frozen || asks) return result;
+    const auto is_frozen = [&](ServiceIndex i) { return st.services[i].frozen.has_value(); };
+    for (ServiceIndex i : about) {
+        ServiceState& s = st.services[i];
+        s.thawed |= is_frozen(i);
+        if (set || end) continue;
+        const std::vector<ServiceIndex> followers = followers_of(s, st.context(i, now));
+        for (const ServiceIndex other : followers) st.services[other].thawed |= moves && is_frozen(other);
+        if (s.running && (is_frozen(i) || std::ranges::any_of(followers, is_frozen))) s.running->while_frozen = true;
+    }
     return result;
 }
 

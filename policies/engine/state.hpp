@@ -294,6 +294,7 @@ struct Engine::State {
     std::vector<ServiceIndex> in_scope(Scope scope) const;
     std::vector<ServiceIndex> touched(const Command& command) const;
     CommandResult refuse_frozen(const Command& command, Now now);
+    std::string freeze_notice(std::span<const ServiceIndex> frozen, Now now) const;
 
     // ---- operators: overrides (override.cpp)
     CommandResult run(const SetOverride& o, const std::string& who, Effects& out, Now now);

@@ -444,6 +444,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
                                      draft.from + ", because no fence hook does that.");
         else if (b.id == Blocker::Id::target_unhealthy && accepted.unhealthy)
             result.details.push_back(as_sentence(b.text));
+        else if (b.flag == Blocker::Flag::while_frozen)
+            result.details.push_back("It needs --while-frozen, because " + b.text + ".");
         else if (b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none)
             result.details.push_back("Before it prepares, it needs approval: " + as_sentence(b.text));
         else if (b.id == Blocker::Id::hook_runs) result.details.push_back("It waits while " + b.text + ".");

@@ -8,6 +8,7 @@
 #include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -186,7 +187,7 @@ static bool follow_primary(Turn& t) {
 Turn begin_turn(ServiceState& s, const ServiceContext& c) {
     expect_sound(s, c);
     Turn t{.s = s, .c = c};
-    bool switching = s.running && s.running->while_frozen && !s.running->waits();
+    const bool switching = switch_passes_freeze(s, c);
     s.thawed |= s.frozen && s.frozen->undecided; // A freeze holds the first answer, and not the wait for it.
     t.frozen = s.frozen && (!s.start.served() || (!std::exchange(s.thawed, false) && !switching));
     s.due.reset();

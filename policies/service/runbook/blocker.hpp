@@ -33,7 +33,8 @@ struct Blocker {
         accept_two_primaries,
         accept_unknown,
         accept_unhealthy,
-        without_cluster
+        without_cluster,
+        while_frozen
     };
     enum class Hold : std::uint8_t {
         waits,   ///< until it is gone; no approval overrides it

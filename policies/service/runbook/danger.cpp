@@ -37,8 +37,11 @@ std::vector<std::string> Danger::data() const {
 
 std::vector<std::string> Danger::unknown() const {
     using enum BlockerId;
-    return texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
-                               without_cluster, runs_elsewhere, without_peer});
+    auto texts = texts_of(blockers, {target_unhealthy, never_passed, old_primary_unseen, unknown_site,
+                                     without_cluster, runs_elsewhere, without_peer});
+    for (const Blocker& b : blockers)
+        if (b.flag == Blocker::Flag::while_frozen) texts.push_back(b.text);
+    return texts;
 }
 
 std::string Danger::text() const {
@@ -63,7 +66,8 @@ std::string Danger::flags() const {
     return std::string(needs(accept_two_primaries) ? " --accept-two-primaries" : "") +
            (needs(accept_unknown) ? " --accept-unknown" : "") +
            (needs(accept_unhealthy) ? " --accept-unhealthy" : "") +
-           (needs(without_cluster) ? " --without-cluster" : "");
+           (needs(without_cluster) ? " --without-cluster" : "") +
+           (needs(while_frozen) ? " --while-frozen" : "");
 }
 
 std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {

@@ -1,5 +1,6 @@
 #include "policies/service/runbook/followers.hpp"
 
+#include "config/counted.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -35,6 +36,20 @@ std::optional<Stranded> stranded_at(const ServiceState& s, const ServiceContext&
         return Stranded{unreadable, "its checks see no standby there"};
     if (target.assessment.application == Readiness::ready) return std::nullopt;
     return Stranded{undecided, "its application there has not passed its checks yet"};
+}
+
+bool plan_names(const AnswerPlan& plan, EndpointIndex e) {
+    return std::ranges::count(plan.choices, e, &Choice::endpoint) > 0;
+}
+
+/// Whether a target of the follower has responded since all those of the service fell silent.
+bool responds_to_follower(const ServiceContext& c, EndpointIndex e, const ServiceContext& its,
+                          EndpointIndex there) {
+    Instant silent{};
+    c.each_member(e, [&](const MemberState& m) { silent = std::max(silent, m.health.unanswered_since); });
+    return its.any_member(there, [&](const MemberState& m) {
+        return looked_at(m) && m.health.last.answered() && m.health.last.begun > silent;
+    });
 }
 
 /// A database may have thousands of services.
@@ -85,6 +100,38 @@ std::string followers_text(const ServiceState& s, const ServiceContext& c, const
         add_sentence(text, "without an endpoint in " + to + ", " + first_titles(left) +
                                " cannot follow the database");
     return text;
+}
+
+const ServiceState* frozen_follower(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed || std::ranges::count(c.overrides, Override::Kind::freeze, &Override::kind) == 0)
+        return nullptr;
+    const EndpointIndex from = s.followed->endpoint;
+    const bool silent = site_is_silent(c, from);
+    for (const ServiceIndex index : followers_of(s, c)) {
+        const ServiceState& other = c.all[index];
+        const ServiceContext its = context_of(c, index);
+        const auto there = other.frozen ? its.endpoint_in(c.datacenter(from)) : std::nullopt;
+        if (!there || !plan_names(*other.frozen, *there)) continue;
+        if (!silent || responds_to_follower(c, from, its, *there)) return &other;
+    }
+    return nullptr;
+}
+
+bool switch_passes_freeze(const ServiceState& s, const ServiceContext& c) {
+    return s.frozen && find_switch(s, c, [&](const Operation<Switch>& w) {
+               return !w.copy && w->while_frozen && !w->waits() && moves_with(s, c, *w.initiator);
+           });
+}
+
+bool awaits_frozen_follower(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    if (!w.while_frozen || w.step > SwitchStep::await_role) return false;
+    const bool overdue = c.now.mono - s.followed_since >= c.service.no_primary_hold;
+    return std::ranges::any_of(followers_of(s, c), [&](ServiceIndex index) {
+        const ServiceState& other = c.all[index];
+        const ServiceContext its = context_of(c, index);
+        const auto there = other.frozen ? its.endpoint_in(w.to) : std::nullopt;
+        return there && (is_starting(other, its) || (seat(other, its) != there && !overdue));
+    });
 }
 
 } // namespace fairway::policies

@@ -27,4 +27,15 @@ std::optional<Stranded> stranded_follower(const ServiceState& s, const ServiceCo
 /// Names the followers that move with the service, and those that have no endpoint in `to`.
 std::string followers_text(const ServiceState& s, const ServiceContext& c, const std::string& to);
 
+/// A follower whose frozen answer is the followed datacenter, while that datacenter responds. The database
+/// then moves only with --while-frozen. Returns null if there is none.
+const ServiceState* frozen_follower(const ServiceState& s, const ServiceContext& c);
+
+/// Whether a switch of this node lets the frozen service follow its database.
+bool switch_passes_freeze(const ServiceState& s, const ServiceContext& c);
+
+/// Whether a follower that this switch lets pass its freeze does not answer the target yet. It is frozen
+/// again as soon as the switch ends.
+bool awaits_frozen_follower(const Switch& w, const ServiceState& s, const ServiceContext& c);
+
 } // namespace fairway::policies

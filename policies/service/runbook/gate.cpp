@@ -67,6 +67,7 @@ void Gate::check_forward(GateStep step) {
     check_sites();
     check_target(patient);
     check_followers();
+    check_frozen_followers();
     check_claims();
     if (step == GateStep::catch_up) check_catch_up();
 }

@@ -77,6 +77,7 @@ class Gate {
 
     // gate_followers.cpp
     void check_followers();
+    void check_frozen_followers();
 
     // gate_other_hooks.cpp
     void check_rollback();

@@ -17,4 +17,14 @@ void Gate::check_followers() {
     all_.back().due = c_.now.mono + 1s; // A change of that service gives this one no turn.
 }
 
+/// After the fence the frozen answer has no primary either way.
+void Gate::check_frozen_followers() {
+    if (w_.fence.begun() || w_.promotion_begun) return;
+    const ServiceState* frozen = frozen_follower(s_, c_);
+    if (!frozen) return;
+    const std::string text = c_.model.services[frozen->index].title() +
+                             " uses the same database, and a freeze keeps its clients in " + w_.from;
+    add(needs_approval, asks, text, Flag::while_frozen, "freeze").accepted = w_.while_frozen;
+}
+
 } // namespace fairway::policies

@@ -32,6 +32,7 @@ void Gate::check_start() {
     if (const auto window = policies::hold_window(c_.model.rules, c_.now.wall, Held::failover))
         add(Blocker::Id::hold_window, asks, window->text()).due = c_.now.at(window->until);
     if (e_.assumed) return check_readiness();
+    check_frozen_followers();
     check_deletion();
     check_witnesses();
     if (from_ && has(Hook::Step::promote)) add_if(cannot_commit, asks, commits_fail(c_, *from_));

@@ -13,18 +13,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// Whether the gate would ask an operator if the failover started now.
-bool failover_would_ask(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (!s.followed) return false;
-    const auto claims = claims_of(s, c);
-    const Outage outage = outage_of(s, c, claims);
-    const bool application = outage.kind == Outage::Kind::application_down;
-    const Switch draft{.cause = application ? SwitchCause::application_down : SwitchCause::primary_gone,
-                       .from = c.datacenter(s.followed->endpoint),
-                       .to = c.datacenter(to)};
-    return !needs_operator(blockers(GateStep::start, draft, {s, c, claims, outage.person})).empty();
-}
-
 /// The first standby that only an override keeps from taking over.
 std::optional<EndpointIndex> excluded_standby(const ServiceState& s, const ServiceContext& c) {
     for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order) {

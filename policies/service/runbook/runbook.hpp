@@ -29,7 +29,7 @@ struct RunbookView {
     bool repeats_fence = false;
     std::string_view node{}; ///< in a cluster: this one's name, for the switch's trail
     bool needs_lock = false; ///< a hook waits for the database's lock in etcd before it starts
-    bool starting = false;   ///< the target was cold, and the answer waits for its application (L16a)
+    bool starting = false;   ///< an answer has yet to move: that of a cold target (L16a), or a frozen one
 };
 
 /// What a step of the runbook wants done.

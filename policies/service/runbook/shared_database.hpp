@@ -27,6 +27,9 @@ void note_state(DatabaseUsers& users, const ServiceState& s, const ServiceContex
 const ServiceState* first_sharer(const ServiceState& s, const ServiceContext& c,
                                  std::span<const ServiceIndex> among);
 
+/// Whether the gate would ask an operator if the failover started now.
+bool failover_would_ask(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
+
 /// The service has an outage, and needs no approval for its failover.
 bool starts_automatically(const ServiceState& s, const ServiceContext& c);
 

@@ -406,6 +406,8 @@ class Stage {
         }
         if (!step.ended) {
             probe_source();
+            // The turn of a frozen follower gives this service none.
+            if (is == SwitchStep::await_role && d_.running->while_frozen) due(c_.now.mono + 250ms);
             if (step.due) due(c_.now.at(*step.due));
             return;
         }

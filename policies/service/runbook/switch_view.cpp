@@ -2,6 +2,7 @@
 
 #include "policies/service/cold.hpp"
 #include "policies/service/pair.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
@@ -236,7 +237,7 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     }
     const std::string& at = s.followed ? c.datacenter(s.followed->endpoint) : running.from;
     view.role_arrived = at == running.to;
-    view.starting = is_starting(s, c);
+    view.starting = is_starting(s, c) || (view.role_arrived && awaits_frozen_follower(running, s, c));
     view.still_there = s.claimed && at == running.from;
     view.role_elsewhere = at != running.to && at != running.from;
     return view;
