@@ -1,6 +1,7 @@
 // Which datacenters of a service fail for its clients, and since when.
 #include "policies/engine/state.hpp"
 #include "policies/report/service_outage.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 
@@ -58,9 +59,14 @@ std::optional<Instant> database_failing_since(const ServiceState& s, const Servi
     return s.cannot_commit.empty() ? std::nullopt : std::optional(s.cannot_commit_since);
 }
 
+bool is_switched_over(const ServiceState& s, const ServiceContext& c) {
+    const Switch* w = moving_switch(s, c);
+    return w && w->no_loss();
+}
+
 std::optional<Duration> loss_if_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
                                      Instant failure) {
-    if (s.running && s.running->no_loss()) return Duration{};
+    if (is_switched_over(s, c)) return Duration{};
     // The record outlasts a restart, which the measurements do not.
     if (s.fault && s.fault->lag && s.fault->datacenter == c.datacenter(e) &&
         std::chrono::abs(c.now.at(s.fault->at) - failure) < 1s)
@@ -126,7 +132,7 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
                     .ttl = std::chrono::seconds(s.plan.ttl),
                     .objectives = c.service.objectives,
                     .has_database = c.service.stateful.has_value(),
-                    .switchover = s.running && s.running->no_loss(),
+                    .switchover = is_switched_over(s, c),
                     .joined_during_drill = state_->drill && state_->drill->spared.contains(c.service.name)};
     view.sites.reserve(s.endpoints.size());
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {

@@ -1,5 +1,6 @@
 #include "policies/engine/record_sync.hpp"
 
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
@@ -187,11 +188,19 @@ void Engine::State::set_due(ServiceIndex s, Instant due) {
     dues.insert({due, s});
 }
 
+/// The start and the end of a switch change the TTLs of the followers, and whether they may begin a switch.
+void Engine::State::wake_followers(ServiceState& s, Now now) {
+    const std::string id = s.running ? s.running->id : "";
+    if (std::exchange(s.followers_woken_for, id) == id) return;
+    for (const ServiceIndex other : followers_of(s, context(s.index, now))) set_due(other, now.mono + 1ms);
+}
+
 void Engine::State::after_turn(ServiceIndex s, Effects& out, Now now) {
     if (services[s].due) dues.insert({*services[s].due, s});
     note_state(users, services[s], context(s, now));
     databases.note(services[s], context(s, now));
     if (const auto& w = services[s].running; w && w->promotion_begun) note_promotion(s, w->to, true, out, now);
+    wake_followers(services[s], now);
     share_switch(s, out, now);
     RecordSync(*this, out, now).share_frozen(services[s]);
 }
@@ -470,8 +479,11 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
     std::ranges::move(step.transitions, std::back_inserter(out.transitions));
     if (promoted && !s.running->promotion_begun) note_promotion(*index, s.running->to, false, out, now);
     if (promoted && result.ok && !result.warnings.empty()) note_relaxed(s, c, result.warnings.back(), out);
-    if (result.ok && result.step == Hook::Step::promote && s.running->accepts_unknown())
+    if (result.ok && result.step == Hook::Step::promote && s.running->accepts_unknown()) {
         believe_promotion(*index, s.running->to, out, now);
+        for (const ServiceIndex other : followers_of(s, c)) believe_promotion(other, s.running->to, out, now);
+        mark_database(*index, now);
+    }
     // The answer moves as soon as a probe has seen the new primary.
     if (const auto to = c.endpoint_in(result.to); to && result.ok && result.step == Hook::Step::promote)
         c.each_stateful(*to, [&](const MemberState& m) { out.look.push_back(m.id); });

@@ -8,6 +8,7 @@
 #include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/prospect.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -218,7 +219,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
     r.coming_failover = coming_failover(s, c);
-    r.moved_by_another = s.no_primary && (rival_switch(s, c) || switch_elsewhere(s, c));
+    r.moved_by_another = !s.running && moving_switch(s, c);
     r.rejoins = c.service.hooks.contains(Hook::Step::rejoin);
     r.has_unlinked_servers = c.service.has_unlinked_servers;
     r.has_database = c.service.stateful.has_value();
@@ -255,21 +256,38 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     return r;
 }
 
-/// A switchover is planned work for every service of its database, and a cold standby starts for all.
-void note_shared_switches(Report& r, std::span<const ServiceContext> contexts) {
-    const auto begin_of = [](const ServiceReport& s) {
-        return s.running ? s.running->started : s.last_switch ? s.last_switch->started : WallTime{};
+/// The service with the latest switch of the database, if that is another one and the switch is planned work.
+/// A cold standby starts for all services, too.
+std::optional<std::size_t> switched_with(const Report& r, const ServiceState& s, const ServiceContext& c) {
+    const auto begin_of = [](const ServiceReport& its) {
+        return its.running ? its.running->started : its.last_switch ? its.last_switch->started : WallTime{};
     };
-    for (ServiceIndex i = 0; i < contexts.size(); ++i) {
-        const ServiceReport& s = r.services[i];
-        const bool recent = s.last_switch && s.last_switch->cause >= SwitchCause::requested_failover &&
-                            r.at.wall - s.last_switch->at < time_to_rejoin;
-        const bool cold = contexts[i].service.has_cold_standbys();
-        if (!s.has_database || !(s.running ? s.running->requested() || cold : recent)) continue;
-        for (const ServiceIndex other : sharing_database(contexts[i].all[i], contexts[i])) {
-            ServiceReport& its = r.services[other];
-            if (begin_of(s) > begin_of(r.services[its.switched_with.value_or(other)])) its.switched_with = i;
-        }
+    std::optional<std::size_t> latest;
+    for (const ServiceState* initiator : initiators_of(s, c)) {
+        const ServiceReport& its = r.services[initiator->index];
+        const bool recent = its.last_switch && its.last_switch->cause >= SwitchCause::requested_failover &&
+                            r.at.wall - its.last_switch->at < time_to_rejoin;
+        const bool cold = c.model.services[initiator->index].has_cold_standbys();
+        if (!its.has_database || !(its.running ? its.running->requested() || cold : recent)) continue;
+        if (begin_of(its) > begin_of(r.services[latest.value_or(s.index)])) latest = initiator->index;
+    }
+    return latest;
+}
+
+/// The failover that starts first moves all services of its database, so they have one prospect.
+void share_prospects(Report& r, std::span<const ServiceContext> contexts, const Databases& databases) {
+    std::map<const Database*, ServiceIndex> earliest;
+    for (ServiceIndex s = 0; s < contexts.size(); ++s) {
+        const auto& coming = r.services[s].coming_failover;
+        if (!coming) continue;
+        ServiceIndex& first = earliest.try_emplace(&databases.of(s), s).first->second;
+        if (coming->starts < r.services[first].coming_failover->starts) first = s;
+    }
+    for (const auto& [database, first] : earliest) {
+        const ServiceContext& c = contexts[first];
+        for (const ServiceIndex other : followers_of(c.all[first], c))
+            if (const ServiceState& s = c.all[other]; !s.frozen && (s.no_primary || s.partial_failure))
+                r.services[other].coming_failover = r.services[first].coming_failover;
     }
 }
 
@@ -364,7 +382,9 @@ Report Engine::report(Now now) const {
     }
     st.report_votes(r, now);
     st.report_switches(r, now);
-    note_shared_switches(r, contexts);
+    for (const ServiceState& s : st.services)
+        r.services[s.index].switched_with = switched_with(r, s, contexts[s.index]);
+    share_prospects(r, contexts, st.databases);
     return r;
 }
 

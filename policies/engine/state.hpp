@@ -181,6 +181,7 @@ struct Engine::State {
     void update(const ServiceState& s, Effects& out, Now now); ///< stores the service and schedules its turn
     void stir(const MemberState& m, Now now); ///< as mark(), but a large group may finish its pause first
     void set_due(ServiceIndex s, Instant due);
+    void wake_followers(ServiceState& s, Now now);
     void after_turn(ServiceIndex s, Effects& out, Now now);
     ServiceContext context(ServiceIndex s, Now now) const;
     bool note_load(MemberState& m, const Observation& seen);

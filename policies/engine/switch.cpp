@@ -231,9 +231,7 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
     const bool replaces_planned = s.running && s.running->no_loss();
     if (seat && is_planned(s, c, *seat, cause)) plan_switch(draft, c.service, have_positions(c, *seat, to));
     else if (replaces_planned && cause != SwitchCause::requested_failover) draft.proof = Proof::hooks;
-    // Where the TTL is one and the same, answers are as short-lived as they ever get. The second is for the
-    // store, which is written before the short TTL is published.
-    if (c.service.ttl.min != c.service.ttl.max) draft.announced = std::chrono::seconds(s.plan.ttl) + 1s;
+    draft.announced = announcement_lasts(s, c);
     return draft;
 }
 
@@ -308,6 +306,7 @@ void Engine::State::believe_promotion(ServiceIndex index, const std::string& dat
             MemberState& m = members[slot];
             if (!m.health.last.about_us() && !m.health.last.inconclusive()) continue;
             RoleTrack& t = m.health.claim;
+            if (t.reign == now.mono) continue; // Another service has the same member.
             t.known = Role::primary;
             t.claims = t.was_primary = true;
             t.claimed = t.reign = now.mono;

@@ -46,10 +46,9 @@ bool awaits_rejoin_hook(const ServiceState& s, const ServiceContext& c, Endpoint
     if (!c.service.hooks.contains(Hook::Step::rejoin)) return false;
     const std::string& site = c.datacenter(e);
     if (const Switch* w = open_switch(s, c).is; w && w->from == site) return true;
-    if (s.endpoints[e].owes_rejoin || (s.rejoin && s.rejoin->datacenter == site)) return true;
-    if (!c.votes) return false;
-    const auto other = c.votes->rejoins.find(c.service.title());
-    return other != c.votes->rejoins.end() && other->second.is.datacenter == site;
+    return s.endpoints[e].owes_rejoin ||
+           std::ranges::any_of(rejoins_of(s, c),
+                               [&](const Operation<Rejoin>& r) { return r->datacenter == site; });
 }
 
 /// The time limit runs from the end of the promote hook, which may start the application itself.

@@ -1,5 +1,6 @@
 // The stage that reports a primary which answers and completes no write (L14).
 #include "policies/health/votes.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/service.hpp"
 
@@ -46,7 +47,8 @@ std::string commits_fail(const ServiceContext& c, EndpointIndex e) {
 void watch_commits(Turn& t) {
     if (!t.s.start.served()) return;
     const auto place = seat(t.s, t.c);
-    const bool moves = t.s.running && (t.s.running->fence.begun() || t.s.running->promotion_begun);
+    const Switch* w = moving_switch(t.s, t.c);
+    const bool moves = w && (w->fence.begun() || w->promotion_begun);
     const MemberState* m = place && !moves ? stuck_primary(t.c, *place) : nullptr;
     const bool was = !t.s.cannot_commit.empty();
     if (was && !m && place && !moves && awaits_first_probe(t.c, *place)) return;

@@ -1,5 +1,6 @@
 #include "policies/service/objects.hpp"
 
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 
@@ -12,7 +13,7 @@ namespace {
 /// Clients leave `e` only with an approval or a promotion. Before the first choice that holds for all.
 bool needs_switch_to_leave(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const Service& service = c.service;
-    if (s.running && s.running->to == c.datacenter(e)) return true;
+    if (const Switch* w = moving_switch(s, c); w && w->to == c.datacenter(e)) return true;
     const bool by_switch = service.guarded || service.follows_primary() ||
                            service.failover == Service::Failover::approval || !service.hooks.empty();
     return service.outlives_objects() && by_switch && seat(s, c).value_or(e) == e;

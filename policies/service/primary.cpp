@@ -3,6 +3,7 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/pair.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/trigger.hpp"
 #include "policies/service/troubles.hpp"
@@ -113,14 +114,16 @@ constexpr Duration first_claim_waits = 10s;
 FollowTerms terms_of(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
     FollowTerms terms{.now = c.now.mono, .hold = c.service.no_primary_hold};
     terms.overdue = c.now.mono >= s.born + first_claim_waits;
-    const bool goes_on = s.running && !s.running->rollback;
-    if (goes_on && s.running->accepts_two_primaries() && s.running->step >= SwitchStep::promote)
-        terms.accepted = c.endpoint_in(s.running->to);
+    terms.accepted = terms.unseen = promoted_for_another(s, c);
+    const Switch* w = moving_switch(s, c);
+    const bool goes_on = w && !w->rollback;
+    if (goes_on && w->accepts_two_primaries() && w->step >= SwitchStep::promote)
+        terms.accepted = c.endpoint_in(w->to);
     const bool has_records = c.votes && !c.votes->claims.contains(c.service.title());
     if (!terms.accepted && has_records) terms.accepted = promoted_after_fence(s, c);
     if (!terms.accepted && has_records) terms.accepted = promoted_without_record(s, c, claims);
-    if (goes_on && s.running->accepts_unknown() && s.running->step >= SwitchStep::await_role)
-        terms.unseen = c.endpoint_in(s.running->to);
+    if (goes_on && w->accepts_unknown() && w->step >= SwitchStep::await_role)
+        terms.unseen = c.endpoint_in(w->to);
     if (s.followed && claims[s.followed->endpoint].unconfirmed) terms.shared = followed_by_another(s, c);
     return terms;
 }

@@ -1,6 +1,7 @@
 #include "policies/service/roles.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/site_data.hpp"
 
 #include <algorithm>
@@ -137,7 +138,8 @@ std::optional<RoleFault> serves_standby(const ServiceState& s, const ServiceCont
 }
 
 std::optional<RoleFault> missing_primary(const ServiceState& s, const ServiceContext& c) {
-    if (!s.followed || !s.claimed || s.hook_running) return std::nullopt;
+    if (!s.followed || !s.claimed || std::ranges::any_of(initiators_of(s, c), &ServiceState::hook_running))
+        return std::nullopt;
     const EndpointIndex e = s.followed->endpoint;
     if (c.bound[e].stateful.size() == 1 && c.bound[e].stateful.front().members.size() == 1)
         return std::nullopt;

@@ -1,6 +1,8 @@
 // The turn's own words, and how long a service's answers may be kept.
 #include "policies/service/service.hpp"
 
+#include "policies/service/runbook/followers.hpp"
+
 #include <algorithm>
 
 namespace fairway::policies {
@@ -34,7 +36,7 @@ void Turn::due(Instant when) {
 namespace {
 
 bool pending(const Turn& t) {
-    if (t.c.doubt || t.s.running || t.s.no_primary || !t.s.primaries.empty()) return true;
+    if (t.c.doubt || moving_switch(t.s, t.c) || t.s.no_primary || !t.s.primaries.empty()) return true;
     const auto changes = [](const MemberState& m) {
         const Run& run = m.health.works;
         return run.verdict == Readiness::unready ? run.passes > 0 : run.fails > 0;

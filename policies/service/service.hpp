@@ -115,6 +115,7 @@ struct ServiceState : Lasting {
 
     bool thawed = false; ///< for one turn: an operator acts under the freeze
     bool hook_running = false;
+    std::string followers_woken_for; ///< the id of its switch, if the followers have taken a turn for it
     std::string switch_told; ///< to the other nodes of a cluster: the gist of it
     std::vector<SwitchEnd> ends_untold; ///< likewise: switches that have ended here since the last turn
     Announcement::Hooks hooks_told;     ///< likewise

@@ -243,7 +243,9 @@ void decide(Turn& t) {
         if (resumes || before != t.s.plan) tell_plan(t, before, cause);
     }
     remember_good(t);
-    if (t.s.frozen && t.s.frozen_order > 0 && !same_but_ttl(*t.s.frozen, t.s.plan)) ++t.s.frozen_order;
+    const bool announces = switch_passes_freeze(t.s, t.c) && t.s.plan.ttl < t.s.frozen->ttl;
+    if (t.s.frozen && t.s.frozen_order > 0 && (announces || !same_but_ttl(*t.s.frozen, t.s.plan)))
+        ++t.s.frozen_order;
     if (t.s.frozen && std::exchange(t.s.frozen, t.s.plan) != t.s.plan) t.noted = true;
     const auto kept = t.s.start.served() || t.s.plan.undecided ? std::nullopt : std::optional(t.s.plan);
     t.noted |= std::exchange(t.s.kept, kept) != kept;

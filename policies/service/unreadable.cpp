@@ -2,6 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "policies/health/hidden_role.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/when.hpp"
@@ -105,7 +106,7 @@ OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, 
 
 std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed || s.unreadable || !s.primaries.empty() || c.doubt) return std::nullopt;
-    if (s.running && !s.running->waits()) return std::nullopt;
+    if (const Switch* w = moving_switch(s, c); w && !w->waits()) return std::nullopt;
     const EndpointIndex followed = s.followed->endpoint;
     if (!claim_of(followed, c.bound[followed], c.members, c.now.mono).dark) return std::nullopt;
     const auto claims = claims_of(s, c);

@@ -3,6 +3,7 @@
 #include "config/counted.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/runbook/standbys.hpp"
+#include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/trigger.hpp"
 #include "policies/service/unreadable.hpp"
@@ -69,6 +70,49 @@ std::vector<ServiceIndex> followers_of(const ServiceState& s, const ServiceConte
     std::vector<ServiceIndex> all = sharing_database(s, c);
     std::erase_if(all, [&](ServiceIndex other) { return !c.model.services[other].follows_primary(); });
     return all;
+}
+
+const Switch* moving_switch(const ServiceState& s, const ServiceContext& c) {
+    const Group* group = c.service.group && c.binding ? &c.model.groups[*c.service.group] : nullptr;
+    if (group && group->ordered && group->services.front() != s.index && !c.service.follows_primary())
+        return moving_switch(c.all[group->services.front()], context_of(c, group->services.front()));
+    const auto moves = [&](const Operation<Switch>& w) {
+        if (w.orphaned || !moves_with(s, c, *w.initiator)) return false;
+        return !w.copy || void_reason(*w.is, *w.initiator, context_of(c, w.initiator->index)).empty();
+    };
+    const auto at_work =
+        find_switch(s, c, [&](const Operation<Switch>& w) { return is_at_work(*w.is) && moves(w); });
+    return at_work ? at_work.is : find_switch(s, c, moves).is;
+}
+
+Duration announcement_lasts(const ServiceState& s, const ServiceContext& c) {
+    std::vector<ServiceIndex> leaders = followers_of(s, c);
+    leaders.push_back(s.index);
+    std::set<ServiceIndex> moved(leaders.begin(), leaders.end());
+    for (const ServiceIndex leader : leaders)
+        if (const auto group = c.model.services[leader].group)
+            moved.insert(c.model.groups[*group].services.begin(), c.model.groups[*group].services.end());
+    Duration longest{};
+    for (const ServiceIndex index : moved) {
+        const Ttl& ttl = c.model.services[index].ttl;
+        // Another node may serve the long TTL while this one serves the short one.
+        const Duration served = c.votes ? ttl.max : std::chrono::seconds(c.all[index].plan.ttl);
+        // The second is for the store, which is written before the short TTL is published.
+        if (ttl.min != ttl.max) longest = std::max(longest, served + 1s);
+    }
+    return longest;
+}
+
+std::optional<EndpointIndex> promoted_for_another(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed || std::ranges::none_of(s.endpoints, &EndpointState::promoted)) return std::nullopt;
+    for (const ServiceState* other : initiators_of(s, c)) {
+        if (other == &s || !other->followed) continue;
+        const ServiceContext its = context_of(c, other->index);
+        const auto to = c.endpoint_in(its.datacenter(other->followed->endpoint));
+        const auto left = its.endpoint_in(c.datacenter(s.followed->endpoint));
+        if (to && left && s.endpoints[*to].promoted && other->endpoints[*left].superseded) return to;
+    }
+    return std::nullopt;
 }
 
 std::optional<Stranded> stranded_follower(const ServiceState& s, const ServiceContext& c,

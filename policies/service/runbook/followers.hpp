@@ -8,6 +8,16 @@ namespace fairway::policies {
 /// A service that does not follow the primary itself has none.
 std::vector<ServiceIndex> followers_of(const ServiceState& s, const ServiceContext& c);
 
+/// The current switch of any node that moves this service, by its database or by its group, or null.
+const Switch* moving_switch(const ServiceState& s, const ServiceContext& c);
+
+/// How long answers may be cached that were given before a switchover lowered the TTLs.
+Duration announcement_lasts(const ServiceState& s, const ServiceContext& c);
+
+/// The datacenter that Fairway has promoted, if another service already follows it in place of the one that
+/// this service follows. The switch may end before this service has probed the new primary.
+std::optional<EndpointIndex> promoted_for_another(const ServiceState& s, const ServiceContext& c);
+
 /// A follower that works now, and could not be served from the target of a move.
 struct Stranded {
     /// The order is from the gravest.

@@ -34,7 +34,7 @@ bool fails_over_automatically(const Service& service) {
 }
 
 const Override* override_against_failover(const ServiceState& s, const ServiceContext& c) {
-    if (s.running || switch_elsewhere(s, c)) return nullptr;
+    if (open_switch(s, c)) return nullptr;
     if (best_standby(s, c)) return s.frozen ? freezing_override(c) : nullptr;
     const auto standby = excluded_standby(s, c);
     if (!standby) return nullptr;
@@ -44,7 +44,7 @@ const Override* override_against_failover(const ServiceState& s, const ServiceCo
 std::optional<ComingFailover> coming_failover(const ServiceState& s, const ServiceContext& c) {
     if (!(s.no_primary || s.partial_failure) || !s.followed || !fails_over_automatically(c.service))
         return std::nullopt;
-    if (s.frozen || s.running || switch_elsewhere(s, c) || !s.drill_held.empty()) return std::nullopt;
+    if (s.frozen || open_switch(s, c) || !s.drill_held.empty()) return std::nullopt;
     const Outage outage = outage_of(s, c, claims_of(s, c));
     const auto to = best_standby(s, c);
     if (outage.kind == Outage::Kind::none || !to || failover_would_ask(s, c, *to)) return std::nullopt;

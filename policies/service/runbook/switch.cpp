@@ -4,6 +4,7 @@
 #include "policies/service/pair.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -236,6 +237,7 @@ class Stage {
                              running.stepped || running.approved;
         if (touched || running.cause >= SwitchCause::requested_failover) return;
         if (another_can_take_over()) return;
+        if (follower_fails_over()) return;
         if (std::ranges::any_of(claims_, &SiteClaim::dark)) return; // would be asked about again
         SwitchCause cause = running.cause;
         const bool follows = c_.service.follows_primary();
@@ -243,12 +245,25 @@ class Stage {
             const Outage o = follows ? outage_of(s_, c_, claims_)
                                      : outage_of_active(c_, *s_.active, s_.endpoints[*s_.active].since);
             if ((follows && o.kind == Outage::Kind::none) || !o.person.empty()) return;
-            if (c_.now.mono < o.starts) return due(o.starts);
+            if (!follows && c_.now.mono < o.starts) return due(o.starts);
+            due(o.starts);
             if (o.loses_primary() && follows) cause = SwitchCause::primary_gone;
         }
         const auto to = follows ? best_standby(s_, c_) : c_.endpoint_in(running.to);
         if (to && needs_operator(at_start(cause, *to)).empty())
             end_waiting("no approval is needed any more, so the switch is re-evaluated");
+    }
+
+    /// An operator who is asked begins to repair a primary that the automatic failover will then fence.
+    bool follower_fails_over() {
+        const std::vector<ServiceIndex> followers = followers_of(s_, c_);
+        if (!followers.empty()) due(c_.now.mono + 2s); // Their changes give this service no turn.
+        const auto starts = [&](ServiceIndex other) {
+            return starts_automatically(c_.all[other], context_of(c_, other));
+        };
+        if (std::ranges::none_of(followers, starts)) return false;
+        end_waiting("no approval is needed any more, because the database is due to fail over automatically");
+        return true;
     }
 
     /// The person is asked about a standby that has failed since, or that cannot be read, while another one

@@ -2,6 +2,7 @@
 
 #include "policies/health/hidden_role.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -391,7 +392,8 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
         s.endpoints[e].group_verdict == Readiness::unready &&
         !(s.endpoints[e].group_excused && only_inconclusive(c, e));
     note(w.application_down, others_fail || (application_fails(c, e) && !may_be_ours(c, e)));
-    const bool by_us = s.running && (s.running->fence.begun() || s.running->promotion_begun);
+    const Switch* moving = moving_switch(s, c);
+    const bool by_us = moving && (moving->fence.begun() || moving->promotion_begun);
     // A new process detects the failure again that its predecessor has counted.
     const bool counted = !w.losses.empty() && w.losses.back() < s.born && site.claimed <= w.losses.back();
     if (w.database_down && !failed && site.known && !by_us && !counted) {
