@@ -141,7 +141,10 @@ void read_hooks(const Mapping& service, Service& s, Binding& b) {
     const std::vector<std::string> environment = read_shipped(m, s);
     for (const HookKey& key : hook_keys)
         if (const Node* hook = m.get(key.name)) read_hook(*hook, key.step, s.hooks[key.step], b.problems);
-    for (auto& [step, hook] : s.hooks) hook.environment = environment;
+    for (auto& [step, hook] : s.hooks) {
+        hook.environment = environment;
+        hook.shipped = hook.exec.size() == 1 && hook.exec.front().starts_with(shipped_directory().string());
+    }
 }
 
 void review_hooks(Service& s, const Place& place, Binding& b) {
@@ -173,7 +176,7 @@ void review_sites_files(Binding& b) {
         const auto promote = s.hooks.find(Hook::Step::promote);
         if (!b.services[i].usable || !s.stateful || promote == s.hooks.end()) continue;
         const Hook& hook = promote->second;
-        if (hook.exec.size() != 1 || !hook.exec.front().starts_with(shipped_directory().string())) continue;
+        if (!hook.shipped) continue;
         const auto [known, fresh] = first.emplace(hook.exec.front() + listed(hook.environment), i);
         const Service& other = b.model.services[known->second];
         if (fresh || (!s.database.empty() && s.database == other.database)) continue;

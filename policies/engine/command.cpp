@@ -69,8 +69,29 @@ std::vector<ServiceIndex> Engine::State::touched(const Command& command) const {
     return list;
 }
 
-std::vector<std::string> Engine::affected_by(const Command& command) const {
-    Command meant = command;
+/// Any service of a database names its switch and its rejoin (L15a).
+Command Engine::State::for_initiator(Command command, Now now) const {
+    const auto redirect = [&](std::string& service, const auto& has_operation) {
+        const auto index = moved_by(service);
+        if (!index || !model->services[*index].follows_primary()) return;
+        for (const ServiceState* s : initiators_of(services[*index], context(*index, now))) {
+            if (!has_operation(*s)) continue;
+            if (s->index != index) service = model->services[s->index].title();
+            return;
+        }
+    };
+    const auto title_of = [&](const ServiceState& s) { return model->services[s.index].title(); };
+    if (auto* abort = std::get_if<Abort>(&command.what))
+        redirect(abort->service, [&](const ServiceState& s) { return s.running || votes.switches.contains(title_of(s)); });
+    if (auto* retry = std::get_if<RetryRejoin>(&command.what))
+        redirect(retry->service, [&](const ServiceState& s) {
+            return s.rejoin || votes.rejoins.contains(title_of(s)) || stalled_rejoin(s, context(s.index, now));
+        });
+    return command;
+}
+
+std::vector<std::string> Engine::affected_by(const Command& command, Now now) const {
+    Command meant = state_->for_initiator(command, now);
     if (const auto* preflight = std::get_if<Preflight>(&command.what))
         meant.what = Failback{preflight->service};
     if (const auto* approval = std::get_if<Approve>(&command.what))
@@ -171,8 +192,9 @@ std::string Engine::State::freeze_notice(std::span<const ServiceIndex> frozen, N
     return {};
 }
 
-CommandResult Engine::obey(const Command& command, Effects& out, Now now) {
+CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
     State& st = *state_;
+    const Command command = st.for_initiator(given, now);
     if (const auto real = rehearsed(command)) return rehearse(*real, now);
     if (CommandResult frozen = st.refuse_frozen(command, now); !frozen.accepted) return frozen;
     // An operator acts on what is real.

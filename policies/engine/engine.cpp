@@ -2,6 +2,7 @@
 
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 
@@ -444,16 +445,21 @@ Effects Engine::tick(Now now) {
     });
 }
 
-/// Another service of the database may owe the same rejoin. It waits until probes can show the new standby.
-static void pause_other_rejoins(std::span<ServiceState> services, const ServiceState& s,
-                                const ServiceContext& c) {
-    constexpr Duration standby_seen_within = 15s;
+/// A database rejoins once, for all its services. One that has a further database there still owes that rejoin.
+void Engine::State::settle_rejoin(const ServiceState& s, Effects& out, Now now) {
+    const ServiceContext c = context(s.index, now);
     const std::string& site = s.rejoin->datacenter;
+    const auto own = c.endpoint_in(site);
     for (const ServiceIndex index : sharing_database(s, c)) {
         ServiceState& other = services[index];
-        const auto e = context_of(c, index).endpoint_in(site);
-        if (other.rejoin ? other.rejoin->datacenter == site : e && other.endpoints[*e].owes_rejoin)
-            other.rejoin_pause = c.now.mono + standby_seen_within;
+        const ServiceContext its = context(index, now);
+        const auto e = its.endpoint_in(site);
+        if (!own || !e || other.rejoin_running || databases_in(its, *e).size() > databases_in(c, *own).size()) continue;
+        const bool planned = other.rejoin && other.rejoin->datacenter == site;
+        if (!planned && !other.endpoints[*e].owes_rejoin) continue;
+        if (planned) other.rejoin.reset();
+        other.endpoints[*e].owes_rejoin = false;
+        update(other, out, now);
     }
 }
 
@@ -464,14 +470,15 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
     ServiceState& s = services[*index];
     if (result.step == Hook::Step::rejoin && s.rejoin && s.rejoin_running &&
         s.rejoin->switch_id == result.switch_id) {
-        if (result.ok) pause_other_rejoins(services, s, context(*index, now));
+        if (result.ok) settle_rejoin(s, out, now);
         out.transitions.push_back(rejoin_ended(s, model->services[*index], result, now));
         out.services.push_back(stored(s, *model, now));
         return;
     }
     if (s.orphan == result.switch_id) s.orphan.clear();
     const ServiceContext c = context(*index, now);
-    if (result.step == Hook::Step::preflight) preflight_ended(s, c, result, out);
+    if (result.step == Hook::Step::preflight)
+        for (const ServiceIndex other : preflight_ended(services, s, c, result, out)) mark(other);
     if (!s.running) return;
     const auto claims = claims_of(s, c);
     const bool promoted = s.running->promotion_begun;

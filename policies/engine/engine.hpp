@@ -73,7 +73,7 @@ class Engine {
     bool is_removed_everywhere(const std::string& service) const;
     /// Which other node has the switch that the command is about, or would run its hooks (L28).
     std::optional<NodeIndex> in_charge(const Command& command, Now now) const;
-    std::vector<std::string> affected_by(const Command& command) const; ///< titles of services
+    std::vector<std::string> affected_by(const Command& command, Now now) const; ///< titles of services
     /// For the result of a reload: which of its changes a freeze or an override of weights may hide.
     std::string withheld(Now now) const;
     /// The names under which etcd locks the database that the service's hooks work on (L28).

@@ -166,6 +166,7 @@ struct Engine::State {
 
     // ---- stepping (engine.cpp)
     void take_hook_result(const HookResult& result, Effects& out, Now now);
+    void settle_rejoin(const ServiceState& s, Effects& out, Now now);
     void take(const Observation& seen, Effects& out, Now now);
     void tell(const MemberState& m, const Observation& seen, const MemberHealth::Step& step, Effects& out,
               Now now);
@@ -294,6 +295,7 @@ struct Engine::State {
     // ---- operators: a command on its way (command.cpp)
     std::vector<ServiceIndex> in_scope(Scope scope) const;
     std::vector<ServiceIndex> touched(const Command& command) const;
+    Command for_initiator(Command command, Now now) const;
     CommandResult refuse_frozen(const Command& command, Now now);
     std::string freeze_notice(std::span<const ServiceIndex> frozen, Now now) const;
 

@@ -261,9 +261,10 @@ bool Engine::wants(const HookRequest& request, Now now) const {
            passes({.id = s.rejoin->switch_id});
 }
 
-std::optional<NodeIndex> Engine::in_charge(const Command& command, Now now) const {
+std::optional<NodeIndex> Engine::in_charge(const Command& given, Now now) const {
     const State& st = *state_;
     if (!st.votes) return std::nullopt;
+    const Command command = st.for_initiator(given, now);
     if (const auto* approval = std::get_if<Approve>(&command.what)) {
         const auto has = [&](const std::optional<Switch>& s) { return s && s->id == approval->switch_id; };
         if (std::ranges::any_of(st.services, [&](const ServiceState& s) { return has(s.running); }))

@@ -57,6 +57,7 @@ struct EndpointState : LastingEndpoint {
     bool presumed = false; ///< cannot be judged, and stays fit as it was when the service was opened (L20)
 
     bool preflight_asked = false; ///< by a command, and not ended yet
+    std::optional<Instant> preflight_doubted{}; ///< it runs then, because that of another service has changed
     std::optional<Instant> left_answer{}; ///< when the service last moved away from it
 
     // What the services it moves with say of this datacenter; `ready` where there is no such service.
@@ -331,7 +332,9 @@ std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext
 /// The promote hook has reported what it relaxed. The warning stands until the old primary has rejoined.
 void note_relaxed(ServiceState& s, const ServiceContext& c, const std::string& warning, Effects& out);
 std::string relaxed_text(const ServiceState& s);
-void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult& result, Effects& out);
+/// Also passes the result on to the other services of the database. Returns those that need a turn for it.
+std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceState& s, const ServiceContext& c,
+                                          const HookResult& result, Effects& out);
 /// The service has moved, so a failed preflight says nothing about its next switch.
 void forget_failed_preflights(ServiceState& s);
 std::string preflight_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to); ///< of its failure

@@ -1,4 +1,5 @@
 // The stage that runs the preflight hook outside of a switch: hourly, and on command (L18).
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 
@@ -7,6 +8,8 @@ namespace fairway::policies {
 namespace {
 
 constexpr Duration preflight_every = 1h, failed_preflight_every = 5min, first_preflight_after = 1min;
+/// The hooks of many services do not all log in to one machine at the same moment.
+constexpr Duration doubted_preflights_every = 250ms;
 /// A machine that boots has started ssh by this time after its database.
 constexpr Duration site_settles = 10s;
 
@@ -16,6 +19,7 @@ std::string preflight_id(const ServiceContext& c, EndpointIndex to) {
 
 Instant preflight_due(const ServiceState& s, const EndpointState& e, const EndpointState& from) {
     if (e.preflight_asked) return Instant{};
+    if (e.preflight_doubted) return *e.preflight_doubted;
     // Many services do not start their hooks in the same second.
     const Instant first = s.born + first_preflight_after + 1s * (s.index % 3000);
     if (!e.preflight_ended) return first;
@@ -27,6 +31,55 @@ Instant preflight_due(const ServiceState& s, const EndpointState& e, const Endpo
         returned > s.born + site_settles && returned + site_settles > *e.preflight_ended;
     if (!passed && has_returned) return returned + site_settles;
     return *e.preflight_ended + (passed ? preflight_every : failed_preflight_every);
+}
+
+/// Whether the other service has a preflight hook, and would run it for a switch from the same datacenter.
+bool has_same_switch(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
+    const ServiceContext its = context_of(c, other.index);
+    return s.followed && other.followed && its.service.hooks.contains(Hook::Step::preflight) &&
+           c.datacenter(s.followed->endpoint) == its.datacenter(other.followed->endpoint);
+}
+
+/// A shipped hook depends only on its settings file. Any other may read FAIRWAY_SERVICE.
+bool shares_preflight(const ServiceState& s, const ServiceContext& c, const ServiceState& other) {
+    const auto own = c.service.hooks.find(Hook::Step::preflight);
+    if (own == c.service.hooks.end() || !own->second.shipped || !has_same_switch(s, c, other)) return false;
+    const Hook& its = c.model.services[other.index].hooks.at(Hook::Step::preflight);
+    return its.exec == own->second.exec && its.environment == own->second.environment;
+}
+
+bool runs_for_another(const ServiceState& s, const ServiceContext& c) {
+    return std::ranges::any_of(initiators_of(s, c), [&](const ServiceState* other) {
+        return !other->preflight_running.empty() && shares_preflight(s, c, *other);
+    });
+}
+
+bool contradicts(const HookResult& result, const EndpointState& known) {
+    return result.ok != known.preflight_failure.empty() || result.cannot_fence.empty() == known.cannot_fence;
+}
+
+/// `asked`: an operator awaits the result, so it is logged even if it has not changed.
+void note_preflight(ServiceState& s, const ServiceContext& c, EndpointIndex to, const HookResult& result,
+                    bool asked, Effects& out) {
+    EndpointState& state = s.endpoints[to];
+    const bool failed_before = !state.preflight_failure.empty();
+    state.preflight_doubted.reset();
+    state.preflight_ended = c.now.mono;
+    state.preflight_failure = result.ok ? "" : result.detail.empty() ? "no output" : result.detail;
+    state.cannot_fence = !result.cannot_fence.empty();
+    state.promotes = result.promotes;
+    state.preflight_warnings = result.warnings;
+    if (state.cannot_fence)
+        state.preflight_warnings.insert(state.preflight_warnings.begin(), result.cannot_fence);
+    out.services.push_back(stored(s, c.model, c.now));
+    if (failed_before != result.ok && !asked) return;
+    out.transitions.push_back({.change = result.ok ? Change::preflight_passed : Change::preflight_failed,
+                               .severity = result.ok ? Severity::info : Severity::warning,
+                               .service = c.service.title(),
+                               .datacenter = c.datacenter(to),
+                               .reason = result.ok ? "the preflight hook has passed for " + c.datacenter(to)
+                                                   : preflight_text(s, c, to),
+                               .decided = c.now.mono});
 }
 
 } // namespace
@@ -41,7 +94,8 @@ void run_preflight(Turn& t) {
         const Instant due = preflight_due(t.s, state, t.s.endpoints[*from]);
         const Switch draft{.from = t.datacenter(*from), .to = t.datacenter(to)};
         const bool skipped = t.c.now.mono >= due && !state.preflight_asked &&
-                             !blockers(GateStep::routine_preflight, draft, {t.s, t.c, t.claims}).empty();
+                             (runs_for_another(t.s, t.c) ||
+                              !blockers(GateStep::routine_preflight, draft, {t.s, t.c, t.claims}).empty());
         if (t.c.now.mono < due || skipped) {
             t.due(skipped ? t.c.now.mono + first_preflight_after : due);
             continue;
@@ -57,30 +111,28 @@ void run_preflight(Turn& t) {
     }
 }
 
-void preflight_ended(ServiceState& s, const ServiceContext& c, const HookResult& result, Effects& out) {
+std::vector<ServiceIndex> preflight_ended(std::span<ServiceState> all, ServiceState& s,
+                                          const ServiceContext& c, const HookResult& result, Effects& out) {
     const bool alone = result.switch_id == s.preflight_running;
     if (alone) s.preflight_running.clear();
     const auto to = c.endpoint_in(result.to);
-    if ((alone && std::exchange(s.preflight_outdated, false)) || !to) return;
-    EndpointState& state = s.endpoints[*to];
-    const bool failed_before = !state.preflight_failure.empty(), asked = alone && state.preflight_asked;
-    state.preflight_asked &= !alone;
-    state.preflight_ended = c.now.mono;
-    state.preflight_failure = result.ok ? "" : result.detail.empty() ? "no output" : result.detail;
-    state.cannot_fence = !result.cannot_fence.empty();
-    state.promotes = result.promotes;
-    state.preflight_warnings = result.warnings;
-    if (state.cannot_fence)
-        state.preflight_warnings.insert(state.preflight_warnings.begin(), result.cannot_fence);
-    out.services.push_back(stored(s, c.model, c.now));
-    if (failed_before != result.ok && !asked) return;
-    out.transitions.push_back({.change = result.ok ? Change::preflight_passed : Change::preflight_failed,
-                               .severity = result.ok ? Severity::info : Severity::warning,
-                               .service = c.service.title(),
-                               .datacenter = c.datacenter(*to),
-                               .reason = result.ok ? "the preflight hook has passed for " + c.datacenter(*to)
-                                                   : preflight_text(s, c, *to),
-                               .decided = c.now.mono});
+    if ((alone && std::exchange(s.preflight_outdated, false)) || !to) return {};
+    const bool changed = contradicts(result, s.endpoints[*to]);
+    const bool asked = alone && std::exchange(s.endpoints[*to].preflight_asked, false);
+    note_preflight(s, c, *to, result, asked, out);
+    std::vector<ServiceIndex> affected;
+    for (const ServiceIndex index : followers_of(s, c)) {
+        const ServiceContext its = context_of(c, index);
+        const auto there = its.endpoint_in(result.to);
+        if (!there || !has_same_switch(s, c, all[index])) continue;
+        EndpointState& state = all[index].endpoints[*there];
+        if (shares_preflight(s, c, all[index])) note_preflight(all[index], its, *there, result, false, out);
+        else if (changed && contradicts(result, state) && !state.preflight_doubted)
+            state.preflight_doubted = c.now.mono + doubted_preflights_every * std::ssize(affected);
+        else continue;
+        affected.push_back(index);
+    }
+    return affected;
 }
 
 void forget_failed_preflights(ServiceState& s) {

@@ -152,7 +152,8 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
     const bool aborts = std::holds_alternative<policies::Abort>(order);
     // A hook may begin before the result is back, so the judges learn of the command first.
     std::vector<std::pair<const DrawnService*, DatabaseHistory>> before;
-    for (const std::string& title : stage.engine(server).affected_by(commands.back()))
+    for (const std::string& title :
+         stage.engine(server).affected_by(commands.back(), stage.story.clock(server.name)))
         if (const DrawnService* s = stage.setup.find(title)) before.emplace_back(s, stage.history(*s));
     for (const auto& [s, history] : before)
         if (switches && !aborts)
