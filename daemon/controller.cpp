@@ -428,8 +428,15 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
         const auto index = engine.model().find_titled(request.service);
         const Service* service = index ? &engine.model().services[*index] : nullptr;
         if (!service || !service->hooks.contains(request.step)) // a reload came between
-            return loop.post([done, request] {
-                done({request.service, request.switch_id, request.step, false, "no longer configured"});
+            return loop.post([done, request, removed = !service] {
+                // The heir of a removed service requests the hook again.
+                done({.service = request.service,
+                      .switch_id = request.switch_id,
+                      .step = request.step,
+                      .detail = "no longer configured",
+                      .barred = removed,
+                      .late = removed,
+                      .first_fence = request.first_fence});
             });
         hooks.run(service->hooks.at(request.step), *service, request, done);
     }

@@ -464,7 +464,9 @@ void Engine::State::settle_rejoin(const ServiceState& s, Effects& out, Now now) 
 }
 
 void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now now) {
-    const auto index = model->find_titled(result.service);
+    const auto has_ended = [&](const DetachedHook& hook) { return hook.switch_id == result.switch_id && hook.step == result.step; };
+    if (std::erase_if(databases.hooks, has_ended) > 0) mark_all();
+    const auto index = awaiting_hook(result.service, result.switch_id, result.step);
     if (!index) return;
     mark(*index);
     ServiceState& s = services[*index];
@@ -475,9 +477,8 @@ void Engine::State::take_hook_result(const HookResult& result, Effects& out, Now
         out.services.push_back(stored(s, *model, now));
         return;
     }
-    if (s.orphan == result.switch_id) s.orphan.clear();
     const ServiceContext c = context(*index, now);
-    if (result.step == Hook::Step::preflight)
+    if (result.step == Hook::Step::preflight && !result.barred)
         for (const ServiceIndex other : preflight_ended(services, s, c, result, out)) mark(other);
     if (!s.running) return;
     const auto claims = claims_of(s, c);
@@ -507,7 +508,7 @@ Effects Engine::hook_ended(const HookResult& result, Now now) {
 
 Effects Engine::hook_reported(const HookProgress& progress, Now now) {
     return state_->step(now, [&](Effects& out) {
-        const auto index = state_->model->find_titled(progress.service);
+        const auto index = state_->awaiting_hook(progress.service, progress.switch_id, progress.step);
         if (!index) return;
         ServiceState& s = state_->services[*index];
         if (progress.step == Hook::Step::rejoin) s.rejoin_progress = progress.text;

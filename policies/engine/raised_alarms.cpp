@@ -36,6 +36,8 @@ constexpr Duration own_fault_may_pass = std::chrono::seconds(10);
 /// The sites of a pair return unattended, and the hook may have to wait this long for what is still starting.
 constexpr Duration site_boots = std::chrono::minutes(2);
 
+/// Nothing tells Fairway that an operator has completed the operation of a removed service.
+constexpr Duration abandonment_shown_for = std::chrono::hours(1);
 /// A start, a reload or the restart of another node interrupts readiness for less than this.
 constexpr Duration readiness_may_pause = std::chrono::seconds(10);
 
@@ -428,6 +430,8 @@ std::vector<Alarm> Engine::alarms(Now now) const {
     const State& st = *state_;
     Report r;
     if (st.interrupted) r.alarms.push_back(*st.interrupted);
+    for (const auto& [title, alarm] : st.abandoned)
+        if (now.mono - alarm.since < abandonment_shown_for) r.alarms.push_back(alarm);
     if (st.doubt.active)
         r.alarms.push_back(
             make_alarm(AlarmId::self_doubt,

@@ -175,10 +175,7 @@ void carry_over(ServiceState& s, ServiceIndex index, const Handover& models, Now
     if (s.fault) rename(s.fault->datacenter, models.names);
 
     // What is under way goes on where it still can.
-    if (s.running && !models.after.endpoint_in(after, s.running->to)) {
-        if (s.hook_running) s.orphan = s.running->id;
-        s.running.reset();
-    }
+    if (s.running && !models.after.endpoint_in(after, s.running->to)) s.running.reset();
     s.hook_running &= s.running.has_value();
     s.rejoin_running &= s.rejoin.has_value();
 
@@ -207,7 +204,11 @@ void Engine::State::take_over(BoundModel next, bool reload, Effects& out, Now no
     std::vector<std::set<std::string>> old_sites;
     old_sites.reserve(services.size());
     for (const ServiceState& s : services) old_sites.push_back(sites_of(s.plan, *old, s.index));
+    detach_hooks(now);
+    std::vector<Removed> removed = reload ? take_operations(*next.model, now) : std::vector<Removed>();
     previous->services = adopt(std::move(next), {}, now, old.get(), reload);
+    for (Removed& one : removed) bequeath(std::move(one), *old, out, now);
+    attach_hooks();
     RecordSync(*this, out, now).join_cluster();
     if (reload) forget_removed(out, now);
     out.aliases = !aliases.empty();

@@ -50,6 +50,7 @@ void Engine::State::forget_removed(Effects& out, Now now) {
             parsed && model->find_service(parsed->name); // its families are divided otherwise
         if (parsed && !renamed && entry.second.of_objects && may_be_joined(*model, parsed->name))
             return false;
+        if (!renamed) bequeath(title, record, out, now);
         if (renamed)
             for (const ServiceIndex s : in_scope({.service = parsed->name.to_string()}))
                 out.services.push_back(stored(services[s], *model, now));

@@ -10,6 +10,7 @@
 #include "policies/health/doubt.hpp"
 #include "policies/health/votes.hpp"
 #include "policies/service/database.hpp"
+#include "policies/service/runbook/heir.hpp"
 #include "policies/service/service.hpp"
 
 #include <map>
@@ -144,6 +145,29 @@ struct Engine::State {
     void note_absent(const Model& old_model, const std::vector<ServiceState>& old_services, Now now);
     void recall(ServiceState& s, Now now); ///< what was kept of a service that is back
     void forget_removed(Effects& out, Now now);
+
+    // ---- the operations of removed services (heirs.cpp)
+    struct Removed {
+        Legacy legacy;
+        ServiceState state;
+    };
+    /// During a rollout, another node may have an operation under a title that this node has not.
+    std::map<std::string, std::string> local_titles;
+    std::map<std::string, Alarm> abandoned; ///< The key is the title of a service that had no heir.
+    /// Takes the operations from the services that the next model lacks.
+    std::vector<Removed> take_operations(const Model& next, Now now);
+    void bequeath(Removed removed, const Model& old_model, Effects& out, Now now);
+    void bequeath(const std::string& title, const Stored& record, Effects& out, Now now);
+    void pass_on(const Legacy& legacy, ServiceState removed, Effects& out, Now now);
+    void abandon(const Legacy& legacy, Now now);
+    /// Before a new model all running hooks are detached, and after it those that a service awaits are attached.
+    void detach_hooks(Now now);
+    void attach_hooks();
+    /// The service that awaits the result of a hook, or else the one that has requested it.
+    std::optional<ServiceIndex> awaiting_hook(const std::string& service, const std::string& switch_id, Hook::Step step) const;
+    std::string local_title(const std::string& title, const std::string& switch_id);
+    void adapt_copy(Switch& w, ServiceIndex holder) const;
+    void drop_earlier_copies(NodeIndex from, const std::string& title); ///< It drops those under other titles.
 
     // ---- the step of every entry (step.cpp)
     /// `body(out)` takes the event in, and marks the services that it concerns.

@@ -174,9 +174,10 @@ std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, Swit
                "). Approve it, or wait for it to finish";
     if (const std::string other = moved_by_another(s, c); !other.empty()) return other;
     if (const std::string witness = never_runs_hooks(c); !witness.empty()) return witness;
-    if (!s.orphan.empty())
-        return "a hook of switch " + s.orphan +
-               " still runs, although its target is not configured any more. Wait for it to finish";
+    if (const DetachedHook* hook = detached_hook(c))
+        return "a hook of switch " + hook->switch_id +
+               " still runs, although its service or its target is not configured any more. Wait for it to "
+               "finish";
     const bool planned = cause == SwitchCause::requested_move || cause == SwitchCause::requested_failback;
     if (const auto window = planned ? hold_window(model->rules, now.wall, Held::commanded) : std::nullopt)
         return window->text() + ". Until then no switchover starts. To move anyway: fairwayctl failover " +

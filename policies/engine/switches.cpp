@@ -161,15 +161,19 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
         if (!votes.hears(from)) votes.peers[from].since = now.mono; // what it tells now is not orphaned yet
     }
     for (const SharedSwitch& shared : message.switches) {
-        const std::string& service = shared.record.service;
         auto is = switch_in(shared.record.fields());
+        auto rejoin = rejoin_in(shared.record.fields());
+        const std::string service = local_title(shared.record.service, is       ? is->id
+                                                                       : rejoin ? rejoin->switch_id
+                                                                                : "");
         const auto known = votes.switches.find(service);
         const auto ahead = now.wall - shared.clock;
         const auto copies = [&] { return votes.switches.count(service) + votes.rejoins.count(service); };
         const std::size_t copies_before = copies();
-        take_rejoin(from, service, rejoin_in(shared.record.fields()), ahead);
+        take_rejoin(from, service, std::move(rejoin), ahead);
         const auto index = model->find_titled(service);
         if (is) rename(*is, other_names);
+        if (is && index) adapt_copy(*is, *index);
         if (is && index && ended_by(*is, services[*index])) is.reset(); // that node will learn of the end
         if (is && known != votes.switches.end() && is_outdated(*is, known->second.is)) continue;
         const bool orphan = index && orphaned_switchover(services[*index], context(*index, now));
@@ -185,6 +189,7 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
         // A node keeps one copy for each service, so the withdrawn one may have displaced that of this node.
         if (index && copies() < copies_before && !gist(services[*index]).empty())
             services[*index].switch_told = "displaced"; // It equals no gist, so even an end is sent.
+        drop_earlier_copies(from, service);
         stir(service);
     }
 }

@@ -175,6 +175,10 @@ std::span<const AlarmKind> alarm_kinds() {
      " SERVFAIL.",
      "Restore the other node or the link to it. If the other database has not been promoted, run `fairwayctl failover` with"
      " `--accept-claim`."},
+    {A::abandoned, "abandoned", warning, standalone,
+     "A service was removed during its switch or before its rejoin, and no other service has the same database and hooks. The alarm"
+     " ends after an hour, or with a restart.",
+     "Check which database is the primary. Complete or undo the switch manually, and keep an old primary stopped."},
     {A::frozen, "frozen", warning, {},
      "A freeze holds the answers of the service, even if a datacenter fails.",
      "Run `fairwayctl unfreeze` when the work is done.",

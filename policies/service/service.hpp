@@ -123,9 +123,6 @@ struct ServiceState : Lasting {
     std::string frozen_told;            ///< likewise: tag and order of the frozen plan
     std::string site_told;              ///< likewise: the active site, if an object supplies it
     NodeSet backers = 0;                ///< they have made the same provisional move
-    std::string
-        orphan; ///< id of a switch whose target a reload removed while its hook ran: no other begins yet
-
     std::string drill_held; ///< what a drill does not do for it; empty: nothing
     std::string group_held; ///< why its group cannot be where all of it is fit; empty: it can. The leader's
     Instant group_held_since{};

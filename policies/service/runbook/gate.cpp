@@ -79,6 +79,8 @@ void Gate::check_hooks() {
 }
 
 void Gate::check_rejoining() {
+    if (const DetachedHook* hook = detached_hook(c_))
+        add(hook_runs, waits, "a hook of switch " + hook->switch_id + " still runs");
     if (const Rejoin* rejoin = running_rejoin(s_, c_))
         add(hook_runs, waits, "a rejoin is in progress for " + rejoin->datacenter).due = c_.now.mono + 1s;
 }

@@ -66,7 +66,7 @@ class Stage {
     bool needs_reason() const { return !d_.running->fence.begun() || repeats_fence(*d_.running, s_, c_); }
 
     void step() {
-        if (!s_.start.served() || !s_.orphan.empty()) return;
+        if (!s_.start.served() || detached_hook(c_)) return;
         // Under a freeze only what an operator began or approved in spite of it goes on.
         if (s_.frozen && !(d_.running && d_.running->while_frozen)) return;
         yield_to_another_node();

@@ -2,6 +2,7 @@
 
 #include "config/fingerprint.hpp"
 #include "config/sentence.hpp"
+#include "policies/service/database.hpp"
 #include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
@@ -110,8 +111,11 @@ bool is_outdated(const Switch& w, const ServiceContext& c) {
 }
 
 std::string void_reason(const Switch& w, const ServiceState& s, const ServiceContext& c) {
-    if (const SwitchEnd* end = ended_by(w, s))
-        return "the switch has ended on " + end->node + ": " + end->reason;
+    // An heir records the end under its own title.
+    for (const ServiceState* initiator :
+         w.instance.empty() ? std::vector<const ServiceState*>() : initiators_of(s, c))
+        if (const SwitchEnd* end = ended_by(w, *initiator))
+            return "the switch has ended on " + end->node + ": " + end->reason;
     if (!is_overtaken(w, s, c)) return {};
     return s.followed ? "the primary in " + w.from + " has changed since the switch began"
                       : "another name server has moved the service meanwhile";
