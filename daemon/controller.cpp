@@ -562,13 +562,13 @@ void Controller::told(NodeIndex from, const NodeMessage& votes) {
     if (votes.whole || votes.announcement) state_->outlets.nodes_changed();
 }
 
-void Controller::peer(NodeIndex node, const PeerState& is) {
-    if (state_->still) return state_->missed.push_back([this, node, is] { peer(node, is); });
+void Controller::peer(NodeIndex node, const PeerState& is, const std::vector<NodeMessage>& first) {
+    if (state_->still) return state_->missed.push_back([this, node, is, first] { peer(node, is, first); });
     const Cluster& cluster = state_->engine.model().cluster;
     if (node < cluster.nodes.size() && node != cluster.self)
         state_->incidents.connection(cluster.nodes[node].name, is.heard, cluster, state_->loop.now().mono);
-    state_->carry_out(state_->engine.peer(node, is, state_->loop.now()));
-    if (is.left) state_->outlets.nodes_changed();
+    state_->carry_out(state_->engine.peer(node, is, state_->loop.now(), first));
+    if (is.left || !first.empty()) state_->outlets.nodes_changed();
 }
 
 void Controller::told_incidents(const std::string& node, const IncidentNews& news) {

@@ -51,7 +51,8 @@ class Controller {
 
     // ---- the other nodes of a cluster
     void told(NodeIndex from, const policies::NodeMessage& votes);
-    void peer(NodeIndex node, const policies::PeerState& is);
+    void peer(NodeIndex node, const policies::PeerState& is,
+              const std::vector<policies::NodeMessage>& first = {});
     void told_incidents(const std::string& node, const policies::IncidentNews& news);
     policies::IncidentNews incident_news() const; ///< for a node that has just connected
     void records_answer(bool answers);            ///< the shared store

@@ -136,6 +136,7 @@ void Peers::opened(NodeIndex n) {
     Peer fresh{.open = true, .heard = peers_[n].heard}; // its last votes count until it is late
     fresh.hello.version = peers_[n].hello.version;
     fresh.differs = peers_[n].differs;
+    fresh.first = std::move(peers_[n].first);
     fresh.latest = loop_.now().mono;
     fresh.opened = fresh.heard ? peers_[n].opened : fresh.latest;
     peers_[n] = std::move(fresh);
@@ -196,7 +197,7 @@ void Peers::take(NodeIndex n, CheckNames list) {
 void Peers::take(NodeIndex n, const Goodbye&) {
     Peer& peer = peers_[n];
     peer.left = true;
-    if (peer.heard) set_heard(n, true, "");
+    if (peer.heard || !peer.first.empty()) set_heard(n, peer.heard, peer.why);
     peer.farewell = loop_.after(after_goodbye, [this, n] {
         peers_[n].left = false;
         set_heard(n, false, "it was stopped");
@@ -249,7 +250,7 @@ void Peers::flush() {
 }
 
 void Peers::take(NodeIndex n, Votes votes) {
-    const Peer& peer = peers_[n];
+    Peer& peer = peers_[n];
     const auto ours = [&](MemberId& id) {
         if (id >= peer.ours.size() || peer.ours[id] == no_member) return false;
         id = peer.ours[id];
@@ -263,7 +264,8 @@ void Peers::take(NodeIndex n, Votes votes) {
         o.node = peer.nodes[o.node];
         return !ours(o.member);
     });
-    callbacks_.controller.told(n, votes.said);
+    if (peer.has_beaten) callbacks_.controller.told(n, votes.said);
+    else peer.first.push_back(std::move(votes.said));
 }
 
 // ---- incidents and outages
@@ -360,9 +362,9 @@ void Peers::set_heard(NodeIndex n, bool heard, const std::string& why) {
     peers_[n].heard = heard;
     peers_[n].why = why;
     if (!heard) compare_answers(n);
-    const Peer& peer = peers_[n];
-    callbacks_.controller.peer(n,
-                               {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock});
+    Peer& peer = peers_[n];
+    callbacks_.controller.peer(n, {heard, why, peer.hello.runbook, peer.left, peer.hello.version, peer.clock},
+                               std::exchange(peer.first, {}));
 }
 
 std::uint32_t Peers::hears() const {
@@ -427,7 +429,8 @@ void Peers::take(NodeIndex n, const Heartbeat& beat) {
     for (std::size_t i = 0; i < peer.nodes.size() && i < Cluster::most_nodes; ++i)
         if (peer.nodes[i] == cluster_.self) self = std::uint32_t{1} << i;
     const bool both_ways = (beat.hears & self) != 0;
-    if (both_ways || peer.heard)
+    peer.has_beaten = true;
+    if (both_ways || peer.heard || !peer.first.empty())
         set_heard(n, both_ways, both_ways ? "" : "it receives nothing from this node");
 }
 

@@ -77,6 +77,10 @@ class Peers {
         std::optional<Instant> differs; ///< since when it answers otherwise
         std::optional<Duration> clock;  ///< how far its clock is ahead
         Loop::HandlePtr farewell;
+        /// A new connection's messages wait here for its first heartbeat, so that no decision sees the peer's
+        /// records without its votes.
+        std::vector<policies::NodeMessage> first;
+        bool has_beaten = false;
     };
 
     void opened(NodeIndex n);

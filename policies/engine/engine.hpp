@@ -61,7 +61,8 @@ class Engine {
 
     // ---- in a cluster (L22 to L26); Effects::message is what the others are to be told
     Effects told(NodeIndex from, const NodeMessage& message, Now now);
-    Effects peer(NodeIndex node, const PeerState& is, Now now);
+    /// `first` has the messages of a new connection. They apply in the step in which its votes begin to count.
+    Effects peer(NodeIndex node, const PeerState& is, Now now, std::span<const NodeMessage> first = {});
     NodeMessage full_message(Now now) const; ///< all that this node says, for who has just come
     RecordSet records() const;               ///< of it what the shared store keeps (L27)
     Effects records_answer(bool answers, Now now); ///< the shared store, to this node

@@ -158,7 +158,6 @@ void Engine::State::take_switches(NodeIndex from, const NodeMessage& message, Ef
     if (message.whole) {
         forget(votes.switches, [](const Switch& w) { return w.has_acted(); });
         forget(votes.rejoins, [](const Rejoin&) { return true; });
-        if (!votes.hears(from)) votes.peers[from].since = now.mono; // what it tells now is not orphaned yet
     }
     for (const SharedSwitch& shared : message.switches) {
         auto is = switch_in(shared.record.fields());

@@ -565,9 +565,11 @@ void Engine::State::take_peer(NodeIndex node, const PeerState& is, Effects& out,
     mark_all(); // it may be this node's turn to run the hooks
 }
 
-Effects Engine::peer(NodeIndex node, const PeerState& is, Now now) {
+Effects Engine::peer(NodeIndex node, const PeerState& is, Now now, std::span<const NodeMessage> first) {
     return state_->step(now, [&](Effects& out) {
-        if (node < state_->votes.peers.size()) state_->take_peer(node, is, out, now);
+        if (node >= state_->votes.peers.size()) return;
+        for (const NodeMessage& message : first) state_->take_message(node, message, out, now);
+        state_->take_peer(node, is, out, now);
     });
 }
 

@@ -338,11 +338,6 @@ std::optional<Instant> others_may_return(const ServiceContext& c) {
     Instant latest{};
     for (NodeIndex n = 0; n < c.votes->peers.size(); ++n)
         if ((awaited & only(n)) != 0) latest = std::max(latest, c.votes->peers[n].since + away_for_good);
-    // The records of a connecting peer apply at once, and its votes only with the heartbeat that follows
-    // them.
-    constexpr Duration heartbeat_follows = 500ms;
-    if (const Cluster& cluster = c.votes->cluster; cluster.pair && !c.votes->hears(cluster.peer()))
-        latest = std::max(latest, c.votes->peers[cluster.peer()].introduced + heartbeat_follows);
     return latest > c.now.mono ? std::optional(latest) : std::nullopt;
 }
 
