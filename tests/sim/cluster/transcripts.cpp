@@ -18,12 +18,13 @@ namespace {
 
 const std::string shop = "shop.gtm.example.com", web_east = "10.1.0.1:8080", web_west = "10.2.0.1:8080";
 
+const std::string one_service = sites(2, {{"shop", pair_service}}, with_references);
+const std::string two_services = sites(2, {{"api", pair_service}, {"shop", pair_service}}, with_references);
+
 class Deployment {
   public:
-    explicit Deployment(bool is_pair)
-        : pair(is_pair),
-          story(sites(2, {{"shop", pair_service}}, with_references), nodes(is_pair),
-                is_pair ? as_pair : with_etcd) {
+    explicit Deployment(bool is_pair, const std::string& yaml = one_service)
+        : pair(is_pair), story(yaml, nodes(is_pair), is_pair ? as_pair : with_etcd) {
         story.without_invariants();
         story.hooks_end_with_process = story.runbook().verifies = true;
         story.runbook().power_switch = true;
@@ -90,9 +91,10 @@ std::string contents_of(const std::string& path) {
     return text.str();
 }
 
-void compare(const std::string& name, const std::function<void(Deployment&)>& event) {
+void compare(const std::string& name, const std::function<void(Deployment&)>& event,
+             const std::string& yaml = one_service) {
     for (const bool pair : {true, false}) {
-        Deployment d(pair);
+        Deployment d(pair, yaml);
         event(d);
         const std::string path = "tests/sim/pager/" + name + (pair ? ".pair.txt" : ".three-locations.txt");
         if (std::getenv("FAIRWAY_WRITE_TRANSCRIPTS"))
@@ -123,10 +125,13 @@ TEST_CASE("transcripts: the manual prints the first") {
 }
 
 TEST_CASE("transcripts: only the database") {
-    compare("database", [](Deployment& d) {
-        d.story.world().database("east").crash();
-        d.after("The database in east crashes.", 10min);
-    });
+    compare(
+        "database",
+        [](Deployment& d) {
+            d.story.world().database("east").crash();
+            d.after("The database in east crashes.", 10min);
+        },
+        two_services);
 }
 
 TEST_CASE("transcripts: only the application") {
@@ -202,14 +207,17 @@ TEST_CASE("transcripts: a partition") {
 }
 
 TEST_CASE("transcripts: a switchover with a failback") {
-    compare("switchover", [](Deployment& d) {
-        d.command("ns1", fairway::policies::Move{shop, "west"});
-        d.after("An operator switches to west.", 10min);
-        REQUIRE(d.story.answers("ns1", "shop") == "west");
-        REQUIRE(d.story.failback("ns1", "shop").accepted);
-        d.after("The operator fails back.", 10min);
-        REQUIRE(d.story.answers("ns1", "shop") == "east");
-    });
+    compare(
+        "switchover",
+        [](Deployment& d) {
+            d.command("ns1", fairway::policies::Move{shop, "west"});
+            d.after("An operator switches to west.", 10min);
+            REQUIRE(d.story.answers("ns1", "shop") == "west");
+            REQUIRE(d.story.failback("ns1", "shop").accepted);
+            d.after("The operator fails back.", 10min);
+            REQUIRE(d.story.answers("ns1", "shop") == "east");
+        },
+        two_services);
 }
 
 TEST_CASE("transcripts: a failed fence") {

@@ -77,9 +77,11 @@ void request_move(Happening& h, Server& server) {
     case 1:
     case 2:
     case 3:
-        return void(
-            h.trial.command(server, "switch " + name + " to " + to, policies::Move{name, to}, frozen));
-    default: return void(h.trial.command(server, "failback " + name, policies::Failback{name}, frozen));
+        return void(h.trial.command(server, "switch " + name + " to " + to,
+                                    policies::Move{name, to, false, failover.accept_unhealthy}, frozen));
+    default:
+        return void(h.trial.command(server, "failback " + name,
+                                    policies::Failback{name, failover.accept_unhealthy}, frozen));
     }
 }
 
@@ -108,6 +110,14 @@ bool waives_guarantees(const Order& order) {
         return a->accept_two_primaries || a->accept_unknown || a->without_cluster;
     const auto* abort = std::get_if<policies::Abort>(&order);
     return abort && abort->force;
+}
+
+bool accepts_unhealthy(const Order& order) {
+    const auto has_flag = [](const auto& what) {
+        if constexpr (requires { what.accept_unhealthy; }) return what.accept_unhealthy;
+        else return false;
+    };
+    return std::visit(has_flag, order);
 }
 
 /// Empty: the command has no dry run.
@@ -158,7 +168,8 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
     for (const auto& [s, history] : before)
         if (switches && !aborts)
             stage.history(*s) = {history.by_hand, stage.now(), true,
-                                 history.risked || waives_guarantees(order)};
+                                 history.risked || waives_guarantees(order),
+                                 history.accepts_unhealthy || accepts_unhealthy(order)};
     const std::set<std::string> steered = stage.steered;
     for (const auto& [s, history] : before)
         for (const DrawnService& other : stage.setup.services)

@@ -36,6 +36,24 @@ Duration roll_out(Happening& h, const std::string& what, const EditionChange& ch
     return wait;
 }
 
+/// Another service of the database has the same hooks. The service returns when the event ends.
+void remove_service(Happening& h) {
+    Stage& stage = h.stage;
+    const auto has_hooks = [](const DrawnService& s) { return s.yaml.find("hooks:") != std::string::npos; };
+    const auto can_inherit = [&](const DrawnService& s) {
+        return &s != &h.service && &s != &stage.setup.services.back() && s.database == h.service.database &&
+               (has_hooks(s) || !has_hooks(h.service));
+    };
+    if (!stage.wanted.removed.empty() || std::ranges::none_of(stage.setup.services, can_inherit)) return;
+    const std::string label = h.service.label;
+    const Duration takes = roll_out(
+        h, "remove " + label, [label](Edition& e) { e.removed = label; }, true);
+    stage.after(takes + h.event.lasts, [h, label]() mutable {
+        roll_out(
+            h, "restore " + label, [](Edition& e) { e.removed.clear(); }, true);
+    });
+}
+
 /// The new node starts before the others list it, or after they all do.
 void add_node(Happening& h) {
     Stage& stage = h.stage;
@@ -141,6 +159,7 @@ void do_routine(Happening& h) {
     }
     case Kind::add_node: return add_node(h);
     case Kind::remove_node: return remove_node(h);
+    case Kind::remove_service: return remove_service(h);
     default: return h.trial.install(h.server);
     }
 }

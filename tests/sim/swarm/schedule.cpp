@@ -123,6 +123,22 @@ class ScheduleDraw {
         }
     }
 
+    /// A database moves while one of its services is unhealthy, frozen or drained, or is being removed.
+    void shared_database() {
+        for (auto n = r_.below(4); n > 0; --n)
+            add(one_of(r_, {application, application, freeze, freeze, exclude, hook_fault}), 0s, 5s).lasts =
+                r_.between(1min, 3min);
+        Event& cause = add(one_of(r_, {move, move, move, site_loss, database, application}), 30s, 35s);
+        cause.at_primary = true;
+        cause.lasts = s_.setup.no_primary_hold + r_.between(15s, 40s);
+        for (int n = 0; n < 2; ++n) add(approve, 45s, 90s);
+        using enum Hook::Step;
+        if (r_.chance(0.5))
+            during(one_of(r_, {fence, promote, rejoin}), remove_service, 0s, s_.setup.hooks_take);
+        else if (r_.chance(0.5)) add(remove_service, 30s, 90s);
+        if (r_.chance(0.3)) add(one_of(r_, {abort, hook_command, move}), 30s, 90s);
+    }
+
     /// The servers of an application restart one after the other, before or among the other events.
     void deployment() { add(rolling_restart, 0s, r_.chance(0.5) ? 0s : 2min); }
 
@@ -179,7 +195,8 @@ Schedule draw(const Script& script) {
         routine,
         standby_site_isolated,
         partitions,
-        ordinary_days
+        ordinary_days,
+        shared_database
     };
     using enum Theme;
     Theme theme = script.cluster
@@ -191,10 +208,11 @@ Schedule draw(const Script& script) {
         theme = one_of(random, {partitions, partitions, partitions, ordinary_days, anything, anything,
                                 primary_site_dies, fault_during_hook, fault_during_hook, routine});
     if (script.seed % 12 == 7) theme = standby_site_isolated;
+    if (script.seed % 6 == 2) theme = shared_database;
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
                          theme >= standby_site_isolated || (script.pair && random.chance(0.6));
     Schedule s{draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook,
-                                          script.without, script.pair})};
+                                          script.without, script.pair, theme == shared_database})};
     s.seed = random.next();
     ScheduleDraw events(random.fork(), s);
     switch (theme) {
@@ -206,6 +224,7 @@ Schedule draw(const Script& script) {
     case standby_site_isolated: events.standby_site_isolated(); break;
     case partitions: events.partitions(); break;
     case ordinary_days: events.ordinary_days(); break;
+    case shared_database: events.shared_database(); break;
     }
     if (script.pair && theme != standby_site_isolated && random.chance(0.3)) events.in_reverse();
     if ((theme == anything || theme == partitions) && random.chance(0.6)) events.deployment();

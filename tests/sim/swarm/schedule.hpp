@@ -19,7 +19,7 @@ enum class Kind {
     // The links and the power switch of a pair (pair_faults.cpp)
     public_link, private_link, public_uplink, power_switch, long_site_loss, promotion_by_hand,
     // Routine work (routine.cpp)
-    restart, upgrade, reload, change_check, add_service, rename, add_node, remove_node,
+    restart, upgrade, reload, change_check, add_service, rename, add_node, remove_node, remove_service,
     // Commands (commands.cpp)
     exclude, force_up, freeze, drill, weight, partial_drain, address_drain, move, approve, abort, hook_command,
 };

@@ -416,7 +416,8 @@ std::vector<Stands> Edition::listed() const {
 std::string Setup::yaml(const Edition& edition) const {
     std::string text = sections + checks + "services:\n";
     for (const DrawnService& s : services)
-        if (&s != &services.back() || edition.has_extra) text += "  " + s.name() + ":\n" + s.yaml;
+        if (&s == &services.back() ? edition.has_extra : s.label != edition.removed)
+            text += "  " + s.name() + ":\n" + s.yaml;
     if (edition.other_web_check) text = replaced(text, "/healthz", "/ready");
     if (edition.other_database_check) text = replaced(text, "dbname: postgres", "dbname: shop");
     if (!edition.renamed) return text;
@@ -455,11 +456,12 @@ Setup draw_setup(Random random, const SetupWishes& wishes) {
     if (const Random rules = random.fork(); !wishes.without.contains("rules")) draw_rules(rules, s);
 
     // The first two services may form a group. The last one is added by a rollout.
-    const bool grouped = random.chance(0.25), together = random.chance(0.9);
-    const auto count = static_cast<unsigned>(grouped ? 2 + random.below(2) : 1 + random.below(3));
+    const bool grouped = random.chance(0.25) && !wishes.shared, together = random.chance(0.9);
+    const auto count =
+        static_cast<unsigned>(grouped || wishes.shared ? 2 + random.below(2) : 1 + random.below(3));
     for (unsigned n = 0; n <= count; ++n) {
         const bool in_group = grouped && n < 2, second = in_group && n == 1;
-        const bool follows = (random.chance(0.25) || (n == 0 && wishes.runbook)) && !second;
+        const bool follows = (random.chance(0.25) || (n == 0 && wishes.runbook) || wishes.shared) && !second;
         s.services.push_back(ServiceDraw(random.fork(), s, n, grouped)
                                  .draw(follows, in_group, second ? &s.services[0] : nullptr));
     }

@@ -45,6 +45,7 @@ struct DrawnService {
 struct Edition {
     bool other_web_check = false, other_database_check = false;
     bool has_extra = false;             ///< the last of Setup::services
+    std::string removed{};              ///< the label of another service that is missing
     std::optional<std::size_t> renamed; ///< this site is called `new_name`
     std::string new_name;
     std::vector<Stands> nodes;
@@ -86,6 +87,7 @@ struct SetupWishes {
     bool runbook = false;          ///< the first service follows a primary
     std::set<std::string> without; ///< labels of services, "groups", "rules", "joins"
     bool pair = false;             ///< the cluster is one
+    bool shared = false;           ///< at least two services follow a primary
 };
 
 /// What `without` leaves out changes nothing of the rest.

@@ -48,10 +48,11 @@ struct Truth {
 
 /// What has been done to one database.
 struct DatabaseHistory {
-    Moment by_hand = long_ago; ///< a role was changed outside Fairway
-    Moment ordered = long_ago; ///< an operator requested or approved a switch that is still wanted
-    bool commanded = false;    ///< likewise, at any time
-    bool risked = false;       ///< an operator waived a guarantee, as with --accept-two-primaries
+    Moment by_hand = long_ago;      ///< a role was changed outside Fairway
+    Moment ordered = long_ago;      ///< an operator requested or approved a switch that is still wanted
+    bool commanded = false;         ///< likewise, at any time
+    bool risked = false;            ///< an operator waived a guarantee, as with --accept-two-primaries
+    bool accepts_unhealthy = false; ///< an operator has given --accept-unhealthy
 };
 
 struct Server {

@@ -85,6 +85,7 @@ void Trial::look() {
         }
         const std::vector<Subject> subjects = subjects_of(stage, *server);
         for (const Subject& s : subjects) outages.look(s), answers.look(s);
+        databases.look(subjects);
         if (now < next_audit_[server->name]) continue;
         next_audit_[server->name] = now + 30s;
         const policies::Report report = stage.report(*server);
@@ -119,6 +120,7 @@ void Trial::on_published(const std::string& node, const policies::Engine& engine
 
 void Trial::on_hook(const Run& run) {
     hooks.begun(run);
+    databases.begun(run);
     std::erase_if(awaiting_hook_, [&](const Event& e) {
         if (e.during != (run.step == Hook::Step::failback ? Hook::Step::promote : run.step)) return false;
         stage.after(e.at, [this, e, server = &stage.servers.at(run.node)] { happen(e, server); });

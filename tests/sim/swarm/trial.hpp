@@ -1,6 +1,7 @@
 // Runs one schedule before the judges. At its end every fault is repaired, and Fairway has to recover (G9).
 #pragma once
 
+#include "tests/sim/swarm/database_judge.hpp"
 #include "tests/sim/swarm/judges.hpp"
 #include "tests/sim/swarm/pair_judge.hpp"
 
@@ -28,6 +29,7 @@ class Trial {
     HookJudge hooks{stage};
     PreviewJudge previews{stage};
     PairJudge pairs{stage};
+    DatabaseJudge databases{stage};
     std::vector<Checkpoint> checkpoints;
     std::vector<policies::Command> commands; ///< all that were given, also as dry runs
 
