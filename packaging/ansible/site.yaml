@@ -1,5 +1,5 @@
 ---
-# Builds the deployment of Fairway's README on two PostgreSQL servers that already replicate. See docs/ansible.md.
+# Builds the pair of docs/postgresql.md on two PostgreSQL servers that already replicate. See docs/ansible.md.
 - name: Connect the hooks to PostgreSQL
   hosts: name_servers:databases
   become: true
@@ -22,7 +22,7 @@
   become: true
   gather_facts: false
   tasks:
-    - name: Run preflight, and wait until automatic failover is ready
+    - name: Run preflight, and wait until any automatic failover is ready
       ansible.builtin.import_role:
         name: fairway.gslb.postgresql
         tasks_from: preflight

@@ -37,7 +37,7 @@ def status(state: str = "serving", role: str = "full", **heard: bool) -> dict[st
     return {"cluster": {"node": "ns1", "nodes": nodes}, "services": [{"name": "shop", "state": state, "reason": "why", "switch": None}]}
 
 
-@story("the example has the README's configuration and the shipped routes of Alertmanager")
+@story("the example has the configuration of the PostgreSQL pair and the shipped routes of Alertmanager")
 def _(lab: Lab) -> None:
     for copy, origin in (("fairway/fairway.yaml", "deployments/postgresql/files/name-servers/etc/fairway/fairway.yaml"),
                          ("alertmanager.yml", "prometheus/alertmanager.yml")):
@@ -208,6 +208,13 @@ def _(lab: Lab) -> None:
     for kind, service, fails in (("drain", "shop", False), ("maintenance", "", False), ("drain", "www", True), ("weight", "shop", True)):
         status = {"services": services, "overrides": [{"kind": kind, "service": service}]}
         equal(("no standby" in decisions.unreadiness(status), len(decisions.unready_services(status, overridden=True))), (fails, int(not fails)), kind)
+
+
+@story("a service that needs approval fails no run, but is reported if no datacenter could take over")
+def _(lab: Lab) -> None:
+    approval = {"automatic_failover": {"ready": False, "why_not": "it needs approval", "approval_required": True}}
+    status = {"services": [{"name": "shop", "survives": 1, **approval}, {"name": "api", "survives": 0, **approval}, {"name": "www", "survives": 0}]}
+    equal((decisions.unreadiness(status), decisions.without_standby(status)), ("", ["api"]), "the failure and the warnings")
 
 
 tell()

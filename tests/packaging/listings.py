@@ -16,7 +16,7 @@ from links import resolved
 from markdown_pages import LISTING, ROOT, Page, project_pages
 
 DEPLOYMENTS = "packaging/deployments"
-README_FILE = f"{DEPLOYMENTS}/postgresql/files/name-servers/etc/fairway/fairway.yaml"
+README_FILE = f"{DEPLOYMENTS}/three-locations/files/name-servers/etc/fairway/fairway.yaml"
 
 
 def listings_of(page: Page) -> Iterator[tuple[int, str, str]]:
@@ -38,8 +38,6 @@ def wrong_listings(root: pathlib.Path, page: Page) -> Iterator[str]:
 def masked(text: str, folder: pathlib.Path) -> str:
     words = {word for line in (folder / "machines").read_text().splitlines() for word in line.partition("#")[0].split()}
     pattern = "|".join(rf"\b{re.escape(word)}\b" for word in words)
-    if text.startswith("node:"):  # of fairway.yaml, whose other lines are the same on every name server
-        return re.sub(r"\Anode:\n(  .*\n)+", "", text)
     return re.sub(pattern, "*", text)
 
 
@@ -49,7 +47,7 @@ def unquoted_files(root: pathlib.Path, folder: pathlib.Path, pages: dict[pathlib
     quoted = {masked(text, folder) for guide in guides for _, _, text in listings_of(pages[guide])}
     linked = {resolved(pages[guide], link) for guide in guides for _, link in pages[guide].links()}
     quoted |= {masked(file.read_text(), folder) for file in linked if file.is_relative_to(root / DEPLOYMENTS) and file.is_file()}
-    for file in sorted([*folder.glob("steps/*"), *folder.glob("files/**/*")]):
+    for file in sorted([*folder.glob("steps/*"), *folder.glob("files/**/*"), *folder.glob("optional/**/*")]):
         if file.is_file() and masked(file.read_text(), folder) not in quoted:
             yield f"{file.relative_to(root)}: no guide of the deployment quotes it"
 

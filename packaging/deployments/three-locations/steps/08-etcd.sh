@@ -1,7 +1,8 @@
 # Run as root on: ns1 ns2 ns3
+node=$(grep "^$(hostname) " machines) # fails if this host is not listed
 apt install etcd-server etcd-client
 systemctl stop etcd
 mv -T /var/lib/etcd/default /var/lib/etcd/default.single
 install -D -m 640 -g etcd -t /etc/etcd shared/etcd-ca.pem "shared/$(hostname)/etcd.pem" "shared/$(hostname)/etcd.key"
-install -m 644 "files/$(hostname)/etc/default/etcd" /etc/default/
+sed "s/OWN_ADDRESS/${node##* }/g" files/name-servers/etc/default/etcd > /etc/default/etcd
 systemctl start --no-block etcd

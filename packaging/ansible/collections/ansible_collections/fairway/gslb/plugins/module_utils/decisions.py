@@ -126,6 +126,12 @@ def unready_services(status: Json, overridden: bool) -> list[str]:
             for service, readiness in states if readiness and not readiness["ready"] and not readiness.get("approval_required")]
 
 
+def without_standby(status: Json) -> list[str]:
+    """The services whose failover needs approval, so that they are never ready, and has no healthy target either."""
+    return [service["name"] for service in status.get("services", [])
+            if (service.get("automatic_failover") or {}).get("approval_required") and not service.get("survives")]
+
+
 def unreadiness(status: Json) -> str:
     """Waiting does not end an override, so a service that has one does not count."""
     return next(iter(unready_services(status, overridden=False)), "") if status else "The daemon does not respond."

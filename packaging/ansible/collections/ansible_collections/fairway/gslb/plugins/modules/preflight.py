@@ -30,8 +30,10 @@ def verify(module: Any) -> dict[str, Any]:
     status = daemon.query("status")
     for why in decisions.unready_services(status, overridden=True):
         module.warn(f"{why} The service has an override, such as a drain.")
-    services = status.get("services", [])
-    return {"ready": [service["name"] for service in services if (service.get("automatic_failover") or {}).get("ready")]}
+    for name in decisions.without_standby(status):
+        module.warn(f"No other datacenter could take over {name} now. See: fairwayctl status {name}")
+    states = {service["name"]: service.get("automatic_failover") or {} for service in status.get("services", [])}
+    return {key: [name for name, state in states.items() if state.get(key)] for key in ("ready", "approval_required")}
 
 
 if __name__ == "__main__":

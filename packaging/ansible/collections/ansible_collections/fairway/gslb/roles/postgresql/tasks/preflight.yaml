@@ -22,3 +22,9 @@
     - name: Report the readiness
       ansible.builtin.debug:
         msg: "Automatic failover is ready for: {{ _fairway_readiness.ready | join(', ') or 'no service' }}"
+      when: _fairway_readiness.ready | length > 0 or _fairway_readiness.approval_required | length == 0
+
+    - name: Report the services that need approval
+      ansible.builtin.debug:
+        msg: "Failover needs approval, as configured, for: {{ _fairway_readiness.approval_required | join(', ') }}"
+      when: _fairway_readiness.approval_required | length > 0

@@ -1,12 +1,10 @@
-node:
-  name: ns2
 cluster:
   name: prod
   tls:
     cert: node.pem
     key: node.key
     ca: cluster-ca.pem
-  nodes:
+  nodes:    # by host name
     ns1:
       datacenter: east
       url: "https://10.1.0.9:9555"
@@ -27,19 +25,10 @@ zones:
       ns1: [192.0.2.53]
       ns2: [198.51.100.53]
       ns3: [203.0.113.53]
-      ns4: [203.0.113.70]
-    dnssec:
-      key: gtm.example.com.key
-    transfer:
-      secondaries: [203.0.113.70]
-      key: transfer.key
 datacenters:
-  east:
-    region: us-east
-  west:
-    region: us-west
-  north:
-    region: ca-central
+  east: {}
+  west: {}
+  north: {}    # has only a name server
 self_doubt:    # outside all datacenters
   references: ["tcp://203.0.113.9:53", "tcp://203.0.113.8:53"]
 alerts:

@@ -1,6 +1,0 @@
-# Run as root on: ns1 ns2 ns3
-install -m 640 -g fairway -t /etc/fairway "files/$(hostname)/etc/fairway/fairway.yaml" files/name-servers/etc/fairway/*.password \
-    "shared/$(hostname)/node.pem" "shared/$(hostname)/node.key" shared/cluster-ca.pem shared/etcd-ca.pem \
-    shared/gtm.example.com.key shared/transfer.key
-fairwayctl check-config /etc/fairway/fairway.yaml
-systemctl restart fairwayd
