@@ -7,6 +7,7 @@ import signal
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 
 from lab import Skip
 
@@ -20,6 +21,8 @@ from .rules import judge_deployment
 from .scenario import Job
 from .variants import VARIANTS
 
+Plan = Callable[..., Job]  # a job that lacks only `tree`, `group` and `logs`
+
 
 def report(job: Job, history: History, unmet: list[Violation], cost: str) -> bool:
     """Whether it has passed."""
@@ -29,7 +32,7 @@ def report(job: Job, history: History, unmet: list[Violation], cost: str) -> boo
     failures += [f"an expected failure did not occur; remove it from variants.py: {known.reason}" for known in variant.expected
                  if not any(map(known.explains, verdict.violations))]
     promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
-    print(f"{job.name} seed {job.seed}: {promotions} | {sum(bool(p.severity) for p in history.pages)} pages | {verdict.acknowledged} acknowledged, "
+    print(f"{job.title}: {promotions} | {sum(bool(p.severity) for p in history.pages)} pages | {verdict.acknowledged} acknowledged, "
           f"{verdict.lost} lost, longest gap {verdict.longest_gap:.1f} s | {cost} | {'; '.join(['FAILED' if failures else 'ok', *verdict.notes])}")
     for known in variant.expected:
         print(f"  expected failure of {known.rule}: {known.reason}")
@@ -39,20 +42,20 @@ def report(job: Job, history: History, unmet: list[Violation], cost: str) -> boo
     return not failures
 
 
-def _run_one(name: str, seed: int, tree: pathlib.Path, logs: pathlib.Path) -> bool:
+def _run_one(plan: Plan, tree: pathlib.Path, logs: pathlib.Path) -> bool:
     begin = time.monotonic()
-    with control_group(f"{logs.parent.name}-{seed}") as group:
-        job = Job(name, seed, tree, group, logs)
+    with control_group(f"{logs.parent.name}-{logs.name}") as group:
+        job = plan(tree=tree, group=group, logs=logs)
         result, cpu = run_isolated(job)
     if not result:
-        print(f"FAILED {name} seed {seed} could not be run:\n  " + "\n  ".join((logs / "test.log").read_text().splitlines()[-25:]))
+        print(f"FAILED {job.title} could not be run:\n  " + "\n  ".join((logs / "test.log").read_text().splitlines()[-25:]))
         return False
     history, unmet = result
     return report(job, history, unmet, f"{time.monotonic() - begin:.0f} s, {cpu:.0f} s CPU")
 
 
-def run_deployment(name: str, seeds: list[int], build: pathlib.Path, package: pathlib.Path | None, keep: bool) -> list[bool]:
-    """Whether each seed has passed."""
+def run_deployment(name: str, plans: dict[str, Plan], build: pathlib.Path, package: pathlib.Path | None, keep: bool) -> list[bool]:
+    """Whether each has passed. The keys of `plans` name the folders of the logs."""
     if not shutil.which("systemd-nspawn"):
         raise Skip("needs systemd-nspawn")
     os.umask(0o022)
@@ -63,10 +66,10 @@ def run_deployment(name: str, seeds: list[int], build: pathlib.Path, package: pa
             shutil.copytree(package, home / "package", symlinks=True)
         else:
             packages.stage(build, home / "package")
-        for seed in seeds:
-            passed.append(_run_one(name, seed, home / "package", home / f"seed-{seed}"))
+        for label, plan in plans.items():
+            passed.append(_run_one(plan, home / "package", home / label))
             if passed[-1] and not keep:
-                shutil.rmtree(home / f"seed-{seed}")
+                shutil.rmtree(home / label)
         return passed
     finally:
         shutil.rmtree(home / "package", ignore_errors=True)

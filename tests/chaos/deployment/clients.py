@@ -31,11 +31,11 @@ class DelegatedClients(Clients):
                 return self.history.answers[-1].sites, min((record.ttl for record in answer.answers), default=RETRY)
         return (), RETRY
 
-    def sample(self, name_server: str) -> Sample | None:
-        """The judge knows the service as shop."""
+    def sample(self, name_server: str, service: str = "") -> Sample | None:
+        """By default of the deployment's own service, which the judge knows as shop."""
         asked = time.time()
         try:
-            answer = ask((self.layout.delegation[name_server], 53), self.layout.service, timeout=1)
+            answer = ask((self.layout.delegation[name_server], 53), service or self.layout.service, timeout=1)
         except (Silence, OSError):
             return None
         return Sample(name_server, SERVICES[0], "+".join(self.layout.site_at(answer.addresses)), asked, time.time())

@@ -9,6 +9,7 @@ import yaml  # type: ignore[import]
 from lab import Failure
 
 OUTSIDE = "outside"  # a location that is never lost
+CONFIGURATION = "files/name-servers/etc/fairway/fairway.yaml"
 RUN_ON = "# Run as root on: "
 
 
@@ -39,23 +40,21 @@ def _addresses(value: object) -> list[str]:
 
 
 class Layout:
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, optional: bool = False) -> None:
+        """`optional` includes the additions in the folder of that name."""
         self.folder = folder
+        parts = [folder, *(sorted(folder.glob("optional/*")) if optional else ())]
         self.hosts = {name: Host(name, location, tuple(addresses)) for name, location, *addresses in _rows(folder / "machines", "#")}
-        self.steps = [self._step(file) for file in sorted(folder.glob("steps/*.sh"))]
-        self.nodes = self._configurations()
-        self.configuration = next(c for c in self.nodes.values() if c.get("services"))
+        self.steps = [self._step(file) for part in parts for file in sorted(part.glob("steps/*.sh"))]
+        self.configuration: dict[str, Any] = yaml.safe_load((folder / CONFIGURATION).read_text())
+        self.nodes: list[str] = list(self.configuration["cluster"]["nodes"])
         self.service, self.settings = next(iter(self.configuration["services"].items()))
         self.sites: tuple[str, ...] = tuple(self.settings["endpoints"])  # the first one serves at the start
         self.applications = {site: self._hosts_at(endpoint["addresses"])[0] for site, endpoint in self.settings["endpoints"].items()}
         self.databases = {site: self._hosts_at(endpoint.get("stateful")) for site, endpoint in self.settings["endpoints"].items()}
-        self.delegation = {self._hosts_at(words[-1])[0].name: words[-1] for words in _rows(folder / "parent.zone", ";") if words[-2] == "A"}
-
-    def _configurations(self) -> dict[str, dict[str, Any]]:
-        """Of each name server. The nodes of a pair share one file."""
-        files = {file.parents[2].name: yaml.safe_load(file.read_text()) for file in sorted(self.folder.glob("files/*/etc/fairway/fairway.yaml"))}
-        shared = files.pop("name-servers", None)
-        return dict.fromkeys(shared["cluster"]["nodes"], shared) if shared else files
+        records = [words for part in parts for file in part.glob("parent.zone") for words in _rows(file, ";")]
+        self.delegation = {self._hosts_at(words[-1])[0].name: words[-1] for words in records if words[-2] == "A"}
+        self.secondaries = [address for name, address in self.delegation.items() if name not in self.nodes]
 
     def _step(self, file: pathlib.Path) -> Step:
         first = file.read_text().partition("\n")[0]

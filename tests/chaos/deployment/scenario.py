@@ -4,6 +4,7 @@ The operator does what the guides say: docs/postgresql.md under "Verify" and "Wh
 """
 
 import contextlib
+import json
 import math
 import pathlib
 import random
@@ -27,7 +28,7 @@ from . import cold, on_call
 from .application import TABLE, Applications
 from .clients import DelegatedClients
 from .cluster_checks import cluster_is_complete
-from .layout import Layout
+from .layout import CONFIGURATION, Layout
 from .name_server import NameServer
 from .variants import VARIANTS
 from .world import World
@@ -47,22 +48,35 @@ class Job:
     group: pathlib.Path  # the control group of the machines
     logs: pathlib.Path
     limit: int = 1800
+    automatic: bool = False  # replaces `failover: approval`
+    optional: bool = False   # also installs the optional additions
+
+    @property
+    def title(self) -> str:
+        return f"{self.name}{' automatic' * self.automatic}{' optional' * self.optional} seed {self.seed}"
 
     def layout(self) -> Layout:
-        return Layout(self.tree / "usr/share/doc/fairway/packaging/deployments" / self.name)
+        return Layout(self.tree / "usr/share/doc/fairway/packaging/deployments" / self.name, self.optional)
 
     def run(self) -> tuple[History, list[Violation]]:
         return Scenario(self).run()
 
 
 class Scenario:
+    approves = True  # whether an operator runs the approvals that pages give
+    reboots = True   # whether all machines lose power after the installation
+
     def __init__(self, job: Job) -> None:
         self.variant, self.layout = VARIANTS[job.name], job.layout()
         layout = self.layout
+        self.automatic = job.automatic or layout.settings.get("failover") == "automatic"
+        self.checks = self.variant.checks + (self.variant.optional_checks if job.optional else ())
+        self.services = [layout.service, *filter(None, [self._second_service])]
         self.history = History(layout.sites, self.variant.timing, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
                                hook_time=self.variant.hook_time,
                                machines={name: layout.hosts[name].location for name in layout.nodes})
-        self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"), self.variant.files)
+        self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"),
+                           self.variant.files | {CONFIGURATION: self._configuration()})
         self.applications = Applications(layout, self.variant.login, self.world.secrets.get("APPLICATION_PASSWORD", ""), self.world.directory, self.history)
         self.clients = DelegatedClients(self.applications, layout, self.history, random.Random(f"resolver/{job.seed}"))
         self.nodes = {name: NameServer(self.world.machines[name], layout.service, self.history) for name in layout.nodes}
@@ -108,14 +122,28 @@ class Scenario:
                 return
             time.sleep(0.5)
 
+    @property
+    def _second_service(self) -> str:
+        return self.variant.second_service
+
+    def _configuration(self) -> str:
+        """The deployment's file, with the changes of this run. A second service copies the first, which ends the file."""
+        text = (self.layout.folder / CONFIGURATION).read_text()
+        if self._second_service:
+            check = json.dumps(self.layout.health_check | {"host": self.layout.service})  # the application's certificate has only that name
+            copy = text.partition(f"  {self.layout.service}:\n")[2].replace(f"application: {self.layout.settings['application']}", "application: second")
+            text = text.replace("\nchecks:\n", f"\nchecks:\n  second: {check}\n") + f"  {self._second_service}:\n{copy}"
+        return text.replace("failover: approval", "failover: automatic") if self.automatic else text
+
     def _install(self) -> None:
         self.world.install()
         if self.layout.standby != "warm":
             self.expect("START", "the application starts", lambda: self.applications.ask(self.serving, "SELECT 1"), RECOVERY)
         if self.variant.login and self.applications.ask(self.serving, TABLE) is None:
             raise Failure(f"the application in {self.serving} cannot create its table")
-        self.world.stop(list(self.layout.hosts))
-        self.world.start(list(self.layout.hosts))
+        if self.reboots:
+            self.world.stop(list(self.layout.hosts))
+            self.world.start(list(self.layout.hosts))
         self.history.start = time.time()
 
     def _verify(self) -> None:
@@ -150,7 +178,7 @@ class Scenario:
     def _disaster(self, location: str) -> None:
         """In a pair with a database the primary stays where it has failed over to, so each loss is that of the primary's datacenter."""
         has_primary = bool(self.layout.databases.get(location))
-        unattended = has_primary and self.layout.is_pair
+        stays = has_primary and self.layout.is_pair
         if has_primary and location != self.serving:
             self._move(location)
         was_serving = location == self.serving
@@ -172,25 +200,31 @@ class Scenario:
             self.expect("G7", f"the loss of {location} reaches the pager", lambda: any(p.severity and p.at > begin for p in self.history.pages), DEADLINE)
         self._check(location)
         self.world.restore(location, faults)
-        if was_serving and has_primary and self.layout.standby == "warm":  # Patroni runs a fenced standby while the hook copies its data
-            self.expect("G9", f"the hook rejoin succeeds for {location}",
-                        lambda: any(h.step == "rejoin" and h.end > begin and h.status == 0 for h in self.history.hooks), RECOVERY, needed=True)
+        if was_serving and has_primary and self.layout.standby == "warm":
+            self._expect_rejoin(location, begin)
         if location in self.layout.sites:
             self._expect_healthy("G9", location)
-        if not unattended:
+        if not stays:
             if was_serving:
                 self._move(location)
             self._preflight("END")
         self._check("")
         on_call.expect_resolution(self, f"the loss of {location}")
-        if unattended:
-            self._expect_unattended(location, begin)
+        if stays:
+            self._expect_effort(location, begin)
 
-    def _expect_unattended(self, location: str, since: float) -> None:
-        """Only the restore of a backup needs approval."""
+    def _expect_rejoin(self, site: str, since: float) -> None:
+        """Its role is no proof: Patroni runs a fenced standby while the hook copies its data."""
+        self.expect("G9", f"the hook rejoin succeeds for {site}",
+                    lambda: any(h.step == "rejoin" and h.end > since and h.status == 0 for h in self.history.hooks), RECOVERY, needed=True)
+
+    def _expect_effort(self, location: str, since: float) -> None:
+        """One page, and at most one approval, before which nothing is fenced."""
         commands = [command.words[0] for command in self.history.commands if command.start > since]
-        needed = ["approve"] if self.layout.standby == "backup" else []
+        needed = [] if self.automatic else ["approve"]
         self.expect("G6", f"the loss of {location} needs {needed or 'no command'} (given: {commands})", lambda: commands == needed, 0)
+        approved = min((command.start for command in self.history.commands if command.start > since), default=since)
+        self.expect("G6", "no hook precedes the approval", lambda: not any(h.step != "preflight" and since < h.start < approved for h in self.history.hooks), 0)
         on_call.expect_pages(self, f"the loss of {location}", since, 1)
 
     def _switch_over_and_back(self) -> None:
@@ -216,9 +250,12 @@ class Scenario:
             self._command(rule, self.nodes[name], "preflight", self._short_name)
 
     def _move(self, site: str) -> None:
-        """A switchover, or without a database a failback if one is needed. The command is given outside the target, so a pair forwards it."""
+        """A switchover, or without a database a failback if one is needed. The command is given outside the target, so a pair forwards it.
+
+        A switchover names the second service if there is one, and a failback the first.
+        """
         self._expect_healthy("G9", site)
-        words = ("failback", self._short_name) if site == self.layout.sites[0] else ("switch", self._short_name, "--to", site)
+        words = ("failback", self._short_name) if site == self.layout.sites[0] else ("switch", self.services[-1].partition(".")[0], "--to", site)
         if self.variant.login or any(sample.site != site for sample in self._survey()):
             self._command("SWITCH", next(node for name, node in self.nodes.items() if self.layout.hosts[name].location != site), *words)
         previous, self.serving = self.serving, site
@@ -229,15 +266,15 @@ class Scenario:
                         lambda: all(node.service_status().get("survives") for node in self.nodes.values()), RECOVERY)
 
     def _expect_true_readiness(self) -> None:
-        """Every name server reports automatic failover as ready, unless it would restore a backup. A pair names the node that would survive."""
+        """Every name server reports automatic failover as ready, unless it needs approval. A pair names the node that would survive."""
         def is_ready(node: NameServer) -> bool:
             readiness = node.readiness()
             return readiness.get("ready", False) and (not self.layout.is_pair or self.layout.hosts[readiness["node"]].location != self.serving)
 
-        if self.layout.standby != "backup":
+        if self.automatic:
             self.expect("READY", f"every name server reports automatic failover from {self.serving} as ready", lambda: all(map(is_ready, self.nodes.values())), RECOVERY)
         ready = tuple(name for name, node in self.nodes.items() if node.readiness().get("ready"))
-        if self.layout.standby == "backup":
+        if not self.automatic:
             self.expect("READY", f"no name server reports automatic failover from {self.serving} as ready, because it would need an operator",
                         lambda: not ready and all(node.readiness() for node in self.nodes.values()), 0)
         self.history.promises.append(Promise(time.time(), bool(ready), ready))
@@ -249,6 +286,10 @@ class Scenario:
         self.expect(rule, f"{' and '.join(servers)} answer with {self.serving}, and the client is served there",
                     lambda: self._written_since(since) == self.serving and all((s := self.clients.sample(name)) and s.site == self.serving for name in servers),
                     RECOVERY, needed=True)
+        for service in self.services[1:]:
+            self.expect(rule, f"{service} has moved along to {self.serving}",
+                        lambda: all((s := self.clients.sample(name, service)) and s.site == self.serving for name in servers),
+                        RECOVERY if rule == "START" else self.history.timing.detection)
 
     def _expect_healthy(self, rule: str, site: str) -> None:
         wanted = {"application": "ready"} | ({"stateful": "ready", "role": "primary" if site == self.serving else "standby"} if self.variant.login else {})
@@ -269,7 +310,7 @@ class Scenario:
         self.expect(rule, f"`fairwayctl {' '.join(words)}` succeeds on {node.name} ({command.last_line})", lambda: command.status == 0, 0, needed=True)
 
     def _check(self, lost: str) -> None:
-        for check in self.variant.checks:
+        for check in self.checks:
             check(self, lost)
         if not lost:
             cluster_is_complete(self)
@@ -315,7 +356,8 @@ class Scenario:
                 requests.append(Request(time.time()))
             elif pending and not asks:
                 requests[-1].end = time.time()
-            self._follow_pages()
+            if self.approves:
+                self._follow_pages()
 
     def _follow_pages(self) -> None:
         """Runs each approval that a page gives, once. Any node passes it on."""

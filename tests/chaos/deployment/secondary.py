@@ -1,6 +1,5 @@
 """Checks the secondary name servers of a signed zone, as a validating resolver does, and that no node with old files reverts their copy."""
 
-import re
 import time
 from typing import TYPE_CHECKING, Any
 
@@ -21,7 +20,7 @@ TRANSFER = 45  # Fairway may hold a new serial back for 30 s
 def expect_signed_answers(scenario: "Scenario", lost: str) -> None:
     """Each secondary answers with the serving site, and a resolver that has the DS record of `fairwayctl key status` would accept that."""
     layout = scenario.layout
-    (zone, settings), = layout.configuration["zones"].items()
+    zone, = layout.configuration["zones"]
     node = next(node for node in scenario.nodes.values() if node.machine.init)
     published = node.machine.run("fairwayctl", "key", "status", zone).stdout.lower()
 
@@ -35,14 +34,14 @@ def expect_signed_answers(scenario: "Scenario", lost: str) -> None:
             return False
         return layout.site_at([record.address for record in addresses]) == (scenario.serving,)
 
-    for server in settings["transfer"]["secondaries"]:
+    for server in scenario.layout.secondaries:
         scenario.expect("SECONDARY", f"{server} has a validly signed answer with {scenario.serving}{f' while {lost} is lost' if lost else ''}",
                         lambda: validates(server), TRANSFER)
 
 
 def change_zone(scenario: "Scenario", lost: str) -> None:
     """The operator adds a record while a node is lost, so that node returns with old files. The secondaries must never lose the record."""
-    (zone, settings), = scenario.layout.configuration["zones"].items()
+    zone, = scenario.layout.configuration["zones"]
     label = f"without-{lost}"
     for node in scenario.nodes.values():
         if node.machine.init:
@@ -51,7 +50,7 @@ def change_zone(scenario: "Scenario", lost: str) -> None:
             text = text if "    records: [" in text else text.replace("    dnssec:", "    records: []\n    dnssec:")
             file.write_text(text.replace("    records: [", f'    records: ["{label} A 192.0.2.80", '))
             scenario.expect("SECONDARY", f"{node.name} accepts a new record", lambda: node.command("reload").status == 0, 0, needed=True)
-    for server in settings["transfer"]["secondaries"]:
+    for server in scenario.layout.secondaries:
         scenario.expect("SECONDARY", f"{server} has the new record", lambda: _has(server, f"{label}.{zone}"), TRANSFER, needed=True)
         scenario.background(_watch, scenario, server, f"{label}.{zone}")
 
@@ -60,8 +59,8 @@ def update_returned_node(scenario: "Scenario") -> None:
     """`fairwayctl cluster` shows which node has missed the change, and the operator completes it there."""
     files = {name: node.machine.path(CONFIGURATION) for name, node in scenario.nodes.items()}
     newest = max(files, key=lambda name: files[name].stat().st_size)
+    wanted = files[newest].read_text()
     for name, file in files.items():
-        wanted = re.sub(r"(?m)^node:\n  name: .*$", f"node:\n  name: {name}", files[newest].read_text())
         if file.read_text() == wanted:
             continue
         scenario.expect("SECONDARY", f"{newest} reports that {name} has other records",

@@ -34,6 +34,8 @@ class Variant:
     hook_time: float = HOOK_TIME
     # Each is called with the location that is lost, once writes have resumed, and with "" whenever all is in order. See Scenario.expect.
     checks: tuple[Callable[["Scenario", str], None], ...] = ()
+    optional_checks: tuple[Callable[["Scenario", str], None], ...] = ()  # the same, of its optional additions
+    second_service: str = ""  # the test adds one of this name on the same database
     expected: tuple[ExpectedFailure, ...] = ()
     timing: Timing = DEFAULT
     files: dict[str, str] = field(default_factory=dict)  # what the operator adds to the folder
@@ -72,10 +74,10 @@ def secondary_keeps_zone(scenario: "Scenario", lost: str) -> None:
 VARIANTS = {
     "web": Variant(),
     "web-apex": Variant(),
-    "postgresql": Variant(postgresql),
+    "postgresql": Variant(postgresql, second_service="api.gtm.example.com"),
     "patroni": Variant(postgresql, hook_time=HOOK_TIME + 10),  # with Patroni's default loop_wait
     "mariadb": Variant(mariadb),
-    "three-locations": Variant(postgresql, checks=(secondary_validates, secondary_keeps_zone)),
+    "three-locations": Variant(postgresql, optional_checks=(secondary_validates, secondary_keeps_zone)),
     "volumes": Variant(VolumeSession, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=10, timeout=10, max_lag=300),
                        files=application_files("volume"), start_warning="^check-volume-.* has no snapshot of the current primary"),
     "backups": Variant(postgresql_behind_application, checks=(only_one_site_runs,), timing=replace(DEFAULT, interval=5, timeout=5, max_lag=3600),

@@ -116,18 +116,18 @@ class World:
         faults = [Fault("power", location, now)] if location in self.history.sites else []
         faults += [Fault("node_power", location, now, machine=name) for name, there in self.history.machines.items() if there == location]
         self.history.faults.extend(faults)
-        self.stop(self._hosts_in(location))
+        self.stop(self.hosts_in(location))
         self.power_switches.set_site(location, False)
         return faults
 
     def restore(self, location: str, faults: list[Fault]) -> None:
-        """All its machines boot, also an old primary that the power switch has cut off."""
+        """All its machines that are off boot, also an old primary that the power switch has cut off."""
         self.power_switches.set_site(location, True)
-        self.start(self._hosts_in(location))
+        self.start([name for name in self.hosts_in(location) if name in self.off])
         for fault in (*faults, *self._cut_offs(location)):
             fault.end = time.time()
 
-    def _hosts_in(self, location: str) -> list[str]:
+    def hosts_in(self, location: str) -> list[str]:
         return [name for name, host in self.layout.hosts.items() if host.location == location]
 
     def _cut_offs(self, site: str) -> list[Fault]:

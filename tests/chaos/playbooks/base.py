@@ -67,6 +67,11 @@ class AnsibleScenario(Scenario):
         self.control = ControlMachine(self.world, job.package.parent)
         self.control.write("rollout.yaml", ROLLOUT)
 
+    @property
+    def _second_service(self) -> str:
+        """The configuration is that of the control machine."""
+        return ""
+
     def run(self) -> tuple[History, list[Violation]]:
         if self.is_judged:
             return super().run()

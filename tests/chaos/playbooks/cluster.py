@@ -1,5 +1,6 @@
 """The deployment three-locations. Its shell steps set up the databases, etcd, the CAs and the secondary, and the role does the rest."""
 
+import dataclasses
 import json
 import shutil
 
@@ -7,25 +8,31 @@ from lab import check, equal
 from lab.world import run
 
 from ..deployment.cluster_checks import cluster_is_complete
-from .base import CONFIGURATION, AnsibleScenario
+from .base import CONFIGURATION, AnsibleJob, AnsibleScenario
 from .control import shell
 
 ROLLOUT = "rollout.yaml"
+SECONDARY = "      ns4: [203.0.113.70]\n    transfer:\n      secondaries: [203.0.113.70]\n      key: transfer.key\n"
+DNSSEC = "    dnssec:\n      key: gtm.example.com.key\n"
 
 
 class Cluster(AnsibleScenario):
     deployment = "three-locations"
 
+    def __init__(self, job: AnsibleJob) -> None:
+        super().__init__(dataclasses.replace(job, optional=True))
+
     def _install(self) -> None:
         control, folder = self.control, self.world.directory / "folder"
-        self.layout.steps.pop()  # the one that installs the configuration
+        self.layout.steps = [step for step in self.layout.steps if "fairway.yaml" not in (folder / step.path).read_text()]
         self.world.install()
         for name in self.nodes:
             control.provision(self.machines[name])
             shell(self.machines[name], f"apt-get install --yes ./repository/{self.job.package.name}")  # dpkg has to know the package
         hosts = {name: {"ansible_host": self.layout.hosts[name].addresses[1]} for name in self.nodes}
         control.write("inventory.yaml", json.dumps({"name_servers": {"hosts": hosts}}))
-        control.write(CONFIGURATION, (folder / "files/ns1/etc/fairway/fairway.yaml").read_text().removeprefix("node:\n  name: ns1\n"))
+        control.write(CONFIGURATION, self._configuration())
+        control.edit(CONFIGURATION, "datacenters:\n", f"{SECONDARY}{DNSSEC}datacenters:\n")
         for file in (*folder.glob("files/name-servers/etc/fairway/*.password"), *folder.glob("shared/*.key"), folder / "shared/etcd-ca.pem"):
             shutil.copy(file, control.folder / "fairway")
         shell(self.machines["ns1"], "install -m 640 -g fairway shared/ns1/node.* shared/cluster-ca.pem /etc/fairway/")
@@ -61,5 +68,5 @@ class Cluster(AnsibleScenario):
                 shell(self.machines[name], f"openssl x509 -in /etc/fairway/cluster-ca.pem -checkend {3000 * 86400}")
             cluster_is_complete(self)
         with self.stage("the loss of a zone's key is refused"), self.untouched():
-            control.edit(CONFIGURATION, "    dnssec:\n      key: gtm.example.com.key\n", "")
+            control.edit(CONFIGURATION, DNSSEC, "")
             control.fails(["The configuration is refused", "fairway_force=true"], playbook=ROLLOUT)

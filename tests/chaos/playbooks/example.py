@@ -12,7 +12,7 @@ from ..history import Fault
 from .base import CONFIGURATION, AnsibleScenario
 from .control import shell
 
-ANCHOR = "    failover: automatic\n"
+ANCHOR = "    stateful: db\n"
 
 
 class Example(AnsibleScenario):
@@ -39,10 +39,9 @@ class Example(AnsibleScenario):
             shell(self.machines[name], "systemctl restart postgresql@15-main")
         self.started = self._started()
         check(self.applications.ask(self.serving, TABLE) is not None, "the application cannot create its table")
-        with self.stage("one command leads from empty machines to ready"):
+        with self.stage("one command leads from empty machines to a pair that fails over with approval"):
             result = control.succeeds("-vvv")
-            check(f"Automatic failover is ready for: {self.layout.service}" in result.text, "the playbook does not report the readiness")
-            equal([node.readiness().get("ready") for node in self.nodes.values()], [True, True], "readiness")
+            check(f"Failover needs approval, as configured, for: {self.layout.service}" in result.text, "the playbook does not report the need for approval")
         self.begin_watch()
         self.history.start = time.time()
 
@@ -57,6 +56,16 @@ class Example(AnsibleScenario):
             self._disaster("east")
         with self.stage("after the failover the playbook changes nothing"):
             equal(self.control.succeeds().changed, [], "changed hosts")
+        self._automate()
+
+    def _automate(self) -> None:
+        with self.stage("with `failover: automatic` the playbook waits until that is ready"):
+            self.control.edit(CONFIGURATION, "failover: approval", "failover: automatic")
+            check(f"Automatic failover is ready for: {self.layout.service}" in self.control.succeeds().text, "the playbook does not report the readiness")
+            equal([node.readiness().get("ready") for node in self.nodes.values()], [True, True], "readiness")
+            self.automatic = True
+        with self.stage("the next failover needs no operator"), self.without("ns2"):
+            self._disaster("west")
 
     def _run_again(self) -> None:
         with self.stage("a second run changes nothing"), self.untouched():

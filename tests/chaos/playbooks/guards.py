@@ -32,7 +32,6 @@ class Pair(AnsibleScenario):
         self.enter_secrets()
         self.control.write("fairway/hooks/wait", HOOK, 0o755)
         self.control.edit(CONFIGURATION, USE, USE + "".join(f"      {step}: {{exec: [hooks/wait], timeout: 10m}}\n" for step in ("prepare", "rejoin")))
-        self.control.edit(CONFIGURATION, "failover: automatic", "failover: approval")
         self.control.edit(CONFIGURATION, "cluster:\n", "include: [conf.d/*.yaml]\ncluster:\n")
         self.control.write("fairway/conf.d/empty.yaml", "# nothing\n")
         with self.stage("no CA is created while a node is left out"):

@@ -20,6 +20,7 @@ class Upgrade(AnsibleScenario):
         control, self.old = self.control, version_of(self.job.old_package)
         self.boot(settings="wal_log_hints = on")
         self.enter_secrets()
+        control.edit(CONFIGURATION, "failover: approval", "failover: automatic")  # as the deployments of that version had it
         self.pair = (control.folder / CONFIGURATION).read_text()
         control.write(CONFIGURATION, "include: [node.yaml]\n" + self.pair[self.pair.index("zones:"):].replace("    write_test: true\n", ""))
         control.edit("inventory.yaml", FILES, FILES + NODE)
