@@ -140,7 +140,8 @@ fence_by_cut_off() { # CAUSE
     without_passwords "$1"
     if [[ ! $agents ]] || ! switch_off_site; then
         has_cut_off || fail "${1%.}, and its fence agents failed: $advice"
-        if declare -F cut_off >/dev/null; then cut_off "$from"; else "$cut_off" "$from"; fi || fail "${1%.}, and cut_off failed: $advice"
+        # Fairway must get the report below, also if the function exits.
+        if declare -F cut_off >/dev/null; then (cut_off "$from"); else "$cut_off" "$from"; fi || fail "${1%.}, and cut_off failed: $advice"
     fi
     echo "FAIRWAY_POWERED_OFF=$from"
     echo "cut off $from"

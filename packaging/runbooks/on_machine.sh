@@ -22,3 +22,28 @@ inspect_volume() { # DIRECTORY
     [[ ! $used =~ ^(9[0-9]|100)%$ ]] || risks+=" It is $used full."
     [[ ! $risks ]] || say "FAIRWAY_WARNING=$site: the data are on the volume $mount.$risks"
 }
+
+# ---- For rejoin with PostgreSQL and Patroni: a standby that waits for WAL which neither its primary nor its archive has
+# These functions read the process titles, because a server that has been rewound accepts no connection until it has that WAL.
+
+# Sets $awaited to the segment at which recovery sleeps, without its timeline. Fails while WAL is replayed, restored or received.
+recovery_is_idle() { # PID... of the server
+    local pid title state children
+    awaited=''
+    for pid; do
+        { read -r -d '' title <"/proc/$pid/cmdline" && read -r _ _ state _ <"/proc/$pid/stat"; } 2>/dev/null || continue
+        [[ ! $title =~ walreceiver\ +streaming ]] || return 1
+        [[ $title =~ startup\ +(recovering|waiting\ for)\ [0-9A-F]{8}([0-9A-F]{16})\ *$ ]] || continue
+        children=$(cat "/proc/$pid/task/$pid/children" 2>/dev/null) || true
+        [[ $state == S && ! $children ]] || return 1
+        awaited=${BASH_REMATCH[2]}
+    done
+    [[ $awaited ]]
+}
+
+# The pause covers one more attempt of restore_command, with the default wal_retrieve_retry_interval.
+lacks_wal() { # OLDEST segment of the primary, COMMAND that prints the server's processes
+    local first
+    # shellcheck disable=SC2046 # a list of numbers
+    recovery_is_idle $("$2") && ((16#$awaited < 16#$1)) && first=$awaited && sleep 6 && recovery_is_idle $("$2") && [[ $awaited == "$first" ]]
+}

@@ -44,6 +44,9 @@ token=${FAIRWAY_TOKEN:-}
 from=${FAIRWAY_FROM:-} to=${FAIRWAY_TO:?must name the target datacenter} no_loss=${FAIRWAY_NO_LOSS:-}
 [[ $from != "$to" ]] || fail "The old primary and the target are both $to: name two datacenters."
 
+# In a failover, the fence gives a running primary this long to send its remaining writes.
+SENDING_SECONDS=10
+
 find_others() { # SITE...
     local site
     others=()

@@ -11,6 +11,8 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Iterator
 
 from world import check, equal, story, tell, wait_until
@@ -222,6 +224,47 @@ def _(w: World) -> None:
     w.settle("east", "west", "north")
 
 
+@story("the fence of a failover refuses writes and waits up to 10 s for the remaining ones to arrive, and unfence keeps them", stop=True)
+def _(w: World) -> None:
+    east = w.servers["east"]
+
+    def connect_west_to(port: int) -> None:
+        w.sql("west", f"STOP {REPLICA}; CHANGE {'REPLICATION SOURCE' if ORACLE else 'MASTER'} TO {SOURCE}_port = {port}; START {REPLICA}")
+
+    def fence(**variables: int) -> bool:
+        """Whether it has waited in vain."""
+        start = time.monotonic()
+        output = w.hooks.run("fence", "east", "west", 0, "", "", **variables)
+        check(time.monotonic() - start < 40 and not w.hooks.was_cut_off(), f"the fence ends in time, and cuts nothing off: {output}")
+        in_vain = "may not have received" in output
+        check(not in_vain or time.monotonic() - start > 8, f"the fence uses its time: {output}")
+        return in_vain
+
+    connect_west_to(w.lab.free_port(east.address))
+    with w.writer("east") as writer:
+        check(fence(), "west keeps trying to connect")
+        check(not fence(no_loss=1), "a switchover waits in promote")
+        w.crash("east")
+        check(not fence(), "east is dead")
+        w.hooks.run("unfence", "east", "west")
+        writer.progress()
+    w.has("east", writer)
+    connect_west_to(east.port)
+    w.settle("east", "west")
+
+    w.sql("west", f"STOP {REPLICA} SQL_THREAD")
+    w.signal("west", signal.SIGSTOP)
+    with w.writer("east"), ThreadPoolExecutor() as pool:
+        running = pool.submit(fence)
+        wait_until("east refuses writes", lambda: not w.accepts_write("east", "plain"), 20, every=0.3)
+        time.sleep(2)
+        waits = not running.done()
+        w.signal("west", signal.SIGCONT)
+        check(waits and not running.result(), "the fence waits until the relay log has everything")
+    w.hooks.run("unfence", "east", "west")
+    w.settle("east", "west")
+
+
 @story("a planned switch to a replica that lacks writes is refused and rolled back", stop=True)
 def _(w: World) -> None:
     w.sql("west", f"STOP {REPLICA} IO_THREAD")
@@ -295,7 +338,7 @@ def _(w: World) -> None:
         equal(writer.acknowledged, acknowledged, "acknowledged writes")
         w.signal("west", signal.SIGCONT)
     check(not w.hooks.was_cut_off(), "nothing is cut off")
-    if "stopped" in output:
+    if "east is stopped" in output:
         w.await_end("east")
     w.sql("west", f"SET GLOBAL {SEMI} = ON")  # as with the same option file on all servers
     w.hooks.run("promote", "east", "west", says="FAIRWAY_WARNING=")
@@ -474,6 +517,23 @@ def _(w: World) -> None:
     output = w.hooks.run("rejoin", "north", "west", 1, "NO_SUCH_OPTION", more=wrong)
     check("hidden" not in output, output)
     w.hooks.run("rejoin", "north", "west")
+
+
+@story("a rejoin that lacks a binary log fails without waiting for its timeout, and names the command for a new copy")
+def _(w: World) -> None:
+    w.sql("north", f"STOP {REPLICA}")
+    w.sql("west", "DROP DATABASE IF EXISTS missed; FLUSH LOCAL BINARY LOGS")
+    newest = w.sql("west", "SHOW BINARY LOGS")[-1].split()[0]
+    wait_until("west has purged its log", lambda: len(w.sql("west", f"PURGE BINARY LOGS TO '{newest}'; SHOW BINARY LOGS")) == 1, 30, every=0.5)
+    start = time.monotonic()
+    w.hooks.run("rejoin", "north", "west", 1, "mysqldump --all-databases" if ORACLE else "mariadb-backup --backup")
+    check(time.monotonic() - start < 60, "it has not waited for the stream")
+    # North has missed no data, so the position of a new copy is enough.
+    position = "".join(w.sql("west", "SELECT @@gtid_executed" if ORACLE else "SELECT @@gtid_binlog_pos"))
+    adopt = f"gtid_purged = CONCAT('+', GTID_SUBTRACT('{position}', @@gtid_executed))" if ORACLE else f"gtid_slave_pos = '{position}'"
+    w.sql("north", f"STOP {REPLICA}; SET GLOBAL {adopt}")
+    w.hooks.run("rejoin", "north", "west")
+    w.settle("west", "north")
 
 
 @story("a delayed replica of MariaDB is promoted with its whole relay log, and one of MySQL is not ready")

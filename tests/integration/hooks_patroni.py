@@ -10,7 +10,9 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from world import check, equal, story, tell, wait_until
@@ -156,6 +158,31 @@ def _(w: World) -> None:
     w.settle(w.east, w.west, w.west2, w.north)
 
 
+@story("the fence of a failover refuses writes and waits up to 10 s for the remaining ones to arrive, and unfence keeps them", stop=True)
+def _(w: World) -> None:
+    w.patch(w.east, slots={"for_west": {"type": "physical"}})
+    w.patch(w.west, standby_cluster={"primary_slot_name": "for_west"})
+    w.stop_streaming(w.west)
+    with w.writer(w.east) as writer, ThreadPoolExecutor() as pool:
+        start = time.monotonic()
+        w.hooks.run("fence", "east", "west", says="west has not received all WAL", seconds_left=60)
+        check(8 < time.monotonic() - start < 40 and not w.hooks.was_cut_off(), "the fence waits, and cuts nothing off")
+        w.hooks.run("unfence", "east", "west")
+        equal(w.config(w.west)["standby_cluster"].get("primary_slot_name"), "for_west", "the slot")
+        writer.progress()
+        fence = pool.submit(w.hooks.run, "fence", "east", "west", more=NO_SHELL)
+        wait_until("the fence waits", lambda: "fairway_slot" in w.config(w.west), 30, every=0.3)
+        check(not w.accepts_write(w.east), "east refuses writes")
+        w.patch(w.west, standby_cluster={"port": w.east.cluster.postgres})
+        fence.result()
+    wait_until("west has all writes, in spite of its slot", lambda: writer.acknowledged <= w.rows(w.west), 30, every=0.5)
+    check("not received" not in w.hooks.run("fence", "east", "west"), "the fence sees that")
+    w.hooks.run("unfence", "east", "west")
+    w.patch(w.west, standby_cluster={"primary_slot_name": None})
+    w.patch(w.east, slots=None)
+    w.settle(w.east, w.west, w.west2, w.north)
+
+
 @story("with the REST API alone, a planned switch that is killed twice loses nothing, and both other sites follow", stop=True)
 def _(w: World) -> None:
     with w.writer(w.east) as writer:
@@ -219,10 +246,17 @@ def _(w: World) -> None:
 def _(w: World) -> None:
     w.pause(w.east)
     w.east.process.stop(within=30)
+    for statement in ("ALTER SYSTEM SET wal_sender_timeout = '60s'", "SELECT pg_reload_conf()"):
+        w.sql(w.east, statement)
     with w.writer(w.east) as writer:
         w.hooks.run("fence", "east", "west", 1, "PostgreSQL runs", more=NO_SHELL)
         writer.progress()
+        receiver = int((w.sql(w.west, "SELECT pid FROM pg_stat_wal_receiver") or [])[0])
+        os.kill(receiver, signal.SIGSTOP)
+        start = time.monotonic()
         w.hooks.run("fence", "east", "west", says="pg_control.fenced")
+        os.kill(receiver, signal.SIGCONT)
+        check(time.monotonic() - start > 9, "the fence waits for the WAL sender")
     w.east.start()
     wait_until("Patroni answers", lambda: w.config(w.east), 30, every=0.3)
     w.patch(w.east, pause=None)
@@ -284,6 +318,25 @@ def _(w: World) -> None:
     w.north.start()
     w.hooks.run("rejoin", "north", "west")
     w.settle(w.west, w.north)
+
+
+@story("a rejoin that lacks WAL fails without waiting for its timeout, and its command for a new copy works")
+def _(w: World) -> None:
+    def has_recycled() -> bool:
+        for statement in ("INSERT INTO orders VALUES (0)", "SELECT pg_switch_wal()", "CHECKPOINT"):
+            w.sql(w.west, statement)
+        return not (w.west.home / "data/pg_wal" / needed).exists()
+
+    w.stop_streaming(w.north)
+    needed = (w.sql(w.west, "SELECT pg_walfile_name(pg_current_wal_lsn() + 1)") or [])[0]
+    w.patch(w.west, postgresql={"parameters": {"wal_keep_size": "16MB"}})
+    wait_until("west has removed WAL", has_recycled, 90, every=0.3)
+    w.patch(w.north, standby_cluster={"port": w.west.cluster.postgres})
+    output = w.hooks.run("rejoin", "north", "west", 1, "rejoin.sh --new-copy north west", seconds_left=60)
+    copy = subprocess.run(output.rpartition(": ")[2].split(), env={**os.environ, w.hooks.variable: str(w.hooks.home / "test.conf")},
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=240)
+    check(copy.returncode == 0 and any(w.north.home.glob("data.replaced-*")), f"north keeps its old data: {copy.stdout}{copy.stderr}")
+    w.settle(w.west, w.west2, w.north)
 
 
 @story("if the leader dies during the fence of a switchover, the way out that unfence offers works")

@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 import threading
+import time
 
 from hooks_postgresql_world import AS_USER, BIN, USER, Server, World, Writer, run
 from lab import Process, Skip, check, equal, story, tell, wait_until
@@ -85,6 +86,7 @@ def cut_off_forms(world: World) -> None:
         world.hook("fence", east, west, 1, "cut_off failed", conf="unset -f cut_off; cut_off=/bin/false")
         check("FAIRWAY_POWERED_OFF=east" in world.hook("fence", east, west, 0, "cut off east", conf=as_program), "the marker")
         equal(world.cut.read_text(), "east\n", "the program's arguments")
+        check("FAIRWAY_POWERED_OFF=east" in world.hook("fence", east, west, conf="cut_off() { exec true; }"), "the marker after a function that exits")
     finally:
         world.windows = False
 
@@ -356,6 +358,99 @@ def hung(world: World) -> None:
     equal(writer.lost_in(east), set(), "lost writes")
     east.shows("restore_command", "false")
     west.replicates(east)
+
+
+@story("the fence of a failover refuses writes, and waits for the remaining ones to reach the standby")
+def remaining_writes(world: World) -> None:
+    east, west = world.pair()
+    writer = Writer(east)
+    west.link.flowing.clear()
+    writer.more()
+    fence = world.begin("fence", east, west)
+    wait_until("east refuses writes", lambda: not writer.thread.is_alive() and not east.is_primary(), 20)
+    time.sleep(4)
+    check(fence.poll() is None and east.processes(), "the server is still sending")
+    west.link.flowing.set()
+    output = fence.communicate(timeout=60)[0]
+    check(fence.returncode == 0 and "still sending WAL" in output and "ending its processes" not in output, output)
+    world.hook("promote", east, west)
+    equal(writer.lost_in(west), set(), "lost writes")
+
+
+@story("if the remaining writes do not arrive, the fence ends in time and cuts nothing off, and unfence keeps them")
+def turn_back(world: World) -> None:
+    east, west = world.pair()
+    for timeout, least, most in ((60, 9, 30), (15, 0, 15)):
+        writer = Writer(east)
+        west.link.flowing.clear()
+        writer.more()
+        start = time.monotonic()
+        world.hook("fence", east, west, 0, "stopped and fenced", SECONDS_LEFT=timeout)
+        check(least < time.monotonic() - start < most, f"the fence took {time.monotonic() - start:.1f} s")
+        world.hook("unfence", east, west, 0, "accepts writes")
+        equal(writer.lost_in(east), set(), "lost writes")
+        west.link.flowing.set()
+        west.replicates(east)
+
+
+@story("the fence does not wait for the archive, or for the remaining writes of a hung or dead primary")
+def no_wait(world: World) -> None:
+    def is_fenced_at_once(state: str) -> None:
+        check("still sending WAL" not in world.hook("fence", east, west, 0, "fenced"), f"{state}: the fence does not wait")
+
+    world.clear(world.east, world.west)
+    east = world.east.create(archive_mode="on", archive_command="cd / && sleep 15")
+    west = world.west.create(east)
+    is_fenced_at_once("the archive hangs")
+    east, west = world.pair()
+    west.link.flowing.clear()
+    os.kill(east.postmaster(), signal.SIGSTOP)
+    is_fenced_at_once("hung")
+    is_fenced_at_once("dead")
+
+
+def replace_and_recycle(world: World, diverges: bool, **west_settings: str) -> tuple[Server, Server]:
+    """West is promoted, and removes the WAL that east needs."""
+    east, west = world.pair(**west_settings)
+    if diverges:
+        west.link.flowing.clear()
+        east.sql("INSERT INTO rows VALUES (-1)")
+        east.crash()
+    world.hook("fence", east, west)
+    world.hook("promote", east, west, conf="keep_wal_mb=0")
+
+    def has_recycled() -> bool:
+        recycle_wal(west)
+        return not (west.data / "pg_wal" / first).exists()
+
+    first = west.sql("SELECT pg_walfile_name(pg_current_wal_lsn() + 2 * 1024 * 1024)")[0]
+    wait_until("west has removed WAL", has_recycled, 30)
+    return east, west
+
+
+@story("a rejoin that lacks WAL fails without waiting for its timeout, also after a rewind, and its command for a new copy works")
+def missing_wal(world: World) -> None:
+    for diverges in (False, True):
+        east, west = replace_and_recycle(world, diverges)
+        output = world.hook("rejoin", east, west, 1, "needs WAL that west has removed", SECONDS_LEFT=45)
+        check(not diverges or saved_commits(output) == 1, "the lost write is saved")
+    command = re.search(r"pg_basebackup .*(?= \(then)", output)
+    assert command, output
+    old = east.data.rename(world.home / "old data")
+    run("bash", "-c", f"{BIN}/{command[0]} --no-sync")
+    run("cp", *old.glob("*.conf"), east.data)
+    world.hook("rejoin", east, west)
+    east.replicates(west)
+
+
+@story("a rejoin that lacks WAL on the primary waits for a slow archive")
+def archived_wal(world: World) -> None:
+    archive = world.home / "archived-data"
+    east, west = replace_and_recycle(world, False, archive_mode="on", archive_command=f"install -D %p {archive}/%f")
+    with east.file.open("a") as file:
+        file.write(f"\nrestore_command = 'test -e {archive}/%f && case %f in *.history) ;; *) ! mkdir {archive}/once || sleep 10 ;; esac && cp {archive}/%f %p'\n")
+    world.hook("rejoin", east, west)
+    east.replicates(west)
 
 
 @story("the final position of a crashed primary is read from its WAL, also after it has started as a standby")

@@ -12,9 +12,23 @@ prepare_cut_off
 
 # shellcheck disable=SC2317 # retry_while_closed calls it
 fence() { at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss"; }
+
+# The fence holds whether or not this succeeds.
+await_delivery() {
+    local end=$((SECONDS + $(at_most "$SENDING_SECONDS" 6)))
+    (($(left) > 6)) && look "$from" 3 && is "$from" running yes && ((SECONDS < end)) || return 0
+    at "$to" $((end - SECONDS + 2)) await_receipt "${fact[$from.history]}" "${fact[$from.position]}" "${fact[$from.id]}" $((end - SECONDS)) ||
+        echo "$to may not have received all transactions of $from: $said"
+}
+
 status=0
 retry_while_closed fence || status=$?
-((status != 0)) || { echo "$said"; exit 0; }
+if ((status == 0)); then
+    result=$said
+    [[ $no_loss || $result != *' is read-only'* ]] || await_delivery
+    echo "$result"
+    exit 0
+fi
 ((status == SILENT || status == HUNG)) || fail "$said"
 [ -z "$no_loss" ] || fail "$said; a planned switch cuts nothing off"
 fence_by_cut_off "$said"

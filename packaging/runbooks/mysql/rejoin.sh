@@ -121,7 +121,14 @@ if ! is_replica "$from" && { is "$from" semi ON || is "$from" semi_wanted ON; };
 for site in "$to" "$from"; do [ -z "$semi" ] || must "$site" 20 want_semi; done
 must "$from" 30 become_replica
 follow "$from" "$to" "$semi" || fail "$said"
-await_stream "$from" "$to" "$(at_most 120 15)" || fail "$from does not replicate from $to: $said"
+if ! await_stream "$from" "$to" "$(at_most 120 15)"; then
+    # 1236: the source cannot send its binary log from this position.
+    [[ $said == *'error 1236'* ]] || fail "$from does not replicate from $to: $said"
+    without_passwords "$said"
+    copy="restore it from a backup of $to (mariadb-backup --backup --target-dir=DIRECTORY)"
+    [[ ${fact[$to.history]} != *:* ]] || copy="restore it from a dump of $to (mysqldump --all-databases --single-transaction --routines --events)"
+    fail "$from needs a binary log that $to cannot send. For a new copy, $copy, and run rejoin again."
+fi
 unlock
 if [ -n "$semi" ]; then
     at "$to" 30 restore_semi 10 || fail "semi-synchronous replication stays off in $to: ${said:-too few replicas acknowledge commits}"

@@ -2,16 +2,16 @@
 # Runs on a database machine, after machine.sh: compares transactions, applies them, and changes the source.
 
 # Prints the transactions of another server that this one lacks.
-missing() { # HISTORY POSITION ID
+missing() { # HISTORY POSITION ID [GTIDS that count as present]
     if [ -z "$mariadb" ]; then
-        sql "SELECT REPLACE(GTID_SUBTRACT('$1', @@gtid_executed), '\\n', '')"
+        sql "SELECT REPLACE(GTID_SUBTRACT(GTID_SUBTRACT('$1', '${4:-}'), @@gtid_executed), '\\n', '')"
         return
     fi
     # The sequence numbers of two branches overlap, so each writer's last transaction is compared. A server that began
     # as a backup has no record of earlier writers; these count only at the end of the other history.
     local own gtid
     local -A last
-    own=$(sql "SELECT CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos)") || return
+    own=$(sql "SELECT CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos, '${4:-}')") || return
     for gtid in ${own//,/ }; do ((${last[${gtid%-*}]:-0} > ${gtid##*-})) || last[${gtid%-*}]=${gtid##*-}; done
     for gtid in ${1//,/ }; do
         [[ -n ${last[${gtid%-*}]:-} || $gtid == *-$3-* || ,$2, == *,$gtid,* ]] || continue
@@ -41,6 +41,18 @@ await_history() { # HISTORY POSITION ID SECONDS
         [ -n "$lacks" ] || return 0
         ((SECONDS < deadline)) || { echo "$lacks"; exit 3; }
         unblock_applier
+        sleep 0.3
+    done
+}
+
+# Like await_history, but the relay log is enough, and it changes nothing. It does not wait for a receiver that is stopped.
+await_receipt() { # HISTORY POSITION ID SECONDS
+    local lacks
+    while :; do
+        read_replica
+        lacks=$(missing "$1" "$2" "$3" "${replica[Gtid_IO_Pos]:-}${replica[Retrieved_Gtid_Set]:-}") || hung "the server does not answer"
+        [ -n "$lacks" ] || return 0
+        [[ $SECONDS -lt $4 && ${replica[Replica_IO_Running]:-No} != No ]] || { echo "$lacks"; exit 3; }
         sleep 0.3
     done
 }

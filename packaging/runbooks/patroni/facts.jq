@@ -59,6 +59,7 @@ def patroni:
         in_recovery: (.xlog // {}) | has("replayed_location"),
         location: .xlog.location,
         replayed_location: .xlog.replayed_location,
+        stored_location: [.xlog.received_location, .xlog.replayed_location] | max,
         streaming: [.replication[]? | select(.state == "streaming").application_name] | join(" "),
         confirming: [.replication[]? | select(.sync_state | IN("sync", "quorum"))] | length
     };

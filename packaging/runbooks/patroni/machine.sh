@@ -57,6 +57,15 @@ kill_server() {
 
 stop_server() { "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true; }
 
+has_shut_down() { [[ $(control_value 'Database cluster state' 2>/dev/null) == 'shut down' ]]; }
+
+# After the shutdown checkpoint, a WAL sender exits as soon as its standby has confirmed it. This leaves time to kill the server.
+await_senders() { # END, in terms of $SECONDS
+    while ((SECONDS < $1 && SECONDS < seconds - 6)) && processes | sed 's|.*|/proc/&/cmdline|' | xargs grep -qs ': walsender ' /dev/null; do
+        sleep 0.3
+    done
+}
+
 stored() { # COMMAND...
     if "$@" && sync "$data" "$data/global"; then return 0; fi
     kill_server
@@ -68,11 +77,12 @@ stored() { # COMMAND...
 ping() { :; }
 
 # For a cluster whose configuration has the fence: covers a PostgreSQL that runs, or is started, without Patroni.
-hold() {
+hold() { # [SECONDS for the WAL senders]
     [ -e "$control" ] || return 0
     stored touch "$data/standby.signal"
     if [[ -n $(processes) && $(control_value 'Database cluster state') == 'in production' ]]; then
         stop_server
+        ! has_shut_down || await_senders "${1:-0}"
         kill_server
         echo "stopped PostgreSQL on $machine"
     fi
@@ -80,9 +90,12 @@ hold() {
 
 # For a cluster whose configuration cannot be changed. Patroni would promote a standby, so PostgreSQL must not start at
 # all. pg_upgrade disables a data directory in the same way.
-disable() {
+disable() { # [SECONDS for the WAL senders]
+    local end=0
     stop_server
+    ! has_shut_down || end=${1:-0}
     [ ! -e "$control" ] || stored mv "$control" "$control.fenced"
+    await_senders "$end"
     kill_server
     stored touch "$data/standby.signal"
     echo "stopped PostgreSQL on $machine, and renamed pg_control to pg_control.fenced"
@@ -101,6 +114,13 @@ commit() {
 }
 
 walsender() { psql -d "host=$1 port=$2 $replication replication=true" -c "$3"; } # HOST PORT COMMAND
+
+# Prints it without its timeline, and only on the primary.
+oldest_segment() {
+    [ -e "$data/standby.signal" ] || printf '%s\n' "$data"/pg_wal/* | sed -En 's|.*/[0-9A-F]{8}([0-9A-F]{16})$|\1|p' | sort | sed -n 1p
+}
+
+report_missing_wal() { ! lacks_wal "$1" processes || echo "$machine lacks WAL"; } # OLDEST segment of the primary
 
 switch_points() { awk '$1 ~ /^[0-9]+$/ { print $1, $2 }'; }
 

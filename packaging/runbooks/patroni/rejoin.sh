@@ -3,12 +3,16 @@
 #
 # WAL that only the old cluster has is first saved beside each data directory, which needs a shell on the machines. Then
 # Patroni rewinds the members. Where pg_rewind cannot work, they get a fresh copy and the old directories are kept.
+# rejoin.sh --new-copy FROM TO gives them a fresh copy in any case.
+new_copy=''
+if [ "${1:-}" = --new-copy ]; then new_copy=1 && shift; fi
 if [ $# -eq 2 ]; then export FAIRWAY_FROM=$1 FAIRWAY_TO=$2; fi
 unset FAIRWAY_NO_LOSS
 set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"
-[ -n "$from" ] || fail "usage: rejoin.sh FROM TO"
+[ -n "$from" ] || fail "usage: rejoin.sh [--new-copy] FROM TO"
+[[ ! $new_copy ]] || has_shell "$from" || fail "a new copy needs host[$from] in $configuration"
 
 # Fairway retries a refusal. After a failure the old primary would stay writable.
 await 10 look "$to" || {
@@ -45,7 +49,14 @@ fi
 has_settled() { look "$from" && is_recovering "$from"; }
 source=("${stream_host[$to]}" "$stream_port")
 
-if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
+# All members stop before any starts again, so that none follows a member with the old data.
+replace_data() { at_all "$from" 86400 fetch_copy "${source[@]}" && at_all "$from" 30 disable && at_all "$from" 30 swap_copy; }
+
+if [[ $new_copy ]]; then
+    replace_data || fail "$said"
+    echo "$said"
+    { await 10 look "$from" && { points_at "$from" "$to" || point_at "$from" "$to"; }; } || fail "cannot change the configuration of $from: $said"
+elif ! points_at "$from" "$to" && ! streams "$from" "$to"; then
     await "$(at_most 45 30)" has_settled || true
     if ! can_follow "$from" "$to"; then
         has_shell "$from" ||
@@ -55,8 +66,7 @@ if ! points_at "$from" "$to" && ! streams "$from" "$to"; then
         saved=$said timeline=$(of_leader "$from" timeline)
         echo "$saved"
         if [[ $saved == *'needs a copy'* ]] || ! is "$from" use_pg_rewind || has_own_timeline "$from" "$to" "${timeline:-1}"; then
-            # All members stop before any starts again, so that none follows a member with the old data.
-            { at_all "$from" 86400 fetch_copy "${source[@]}" && at_all "$from" 30 disable && at_all "$from" 30 swap_copy; } || fail "$said; $from stays fenced"
+            replace_data || fail "$said; $from stays fenced"
         else
             at_all "$from" 60 make_writable || fail "$said; $from stays fenced"
         fi
@@ -74,7 +84,22 @@ all_stream() {
         ! member_has "$from" "$name" responds || [[ $(of_member "$from" "$name" timeline) == "$(of_leader "$to" timeline)" ]] || return 1
     done
 }
-await "$(at_most 86400 5)" all_stream || fail "not every member of $from streams from $to: see patronictl list and Patroni's log"
+
+# The other members may still be connected to their leader, so one member that lacks WAL is enough.
+wal_is_gone() {
+    has_shell "$from" && has_shell "$to" && ! streams "$from" "$to" && at_all "$to" 10 oldest_segment && [[ $said =~ ^[0-9A-F]{16}$ ]] &&
+        at_all "$from" 15 report_missing_wal "$said" && [[ $said == *'lacks WAL'* ]]
+}
+
+next_check=$((SECONDS + 4))
+streams_or_cannot() {
+    all_stream && return
+    ((SECONDS >= next_check)) || return 1
+    ! wal_is_gone || fail "$from needs WAL that $to has removed. For a new copy, run as $(id -un): $hooks_directory/rejoin.sh --new-copy $from $to"
+    next_check=$((SECONDS + 4))
+    return 1
+}
+await "$(at_most 86400 5)" streams_or_cannot || fail "not every member of $from streams from $to: see patronictl list and Patroni's log"
 
 ! is_relaxed "$from" || restore "$from" || fail "cannot restore synchronous replication in $from: $said"
 if is_relaxed "$to"; then

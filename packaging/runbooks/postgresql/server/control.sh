@@ -106,13 +106,30 @@ checkpointed() { stopped || { read_control; [[ $state == 'shut down'* ]]; }; }
 killed() { stopped || { signal_all KILL; false; }; }
 reload() { [[ ! $postmaster ]] || kill -HUP "$postmaster"; }
 
+# In a shutdown, a WAL sender exits as soon as its standby has confirmed the last record.
+sends_wal() { ! stopped && printf '/proc/%s/cmdline\n' "${processes[@]}" | xargs grep -qs ': walsender '; }
+
+# Fails unless the shutdown completes. A call that times out gets the machine cut off, so 9 s remain for a slow login and for the kill.
+await_senders() { # END, in terms of $SECONDS
+    ((SECONDS < $1)) && sends_wal || return 1
+    say "the database of $site refuses writes, and is still sending WAL"
+    while sends_wal; do
+        ((SECONDS < $1 && SECONDS < seconds - 9)) || return 1
+        sleep 0.3
+    done
+    within 1 stopped
+}
+
 # Ends every process of the server. A fast shutdown comes first, because it sends the standbys all WAL.
-stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint]
+stop_server() { # [SECONDS that the standbys get after the shutdown checkpoint] [SECONDS that they get in all, if that is longer]
+    local senders_end=$((SECONDS + ${2:-0}))
     stopped && return
     report doing "stopping the database"
     if [[ $postmaster ]]; then
         kill -INT "$postmaster" 2>/dev/null || true
-        if within 2 stopping && within $((seconds < 40 ? seconds / 2 : 20)) checkpointed && within "${1:-1}" stopped; then return; fi
+        if within 2 stopping && within $((seconds < 40 ? seconds / 2 : 20)) checkpointed; then
+            if within "${1:-1}" stopped || await_senders "$senders_end"; then return; fi
+        fi
     fi
     stopped && return
     say "the database of $site did not shut down in time: ending its processes"
@@ -286,7 +303,7 @@ store_fence() {
 }
 
 # The fence is stored first, so that it holds even if this step is interrupted or something restarts the server.
-fence_server() { # [SECONDS for the standbys]
+fence_server() { # [ARGUMENT... of stop_server]
     local stored=1
     report doing "storing the fence"
     store_fence || stored=''

@@ -18,14 +18,14 @@ no_primary_answers() {
         fail "no server runs in $data, but a primary answers at this site's conninfo. Check data in the configuration."
 }
 
-fence() { # NO_LOSS
+fence() { # NO_LOSS [SECONDS for the WAL senders in a failover]
     begin_change
     if stopped; then
         no_primary_answers
         fence_server
         say "the database of $site does not run, and is fenced"
     else
-        fence_server $((${1:+4} + 1))
+        if [[ $1 ]]; then fence_server 5; else fence_server 1 "${2:-0}"; fi
         no_primary_answers
         say "stopped and fenced the database of $site"
     fi

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2034
 # Runs on the machine of an old primary or of a further standby: makes it stream from the new primary.
 
 # The arguments come from `remember_primary` in ../common.sh.
@@ -16,6 +16,46 @@ diverged() { superseded && { ((checkpoint >= fork || recovered > fork)) || has_r
 streams() {
     sql_true "SELECT count(*) > 0 FROM pg_stat_wal_receiver WHERE status = 'streaming' AND received_tli = $leader_timeline
               AND latest_end_lsn >= '$leader_position' AND flushed_lsn >= '$leader_position'"
+}
+
+# Prints the last sentences of a failure that a base backup repairs.
+new_copy_advice() {
+    local special='s/["$`\\]/\\&/g'
+    printf 'For a new copy, stop it, move its data directory aside, and run there as %s: pg_basebackup -R -c fast -D %q -d "%s" ' \
+        "$(id -un)" "$data" "$(echo "$source" | sed "$special")"
+    echo "(then restore its own configuration files, and run rejoin again)."
+}
+
+list_processes() { find_processes; echo "${processes[*]}"; }
+
+# pg_rewind needs the same function, so the role may call it.
+wal_is_gone() {
+    local oldest
+    find_processes
+    recovery_is_idle "${processes[@]}" || return 1
+    oldest=$(query "$source" "SELECT min(substr(name, 9) COLLATE \"C\") FROM pg_ls_dir('pg_wal', true, false) AS name
+                              WHERE name ~ '^[0-9A-F]{24}$'" 2>/dev/null) && [[ $oldest ]] && lacks_wal "$oldest" list_processes
+}
+
+fail_for_wal() { fail "the database needs WAL that $leader has removed. $(new_copy_advice)"; }
+
+# The start of a rewound server does not end before it has the primary's WAL.
+start_standby() {
+    local starter next=$((SECONDS + 2))
+    start_server 9<&- &
+    starter=$!
+    while kill -0 "$starter" 2>/dev/null; do
+        sleep 0.1
+        ((SECONDS >= next)) || continue
+        next=$((SECONDS + 1))
+        wal_is_gone || continue
+        kill "$starter" 2>/dev/null || true
+        stop_server
+        fail_for_wal
+    done
+    wait "$starter" || exit
+    login=''
+    find_processes
 }
 
 # Sets $name to the application_name of this standby: one that the primary waits for, else the one it had, else the site's.
@@ -49,7 +89,7 @@ attach() { # SLOT to use if the server names none
     quote_conninfo "$name"
     put primary_conninfo "$source application_name=$quoted"
     store_settings
-    if stopped; then start_server; else reload; fi
+    if stopped; then start_standby; else reload; fi
 }
 
 rewind_if_diverged() {
@@ -71,7 +111,7 @@ rejoin() { # PRIMARY... SUPERSEDED
     fi
     get fairway.fenced || true
     superseded || { [[ $value != primary ]] && same_timeline; } ||
-        fail "the history of $leader does not continue this database, so it cannot be rewound. Save its data, then use pg_basebackup."
+        fail "the history of $leader does not continue this database, so it cannot be rewound. $(new_copy_advice)"
 
     if [[ $postmaster ]] && ! get fairway.fenced && streams; then
         say "the database of $site is a standby already"
@@ -101,6 +141,7 @@ rejoin() { # PRIMARY... SUPERSEDED
 streams_or_died() {
     streams && return
     ! stopped || fail "the database has stopped instead of streaming. Read its log."
+    ! wal_is_gone || fail_for_wal
     return 1
 }
 

@@ -20,7 +20,7 @@ save_wal() {
         if [[ -e $data/pg_wal/$segment ]]; then
             files+=("$data/pg_wal/$segment")
         elif ((n <= last / segment_size)); then
-            fail "the divergent WAL cannot be saved: segment $segment has been removed. The server stays fenced. Save its data, then use pg_basebackup."
+            fail "the divergent WAL cannot be saved: segment $segment has been removed. The server stays fenced. $(new_copy_advice)"
         fi
     done
     local own=()
@@ -89,7 +89,7 @@ rewind() {
     report_lost_commits
     recover
     report doing "running pg_rewind"
-    run_pg_rewind --dry-run || fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or use pg_basebackup."
+    run_pg_rewind --dry-run || fail "pg_rewind cannot rewind it: $output. The server stays fenced. Fix that and run rejoin again, or replace it. $(new_copy_advice)"
     make_writable
     chmod o=w "$data"
     sync "$data"
@@ -111,7 +111,7 @@ resume_rewind() {
 
 finish_rewind() {
     if [[ $state == 'shut down'* ]]; then # pg_rewind changes the control file last
-        run_pg_rewind || fail "pg_rewind failed: $output. The server cannot start. Run rejoin again, or use pg_basebackup."
+        run_pg_rewind || fail "pg_rewind failed: $output. The server cannot start. Run rejoin again, or replace it. $(new_copy_advice)"
     else
         sync -f "$data" "$data/pg_wal/" "$data"/pg_tblspc/*/
     fi
