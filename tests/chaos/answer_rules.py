@@ -82,7 +82,7 @@ def answers_stay(history: History) -> Iterator[Violation]:
         for start, end in calm_periods(history, service):
             samples = _informed(history, service, start, end)
             before = {s.site for s in samples if s.asked < samples[0].asked + 1}
-            returning = start + DAMPING if service != "shop" and start > history.start else -math.inf
+            returning = start + max(DAMPING, history.timing.hold_down) if service != "shop" and start > history.start else -math.inf
             returned = {s.site for s in samples if s.asked < returning and _is_return(history, s, before)}
             for s in _first_of_each_node(s for s in samples if s.site not in before | returned):
                 yield Violation("G8", s.asked, f"{s.node} answered {service} with {s.site or 'nothing'} instead of {' or '.join(sorted(before))} for no reason")

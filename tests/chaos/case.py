@@ -6,7 +6,7 @@ from typing import TypeVar
 
 from lab import equal
 
-from .history import CLIENT, SHORT, Answer, Command, Fault, History, HookRun, Page, Promise, Read, Request, Sample, Write
+from .history import CLIENT, SHORT, Answer, Command, Fault, History, HookRun, Interruption, Page, Promise, Read, Request, Sample, Write
 from .judge import Verdict, judge
 from .promotions import find_promotions, is_rightful, primary_at
 
@@ -35,6 +35,11 @@ class Case:
     def fault(self: Self, kind: str, site: str, start: float, end: float) -> Self:
         self.history.faults.append(Fault(kind, site, start, end))
         return self
+
+    def interrupted(self: Self, start: float, end: float) -> Self:
+        """East has lost its uplink."""
+        self.history.interruptions.append(Interruption(start, end))
+        return self.fault("partition", "east", start, end).fault("stall", "east", start, end)
 
     def command(self: Self, line: str, start: float, end: float, status: int = 0) -> Self:
         self.history.commands.append(Command(tuple(line.split()), start, end, status, offered=line.startswith("approve")))

@@ -9,9 +9,9 @@ sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from chaos.anchors import HOOK_STEPS  # noqa: E402
 from chaos.case import END, Case  # noqa: E402
 from chaos.cluster_schedule import NODES, ROLLOUTS, draw_cluster  # noqa: E402
-from chaos.history import SERVICES, Fault, Page, Sample  # noqa: E402
+from chaos.history import DEFAULT, SERVICES, Fault, Page, Sample  # noqa: E402
 from chaos.page_rules import single_faults_page_once  # noqa: E402
-from chaos.schedule import CLUSTER_FAULTS, CLUSTER_LINKS, FAULTS  # noqa: E402
+from chaos.schedule import CLUSTER_FAULTS, CLUSTER_LINKS, FAULTS, INTERRUPTIONS  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, check, equal, story, tell  # noqa: E402
 
@@ -140,6 +140,10 @@ def _(lab: Lab) -> None:
     healthy().answers("mail", "west", 30).is_found("G8", "all nodes move")
     healthy().fault("partition", "east", 25, 28).answers("mail", "west", 30).is_found("", "after a fault")
     healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14, 29).is_found("", "it returns after the fault")
+    for returns, found in ((50, ""), (56, "G8")):
+        held = healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14, returns)
+        held.history.timing = DEFAULT
+        held.is_found(found, f"with a hold_down of 30 s, it returns after {returns - 18} s")
     healthy().fault("partition", "east", 10, 18).answers("mail", "west", 14).answers("mail", "east", 50, 51, ("ns1",)).is_found("G8", "a node returns much later")
     healthy().fault("partition", "west", 10, 18).answers("www", "east+west", 29).is_found("", "a site returns into rotation")
     healthy().fault("partition", "west", 10, 18).answers("www", "west", 29).is_found("G8", "another one leaves it")
@@ -235,7 +239,7 @@ def _(lab: Lab) -> None:
 def _(lab: Lab) -> None:
     schedules = [draw_cluster("postgresql", seed) for seed in range(1, 101)]
     events = [event for schedule in schedules for event in schedule.events]
-    wanted = {*CLUSTER_FAULTS, *ROLLOUTS, "site_loss", "site_shutdown", "drain", "freeze", "drain_www", "freeze_mail", "switchover", "upgrade"}
+    wanted = {*CLUSTER_FAULTS, *ROLLOUTS, *INTERRUPTIONS, "site_loss", "site_shutdown", "drain", "freeze", "drain_www", "freeze_mail", "switchover", "upgrade"}
     equal(wanted - {e.kind for e in events}, set(), "kinds that are missing")
     equal({e.links[0] for e in events if e.links}, set(CLUSTER_LINKS), "the links of an isolated standby site that return first")
     equal({"probes" in e.links for e in events if e.links}, {True, False}, "whether the third node loses the primary too")

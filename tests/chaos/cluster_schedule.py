@@ -3,7 +3,7 @@
 import dataclasses
 import random
 
-from .schedule import CLUSTER_LINKS, ClusterSetup, Event, Schedule, Setup, draw, draw_companion, draw_setup, draw_uplink, weighted
+from .schedule import CLUSTER_LINKS, ClusterSetup, Event, Schedule, Setup, draw, draw_companion, draw_interruption, draw_setup, draw_uplink, fixed_interruptions, weighted
 
 NODES = ("ns1", "ns2", "ns3")
 ROLLOUTS = ("change_check", "add_service", "rename", "add_node", "remove_node")
@@ -32,7 +32,7 @@ def draw_cluster(store: str, seed: int, witness: bool | None = None, etcd_auth: 
     first = min(e.at for e in events if not e.anchor)
     events = [dataclasses.replace(e, at=round(e.at - (0 if e.anchor else first), 1), lasts=round(e.lasts, 1)) for e in events]
     # In a third of the isolations, the third node still reaches the primary.
-    uplink = draw_uplink(store, seed, tuple(link for link in CLUSTER_LINKS if link != "probes" or seed % 3))
+    uplink = draw_uplink(store, seed, tuple(link for link in CLUSTER_LINKS if link != "probes" or seed % 3)) + draw_interruption(store, seed)
     return Schedule(str(seed), dataclasses.replace(setup, cluster=cluster), (*sorted(events, key=lambda e: (bool(e.anchor), e.at)), *uplink))
 
 
@@ -104,4 +104,5 @@ CLUSTER_FIXED = {schedule.name: schedule for schedule in (
     Schedule("cluster-short", Setup(cluster=ClusterSetup(etcd_auth=True)), (
         Event("drain_www", "primary", node="ns3"), Event("rename", "primary", 4, 2, "previous", "ns2"), Event("node_wipe", "", 0, 0.5, "previous", "ns3"),
         Event("site_loss", "primary", 10, SITE_LOSS, "previous"))),
+    *fixed_interruptions("cluster", ClusterSetup(etcd_members=3)),
 )}

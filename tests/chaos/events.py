@@ -7,12 +7,13 @@ from collections.abc import Callable
 
 from . import data_faults, processes
 from .anchors import has_occurred, is_idle, needs_restore
-from .history import Fault, History, Promise
+from .history import Fault, History, Interruption, Promise
+from .interruption_rules import is_unattended
 from .name_server import Fairway, NameServer
-from .network import OFF
+from .network import NODES, OFF
 from .page_rules import awaits_page
 from .power import Power
-from .schedule import DATA_FAULTS, Event
+from .schedule import DATA_FAULTS, INTERRUPTIONS, Event
 from .store import Store
 
 ANCHOR_PATIENCE = 22  # an event whose anchor has not occurred so many seconds after the start begins anyway
@@ -72,6 +73,8 @@ class Events:
             self._restore()
         elif event.kind == "uplink":
             self._lose_uplink(event, site)
+        elif event.kind in INTERRUPTIONS:
+            self._interrupt(event, site)
         elif event.kind in DATA_FAULTS:
             self._data_fault(event, site)
         else:
@@ -112,6 +115,27 @@ class Events:
                 self.power.end(fault)
         if lone:
             lone.move_to("")
+
+    def _interrupt(self, event: Event, primary: str) -> None:
+        """Nobody waits for a page. With `until`, all links but that of replication return when this hook begins."""
+        faults = self._cut_links(primary, whole_uplink=event.kind == "interrupt_uplink")
+        self.history.interruptions.append(interruption := Interruption(faults[0].start))
+        sleep_until(lambda: any(h.step == event.until and h.start > interruption.start for h in self.history.hooks), event.lasts)
+        if event.until:
+            self.power.end_together([f for f in faults if f.kind != "stall"])
+            time.sleep(max(0, interruption.start + event.lasts - time.time()))
+        self.power.end_together([f for f in faults if f.end == math.inf])
+        interruption.end = time.time()
+
+    def _cut_links(self, primary: str, whole_uplink: bool) -> list[Fault]:
+        """A lone name server is in a third location."""
+        sites, nodes = self.history.sites, {node: there for node, there in self.history.machines.items() if node in NODES}
+        if whole_uplink:
+            parts = [("partition", primary, ""), *[("no_references", primary, "")] * bool(nodes)]
+        else:
+            parts = [("blind", site, node) for node, there in nodes.items() for site in sites if there in sites and (site == primary) != (there == primary)]
+            parts += [("site_links", primary, "")] * bool(nodes)
+        return self.power.begin_together(*parts, ("stall", primary, ""))
 
     def _data_fault(self, event: Event, site: str) -> None:
         fault = self.power.begin(event.kind, site)
@@ -205,7 +229,7 @@ class Events:
             busy = any(h.end == math.inf and h.step != "rejoin" for h in self.history.hooks)
             if busy or self._frozen() or any(f.end == math.inf and f.kind != "cut_off" for f in self.history.faults):
                 calm = time.time()
-            elif time.time() > calm + self.promotion_patience:
+            elif time.time() > calm + self.promotion_patience and not is_unattended(self.history.snapshot(), time.time()):
                 break
             time.sleep(0.2)
         sleep_until(lambda: self._replaced(cut_off), self.history.timing.ttl + 5)

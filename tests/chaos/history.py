@@ -28,6 +28,7 @@ class Timing:
     max_lag: float
     ttl: float
     no_primary_hold: float
+    hold_down: float
 
     @property
     def detection(self) -> float:
@@ -35,8 +36,8 @@ class Timing:
         return self.interval + 3 * self.timeout + 1
 
 
-SHORT = Timing(interval=1, timeout=1, max_lag=3, ttl=1, no_primary_hold=5)
-DEFAULT = Timing(interval=2, timeout=2, max_lag=10, ttl=10, no_primary_hold=60)  # max_lag has no default; this is the manual's
+SHORT = Timing(interval=1, timeout=1, max_lag=3, ttl=1, no_primary_hold=5, hold_down=1)
+DEFAULT = Timing(interval=2, timeout=2, max_lag=10, ttl=10, no_primary_hold=60, hold_down=30)  # max_lag has no default; this is the manual's
 
 
 @dataclass(frozen=True)
@@ -97,7 +98,7 @@ class HookRun:
 
 @dataclass
 class Fault:
-    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, `no_references`, a part of a pair's link
+    """`kind` is one of schedule.FAULTS, DATA_FAULTS or CLUSTER_FAULTS, `restore`, `etcd_power`, `no_references`, `site_links`, a part of a pair's link
     (pair_links.py), or `cut_off` while a hook keeps a site off."""
 
     kind: str
@@ -169,6 +170,14 @@ class Request:
 
 
 @dataclass
+class Interruption:
+    """Of the links between the sites, or of the primary's uplink. Its faults have the same start."""
+
+    start: float
+    end: float = math.inf
+
+
+@dataclass
 class History:
     sites: tuple[str, ...]  # the first one begins as the primary
     timing: Timing
@@ -183,6 +192,7 @@ class History:
     passes: dict[str, list[float]] = field(default_factory=dict)  # when each site's application answered a probe with 200
     hooks: list[HookRun] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
+    interruptions: list[Interruption] = field(default_factory=list)
     commands: list[Command] = field(default_factory=list)
     promises: list[Promise] = field(default_factory=list)
     stalls: list[tuple[float, float]] = field(default_factory=list)  # from when to when the test itself got no CPU

@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from . import answer_rules, final_rules, hook_rules, loss_rules, page_rules, pair_rules, recovery_rules, switch_rules
+from . import answer_rules, final_rules, hook_rules, interruption_rules, loss_rules, page_rules, pair_rules, recovery_rules, switch_rules
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Promise, Write
 from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, rejoined_at, target_of
 from .schedule import APPLY_FAULTS
@@ -34,6 +34,7 @@ class Verdict:
     calm: float         # for how many seconds no answer of a cluster was allowed to change
     page_delays: list[float]  # for each time that G7 applied, the seconds until the pager showed it
     healed: bool        # G9 applied
+    interruptions: int  # how often RESUME applied
 
 
 def judge(history: History) -> Verdict:
@@ -56,6 +57,8 @@ def judge(history: History) -> Verdict:
                        *answer_rules.answers_stay(history), *answer_rules.overrides_hold(history, overrides)]
     else:
         violations += _g4(history, promotions)
+    interruptions = list(interruption_rules.judged_interruptions(history, promotions))
+    violations += interruption_rules.writes_resume(history, interruptions)
     emergencies = page_rules.find_emergencies(history, history.end)
     healed = recovery_rules.has_healed(history)
     violations += [*page_rules.emergencies_page(emergencies), *page_rules.pages_are_few(history), *page_rules.single_faults_page_once(history),
@@ -65,7 +68,7 @@ def judge(history: History) -> Verdict:
     times = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT), history.end]
     return Verdict(sorted(violations, key=lambda v: v.at), promotions, len(history.writes), sum(len(p.lost) for p in promotions) + len(vanished),
                    len(stray), _longest_gap(times), sum(applies for applies, _ in promises), len(switchovers), [note.text for note in notes],
-                   len(overrides), sum(end - start for start, end in calm), [e.paged - e.start for e in emergencies if e.is_judged], healed)
+                   len(overrides), sum(end - start for start, end in calm), [e.paged - e.start for e in emergencies if e.is_judged], healed, len(interruptions))
 
 
 def _longest_gap(times: Iterable[float]) -> float:

@@ -11,10 +11,11 @@ from collections.abc import Callable
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from chaos.case import END, Case  # noqa: E402
 from chaos.history import Answer, Page, Tables, Write  # noqa: E402
+from chaos.interruption_rules import is_unattended  # noqa: E402
 from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import awaits_page  # noqa: E402
 from chaos.pager import page_of  # noqa: E402
-from chaos.schedule import DATA_FAULTS, FAULTS, LINKS, ROUTINE, STORES, draw  # noqa: E402
+from chaos.schedule import DATA_FAULTS, FAULTS, INTERRUPTIONS, LINKS, ROUTINE, STORES, draw  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
 from lab import Lab, equal, story, tell  # noqa: E402
 
@@ -437,6 +438,67 @@ def _(lab: Lab) -> None:
     equal(list(offers_in(status)), [("approve", "shop.example.com:e1:west"), ("failback", "shop")], "offers")
 
 
+def fenced_in_interruption(status: int = 0, end: float = END) -> Case:
+    return Case(end=end).writes("east", 0, 26).interrupted(20, 26).hook("fence", 24, 28, status)
+
+
+def approved(case: Case) -> Case:
+    return case.command("approve to-west", 50, 50.1).hook("promote", 51, 52).takes_over(53)
+
+
+@story("RESUME: after an interruption that is the only fault, writes resume without an operator")
+def _(lab: Lab) -> None:
+    equal(Case().writes("east", 0, END).interrupted(20, 26).is_found("", "nothing happens").interruptions, 1, "judged interruptions")
+    fenced_in_interruption().hook("promote", 30, 31).takes_over(32).is_found("", "the failover continues")
+    approved(fenced_in_interruption().paged(40)).is_found("RESUME", "it waits for approval")
+    fenced_in_interruption().is_found("END RESUME", "it waits forever")
+    fenced_in_interruption(end=120).paged(40).hook("unfence", 95, 96).writes("east", 96, 120).is_found("RESUME", "it turns back too late")
+    approved(Case().writes("east", 0, 29).interrupted(20, 26).hook("fence", 28, 30)).is_found("RESUME", "writes stop after the links have returned")
+    approved(fenced_in_interruption().fault("crash", "west", 27, 40)).is_found("", "a second fault")
+    approved(fenced_in_interruption().fault("crash", "west", 1, 3)).is_found("RESUME", "an earlier fault has healed")
+    approved(fenced_in_interruption().command("freeze", 25, 25.1).command("unfreeze", 49, 49.1)).is_found("", "a freeze")
+
+
+@story("RESUME: a failed hook, and a power-off with a lag above max_lag, need a critical page instead")
+def _(lab: Lab) -> None:
+    cases: dict[str, Callable[[], Case]] = {"the fence fails": lambda: fenced_in_interruption(1),
+                                            "unfence fails": lambda: fenced_in_interruption().hook("unfence", 38, 39, 1),
+                                            "a power-off": lambda: fenced_in_interruption().fault("cut_off", "east", 26, 55)}
+    for what, case in cases.items():
+        approved(case().paged(45)).is_found("", what)
+        approved(case().paged(45, "warning")).is_found("RESUME", f"{what}, with a warning")
+    approved(fenced_in_interruption().hook("preflight", 21, 23, 1).paged(45)).is_found("RESUME", "only preflight fails")
+    early = Case().writes("east", 0, 21).interrupted(20, 26).hook("fence", 20.5, 21.5).fault("cut_off", "east", 21, 50).paged(45)
+    early.writes("east", 51, END).is_found("RESUME", "the lag is within max_lag, and somebody has to switch the primary on")
+
+
+@story("an automatic failover that turns back is no promotion, and must lose nothing")
+def _(lab: Lab) -> None:
+    def turned_back() -> Case:
+        return fenced_in_interruption().hook("unfence", 38, 39).writes("east", 39, END)
+    equal(turned_back().is_found("", "it turns back").promotions, [], "promotions")
+    lossy = turned_back()
+    lossy.history.final["east"] = frozenset(w.row for w in lossy.history.writes if not 25 < w.sent < 26)
+    lossy.is_found("G2", "the last writes before the fence are gone")
+    turned_back().hook("promote", 30, 31).takes_over(32).is_found("END G3 G4", "it turns back after the promotion")
+
+
+@story("the operator keeps away from an interruption until RESUME can be judged")
+def _(lab: Lab) -> None:
+    def unattended(case: Case) -> list[int]:
+        return [at for at in (25, 35, 55, 100) if is_unattended(case.history, at)]
+    equal(unattended(fenced_in_interruption().paged(45)), [25, 35, 55], "nobody writes")
+    equal(unattended(fenced_in_interruption().writes("east", 30, END)), [25, 35], "writes have resumed")
+    equal(unattended(fenced_in_interruption(1).paged(45)), [25, 35], "a failed hook has paged")
+    equal(unattended(fenced_in_interruption().fault("crash", "west", 27, 40)), [25], "a second fault")
+
+
+@story("seeds draw interruptions of 5 to 30 s")
+def _(lab: Lab) -> None:
+    lengths = [e.lasts + e.pause for store in STORES for seed in range(1, 301) for e in draw(store, seed).events if e.kind in INTERRUPTIONS]
+    equal((round(min(lengths)), math.ceil(max(lengths))), (5, 30), "the shortest and the longest")
+
+
 @story("seeds draw two to four events, and every kind of event")
 def _(lab: Lab) -> None:
     for store in STORES:
@@ -448,7 +510,7 @@ def _(lab: Lab) -> None:
 @story("100 seeds draw every state of the databases, and a state changes no other event")
 def _(lab: Lab) -> None:
     schedules = [(draw(store, seed), draw(store, seed, states=False)) for store in STORES for seed in range(1, 101)]
-    equal({e.kind for s, _ in schedules for e in s.events} - {*FAULTS, *ROUTINE}, {*DATA_FAULTS, "restore", "uplink"}, "kinds")
+    equal({e.kind for s, _ in schedules for e in s.events} - {*FAULTS, *ROUTINE}, {*DATA_FAULTS, *INTERRUPTIONS, "restore", "uplink"}, "kinds")
     equal([name for name in ("reader", "logical_slot", "archive", "small_disk") if not any(getattr(s.setup, name) for s, _ in schedules)], [], "missing setups")
     equal([s.name for s, plain in schedules if {(e.kind, e.role, e.lasts) for e in plain.events} - {(e.kind, e.role, e.lasts) for e in s.events}], [], "changed seeds")
 

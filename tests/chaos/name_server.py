@@ -87,7 +87,8 @@ class NameServer:
             configuration["node"] = {"datacenter": self.datacenter}
         if timing != DEFAULT:
             service["ttl"], service["no_primary_hold"] = f"{timing.ttl:g}s", f"{timing.no_primary_hold:g}s"
-            configuration["defaults"] = {"check": {"interval": f"{timing.interval:g}s", "timeout": f"{timing.timeout:g}s", "rise": 2, "hold_down": "1s"}}
+            configuration["defaults"] = {"check": {"interval": f"{timing.interval:g}s", "timeout": f"{timing.timeout:g}s", "rise": 2,
+                                                   "hold_down": f"{timing.hold_down:g}s"}}
         return configuration
 
     def start(self) -> None:

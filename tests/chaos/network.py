@@ -56,6 +56,8 @@ class Network:
         if fault.kind == "partition":
             local = [machine for machine in self.machines if machine not in elsewhere]
             return partition(self.with_reader(fault.site) + local, elsewhere) + partition(local, other_sites)
+        if fault.kind == "site_links":  # between the name servers and etcd members; a third location still reaches all
+            return partition([m for m in self.machines if m not in elsewhere], [m for m in elsewhere if self.machines[m] in other_sites])
         if fault.kind in ("blind", "isolate", "etcd_cut"):
             return partition([fault.machine], {"blind": site, "isolate": list(NODES), "etcd_cut": list(MEMBERS)}[fault.kind])
         if fault.kind == "no_references":

@@ -14,6 +14,7 @@ from .clients import SERVICE, ZONE
 from .etcd import CLUSTER_NAME, Etcd
 from .events import sleep_until
 from .history import RENAMED, History
+from .name_server import HOOK_TIMEOUTS as FULL_TIMEOUTS
 from .name_server import WRAPPER, NameServer, stateless_services
 from .network import NODES, address
 from .store import Store
@@ -104,8 +105,10 @@ class Node(NameServer):
                 text = text.replace(f"[{site}]", f"[{self.name_of(site)}]")
             sites_conf.write_text(text)
         wrapper, setting = [str(WRAPPER), str(self.store.logs)], f"FAIRWAY_{self.store.runbook.upper()}={sites_conf}"
-        hooks = {step: (f"{self.store.machines}/@NODE@-hooks/{step}.sh", HOOK_TIMEOUTS[step] * self.store.slowness) for step in steps}
-        hooks["prepare"] = str(self.store.machines / "prepare"), round(self.setup.prepare) + 5
+        timeouts = FULL_TIMEOUTS if self.store.setup.patient else {step: seconds * self.store.slowness for step, seconds in HOOK_TIMEOUTS.items()}
+        hooks = {step: (f"{self.store.machines}/@NODE@-hooks/{step}.sh", timeouts[step]) for step in steps}
+        if self.setup.prepare:
+            hooks["prepare"] = str(self.store.machines / "prepare"), round(self.setup.prepare) + 5
         return {step: {"exec": [*wrapper, program, setting], "timeout": f"{seconds}s"} for step, (program, seconds) in hooks.items()}
 
     def start(self) -> None:

@@ -41,6 +41,10 @@ class PairEvents(ClusterEvents):
         sleep_until(lambda: self._replaced(outage), event.lasts)
         self._repair(lost, event.pause, self._replaced(outage))
 
+    def _cut_links(self, primary: str, whole_uplink: bool) -> list[Fault]:
+        lost = self.links.cut(("public", "private", *["references"] * whole_uplink), primary, primary)
+        return [f for f in self.history.faults if f.start == lost["public"][0].start]
+
     def _repair(self, lost: dict[str, list[Fault]], pause: float, waits_first: bool) -> None:
         for number, faults in enumerate(lost.values()):
             time.sleep(pause if number or waits_first else 0)

@@ -13,7 +13,7 @@ from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import find_emergencies, pages_are_few, single_faults_page_once  # noqa: E402
 from chaos.pair_schedule import draw_pair  # noqa: E402
 from chaos.pair_waivers import is_needed  # noqa: E402
-from chaos.schedule import PAIR_LINKS  # noqa: E402
+from chaos.schedule import INTERRUPTIONS, PAIR_LINKS  # noqa: E402
 from lab import Lab, check, equal, story, tell  # noqa: E402
 
 NODES = {"ns1": "east", "ns2": "west"}
@@ -167,6 +167,20 @@ def _(lab: Lab) -> None:
     check(not runs(failing().down("ns2", 5, END), approval + " --accept-two-primaries"), "a further risk")
 
 
+@story("an automatic failover may turn back, on the standby's node, and must not begin again without a new fault")
+def _(lab: Lab) -> None:
+    def turned_back(node: str, *fences: float) -> PairCase:
+        case = PairCase().writes("east", 0, 26).split(20, 26).interrupted(20, 26).writes("east", 39, END)
+        for start in fences:
+            case.hook("fence", start, start + 3).hook("unfence", start + 13, start + 14)
+        for run in case.history.hooks:
+            run.node = node if run.step == "unfence" else "ns2"
+        return case
+    equal(turned_back("ns2", 24).is_found("", "it turns back").interruptions, 1, "judged interruptions")
+    turned_back("ns1", 24).is_found("G3", "on the other node")
+    turned_back("ns2", 24, 42).is_found("G8", "it begins again")
+
+
 @story("100 seeds draw each link alone or with others, both first primaries, and a node fault during each hook")
 def _(lab: Lab) -> None:
     schedules = [draw_pair("postgresql", seed) for seed in range(1, 101)]
@@ -174,6 +188,7 @@ def _(lab: Lab) -> None:
     lost = {frozenset(e.links) for e in events if e.kind == "links"}
     equal(set().union(*lost), set(PAIR_LINKS), "links")
     check({frozenset(links.split()) for links in ("public", "private", "switch", "public private", "public private switch")} <= lost, "combinations of links")
+    check(set(INTERRUPTIONS) <= {e.kind for e in events}, "interruptions")
     equal({s.setup.sites[0] for s in schedules}, {"east", "west"}, "first primaries")
     equal({(e.role, bool(e.links)) for e in events if e.kind == "site_loss"}, {(role, late) for role in ("primary", "standby") for late in (False, True)}, "losses")
     equal({e.anchor for e in events if e.node == "hook"}, set(HOOK_STEPS), "hooks")

@@ -3,7 +3,7 @@
 import dataclasses
 import random
 
-from .schedule import ClusterSetup, Event, Schedule, Setup, draw, draw_setup, weighted
+from .schedule import ClusterSetup, Event, Schedule, Setup, draw, draw_interruption, draw_setup, fixed_interruptions, weighted
 
 ROLES = ("primary", "standby")
 BOTH = ("public", "private")
@@ -25,7 +25,7 @@ def draw_pair(store: str, seed: int) -> Schedule:
     first = min(e.at for e in events if not e.anchor)
     events = sorted((dataclasses.replace(e, at=round(e.at - (0 if e.anchor else first), 1), lasts=round(e.lasts, 1), pause=round(e.pause, 1)) for e in events),
                     key=lambda e: (bool(e.anchor), e.at))
-    return Schedule(str(seed), setup, tuple(events))
+    return Schedule(str(seed), setup, (*events, *draw_interruption(store, seed)))
 
 
 def _some(rng: random.Random, links: tuple[str, ...]) -> tuple[str, ...]:
@@ -119,4 +119,5 @@ PAIR_FIXED = {schedule.name: schedule for schedule in (
     # Each site in turn loses power with the primary, and the first boots before its links.
     Schedule("pair-both-ways", Setup(cluster=ClusterSetup(pair=True)), (
         Event("site_loss", "primary", 0, SITE_LOSS, links=BOTH, pause=8), Event("site_loss", "primary", MOVED, SITE_LOSS, "rejoined"))),
+    *fixed_interruptions("pair", ClusterSetup(pair=True)),
 )}

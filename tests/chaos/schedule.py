@@ -23,6 +23,9 @@ CLUSTER_LINKS = (*LINKS, "peers")
 # What fails in the event `links` of a pair (pair_links.py). public: between the name servers, and to the other site's application. private:
 # replication, and probes and ssh to the other site's database. switch: `cut_off` fails.
 PAIR_LINKS = ("public", "private", "switch", "references")
+# For a few seconds the primary's site loses its links to the other database sites, or its whole uplink. With `until`, only replication stays
+# down for the whole time, as with a late retransmission.
+INTERRUPTIONS = ("interrupt_sites", "interrupt_uplink")
 STATES = {"postgresql": ("reader", "stop_apply", "block_apply", "full_disk", "logical_slot", "archive"),
           "mariadb": ("reader", "stop_apply", "block_apply", "break_apply", "full_disk", "restore", "restore")}
 
@@ -35,7 +38,7 @@ class ClusterSetup:
     etcd_auth: bool = False
     etcd_members: int = 1   # one beside ns3, or one beside each node
     restarts: bool = False  # a rollout restarts each node instead of reloading it
-    prepare: float = 0.3    # seconds that this hook takes
+    prepare: float = 0.3    # seconds that this hook takes; with 0 there is none
     old: bool = False       # the nodes begin with an older release; those of a pair also begin unlinked
     pair: bool = False
 
@@ -62,6 +65,7 @@ class Setup:
     autostart: bool = True       # a database starts when its machine boots
     reaction: float = 2          # seconds until the operator runs an offered command
     on_call: bool = False        # nobody approves, or repairs an outage, before the pager shows it
+    patient: bool = False        # ssh and the hooks have their shipped timeouts
     timing: Timing = SHORT
     cluster: ClusterSetup | None = None
 
@@ -108,8 +112,8 @@ class Schedule:
 def draw(store: str, seed: int, states: bool = True) -> Schedule:
     """One event that can move the primary, and one to three that overlap it or its consequences.
 
-    With `states`, two of four consecutive seeds also get a state of the databases, and one of five ends with an isolated standby site.
-    That changes no other choice.
+    With `states`, two of four consecutive seeds also get a state of the databases, one of five ends with an isolated standby site, and
+    another with an interruption. That changes no other choice.
     """
     rng = random.Random(f"{store}/{seed}")
     setup = draw_setup(store, rng)
@@ -124,7 +128,7 @@ def draw(store: str, seed: int, states: bool = True) -> Schedule:
     setup = dataclasses.replace(setup, orderly=states and seed % 3 == 0)
     first = min(e.at for e in events if not e.anchor)
     events = [e if e.anchor else dataclasses.replace(e, at=round(e.at - first, 1)) for e in events]
-    uplink = draw_uplink(store, seed, LINKS) if states else ()
+    uplink = draw_uplink(store, seed, LINKS) + draw_interruption(store, seed) if states else ()
     return Schedule(str(seed), setup, (*sorted(events, key=lambda e: (bool(e.anchor), e.at)), *uplink))
 
 
@@ -135,6 +139,24 @@ def draw_uplink(store: str, seed: int, links: tuple[str, ...]) -> tuple[Event, .
     rng = random.Random(f"{store}/uplink/{seed}")
     order = tuple(rng.sample(links, len(links)))
     return (Event("uplink", "standby", 0, round(rng.uniform(14, 20), 1), "idle", links=order, pause=round(rng.uniform(4, 16), 1)),)
+
+
+def draw_interruption(store: str, seed: int) -> tuple[Event, ...]:
+    """For every fifth seed, of 5 to 30 s. In half of them the fence can log in."""
+    if seed % 5 != 2:
+        return ()
+    rng = random.Random(f"{store}/interruption/{seed}")
+    return (Event(rng.choice(INTERRUPTIONS), "primary", 1, round(rng.uniform(5, 30), 1), "idle", until=rng.choice(("", "fence"))),)
+
+
+def fixed_interruptions(prefix: str, cluster: ClusterSetup) -> list[Schedule]:
+    """With the default settings: PREFIX-sites-11 and the like. In PREFIX-sites-late only replication takes 30 s to resume, so a failover turns back."""
+    setup, schedules = Setup(timing=DEFAULT, patient=True, cluster=dataclasses.replace(cluster, prepare=0)), []
+    for kind in INTERRUPTIONS:
+        name = f"{prefix}-{kind.removeprefix('interrupt_')}"
+        schedules += [Schedule(f"{name}-{seconds}", setup, (Event(kind, "primary", 0, seconds),)) for seconds in (5, *range(8, 17), 30)]
+        schedules.append(Schedule(f"{name}-late", setup, (Event(kind, "primary", 0, 30, until="fence"),)))
+    return schedules
 
 
 def _draw_state(rng: random.Random, store: str, setup: Setup, main: Event) -> tuple[Setup, list[Event]]:

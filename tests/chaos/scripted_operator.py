@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 
 from .anchors import needs_restore
 from .history import History, Request
+from .interruption_rules import is_unattended
 from .name_server import Fairway
 from .page_rules import awaits_page
 from .pair_waivers import is_needed
@@ -51,7 +52,7 @@ class Operator:
         offers = set(offers_in(status, self.history.is_pair))
         self.withheld = sorted(" ".join(words) for words in offers if not self._may_run(words, now))
         self._record_request(any(words[0] == "approve" for words in offers), now)
-        if self.history.on_call and awaits_page(self.history, now):
+        if (self.history.on_call and awaits_page(self.history, now)) or is_unattended(self.history.snapshot(), now):
             offers = set()
         if needs_restore(self.history):  # the event `restore` does that first
             offers = {words for words in offers if words[0] != "rejoin"}

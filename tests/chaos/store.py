@@ -134,4 +134,5 @@ class Store(abc.ABC):
 
     def remote(self, unreachable: object) -> str:
         account = pwd.getpwnam(self.user)
-        return f"remote=({pathlib.Path(__file__).with_name('ssh')} {unreachable} {self.user} {account.pw_uid} {account.pw_gid})"
+        timeout = "env CHAOS_SSH_TIMEOUT=5 " if self.setup.patient else ""
+        return f"remote=({timeout}{pathlib.Path(__file__).with_name('ssh')} {unreachable} {self.user} {account.pw_uid} {account.pw_gid})"

@@ -16,6 +16,7 @@ from .events import Events
 from .final_rules import FINAL, left_behind
 from .history import CLIENT, History
 from .hook_log import HookLog
+from .interruption_rules import is_unattended
 from .name_server import Fairway, NameServer
 from .network import NAME_SERVER, Network
 from .power import Power
@@ -32,6 +33,7 @@ RECONNECT = 75  # a standby gives up a silent connection after 60 s (wal_receive
 class Trial:
     patience = 30  # for writes to resume, once all has healed and no hook runs
     lagged_at = 0.0  # when a standby was last seen without the recent writes
+    unattended_at = 0.0  # when the operator last had to keep away from an interruption
 
     def __init__(self, store: Store, schedule: Schedule, programs: pathlib.Path, hooks: pathlib.Path) -> None:
         setup = schedule.setup
@@ -128,7 +130,9 @@ class Trial:
         # Fairway repeats the hook rejoin for as long as a server is unreachable.
         ends = [*(h.end for h in history.hooks if h.step != "preflight" and h not in rejoins[3:]), *(c.end for c in history.commands if c.status != 1)]
         ends += [p.at for p in history.pages if history.on_call and p.severity == "critical"]  # the operator needs time to react
-        quiet = now - max([healed_at, *ends])
+        if is_unattended(history.snapshot(), now):
+            self.unattended_at = now
+        quiet = now - max([healed_at, self.unattended_at, *ends])
         if quiet < FINAL + 0.5 or (history.on_call and (quiet < page_rules.LATEST or page_rules.awaits_page(history, now))):
             return False
         recent = [w for w in history.writes[-200:] if w.sent > now - FINAL]
