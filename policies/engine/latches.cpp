@@ -120,6 +120,13 @@ void RecordSync::take_provisional_place(NodeIndex from, ServiceState& s, const S
     // A node that has just rejoined a majority leaves the first word to it. The move is sent again if it
     // stands.
     if (!s.provisional && !votes_.hears(from) && votes_.hears_most_places()) return;
+    // No partition explains a failure that the site has reported, and the next turn would undo the move.
+    const auto reports_failure = [](const MemberState& m) {
+        return m.health.last.outcome == Outcome::fail && m.health.last.answered();
+    };
+    if (votes_.is_pair() && s.active && !s.frozen && !leaves && service.hooks.empty() &&
+        !movable_here(s.endpoints[*to]) && context(s.index).any_needed_member(*to, reports_failure))
+        return;
     const std::uint64_t theirs = latch.provisional->moves;
     if (!s.running && (theirs > s.moves || (theirs == s.moves && comes_before(service, *to, s.active)))) {
         if (!s.provisional) s.provisional = {*agreed, latch.moves};
