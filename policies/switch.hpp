@@ -132,6 +132,9 @@ struct Switch {
     std::optional<HookRun> last_hook{};
     std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
     SwitchStep resumed_at = SwitchStep::prepare; ///< the step after its latest wait; only stored and shown
+    /// A failover has begun for a `lost` datacenter, which may have returned `broken` since (L17a). This is not
+    /// stored, and neither are the probes that would show the return.
+    enum class Source : std::uint8_t { other, lost, broken } source = Source::other;
 
     bool waits() const { return wait.has_value(); }
     bool waits_for(Wait::Cause what) const { return wait && wait->cause == what; }
@@ -139,6 +142,14 @@ struct Switch {
     bool no_loss() const { return proof != Proof::none; }
     bool by_positions() const { return proof == Proof::positions; }
     bool rolled_back() const { return rollback && rollback->done; }
+    /// An automatic failover has fenced the primary, and has not begun to promote.
+    bool awaits_automatic_promotion() const {
+        return !requested() && operator_name.empty() && fence.done() && step == SwitchStep::promote && !promotion_begun;
+    }
+    /// It needs approval while its fence keeps the primary down.
+    bool waits_behind_fence() const {
+        return waits() && fence.done() && step <= SwitchStep::await_role && !waits_for(Wait::Cause::old_primary);
+    }
     bool has_to_move() const { return !rollback && step < SwitchStep::after_failover; }
     bool accepts_two_primaries() const { return waivers.contains({BlockerId::old_primary}); }
     bool accepts_unknown() const { return waivers.contains({BlockerId::unknown_site}); }

@@ -128,6 +128,7 @@ struct ServiceState : Lasting {
     Instant group_held_since{};
 
     std::shared_ptr<const SwitchEnd> last_switch; ///< null: none has ended
+    std::optional<Instant> turned_back; ///< when one of its failovers last did (L17a)
     std::string preflight_running; ///< the id of its hook; empty: none runs outside of a switch
     bool preflight_outdated = false; ///< the primary has changed since that hook began
     std::string cannot_commit;     ///< what was reported of the primary; empty: it completes writes

@@ -107,7 +107,30 @@ class Walk {
                                                     "possible. The failover rules apply instead");
         if (s_.by_positions() && lost_its_primary()) return skip_catch_up();
         if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
+        if (s_.awaits_automatic_promotion() && (!s_.waits() || waits_for_lag())) return promote_or_turn_back();
         return take_step();
+    }
+
+    bool waits_for_lag() const {
+        return s_.waits_for(Wait::Cause::blocker) && s_.wait->blocker.id == BlockerId::data_at_risk;
+    }
+
+    /// A primary that was only unreachable has writes that a promotion would lose (L17a).
+    bool promote_or_turn_back() {
+        const bool reversible = !s_.fence.powered_off && can_roll_back(s_, view_.service);
+        if (reversible && view_.source_returned && view_.target_data != TargetData::complete) {
+            const WallTime due = s_.fence.ended + std::chrono::ceil<WallTime::duration>(last_writes_arrive_within);
+            if (view_.now.wall >= due)
+                return give_up(s_.from + " was only unreachable, and the database in " + s_.to + " lacks its last writes");
+            out_.due = due;
+            return false;
+        }
+        // A lag that a restart has forgotten would pass the gate, too.
+        if (!s_.waits() || view_.target_data == TargetData::unknown || foremost(view_.gate(GateStep::promote)))
+            return take_step();
+        end_wait(s_, view_.service);
+        enter(s_.step, "the lag of the database in " + s_.to + " is within max_lag again, so the switch continues");
+        return true;
     }
 
     bool take_step() {

@@ -9,6 +9,9 @@
 
 namespace fairway::policies {
 
+/// What the target has of the writes that are known of the fenced primary. The order is from the best.
+enum class TargetData : std::uint8_t { complete, lacks_writes, unknown };
+
 /// What the world looks like to a switch, as far as it matters for its next step.
 struct RunbookView {
     const Service& service;
@@ -30,6 +33,9 @@ struct RunbookView {
     std::string_view node{}; ///< in a cluster: this one's name, for the switch's trail
     bool needs_lock = false; ///< a hook waits for the database's lock in etcd before it starts
     bool starting = false;   ///< an answer has yet to move: that of a cold target (L16a), or a frozen one
+    /// These two are set while an automatic failover awaits its promotion (L17a).
+    bool source_returned = false;
+    TargetData target_data = TargetData::unknown;
 };
 
 /// What a step of the runbook wants done.
@@ -44,6 +50,8 @@ struct RunbookStep {
 
 /// A person's approval, or a hook, is waited for no longer than this.
 inline constexpr Duration approval_lasts = 24h;
+/// A standby's stream resumes with its next retransmission, some seconds after the link.
+inline constexpr Duration last_writes_arrive_within = 10s;
 
 /// What the gate is asked before this step.
 GateStep gate_step(SwitchStep step);

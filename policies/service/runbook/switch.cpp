@@ -13,6 +13,7 @@
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/turn_back.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -81,6 +82,7 @@ class Stage {
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
+        watch_return();
         advance_runbook();
     }
 
@@ -114,6 +116,14 @@ class Stage {
         if (c_.service.hooks.contains(Hook::Step::prepare)) running.step = SwitchStep::prepare;
         begin_step("the database in " + running.to + " is ahead of the one in " + from +
                    ", and is promoted instead");
+    }
+
+    /// Neither a single probe of the lost datacenter nor a new position of the standby brings a turn (L17a).
+    void watch_return() {
+        Switch& w = *d_.running;
+        const bool fences = w.source == Switch::Source::lost && by_itself(w) && w.step <= SwitchStep::fence;
+        if (fences && returned_broken(w, c_)) w.source = Switch::Source::broken;
+        if (fences || w.awaits_automatic_promotion()) due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
     }
 
     void begin_step(const std::string& why) {
@@ -237,7 +247,7 @@ class Stage {
                              running.stepped || running.approved;
         if (touched || running.cause >= SwitchCause::requested_failover) return;
         if (another_can_take_over()) return;
-        if (follower_fails_over()) return;
+        if (is_still_blocked() || follower_fails_over()) return;
         if (std::ranges::any_of(claims_, &SiteClaim::dark)) return; // would be asked about again
         SwitchCause cause = running.cause;
         const bool follows = c_.service.follows_primary();
@@ -252,6 +262,14 @@ class Stage {
         const auto to = follows ? best_standby(s_, c_) : c_.endpoint_in(running.to);
         if (to && needs_operator(at_start(cause, *to)).empty())
             end_waiting("no approval is needed any more, so the switch is re-evaluated");
+    }
+
+    /// The first step has conditions that the start has not, and a new switch would stop at the same one.
+    bool is_still_blocked() const {
+        const Switch& w = *d_.running;
+        if (!w.waits_for(Wait::Cause::blocker)) return false;
+        const Blockers all = blockers(gate_step(w.step), w, {s_, c_, claims_});
+        return std::ranges::count(all, w.wait->blocker, &Blocker::waiver) > 0;
     }
 
     /// An operator who is asked begins to repair a primary that the automatic failover will then fence.
@@ -354,6 +372,8 @@ class Stage {
         d_.running = new_switch(c_.service, cause, switch_epoch(s_, c_), from ? c_.datacenter(*from) : "",
                                 c_.datacenter(to), std::move(reason), wait, c_.now);
         note_origin(*d_.running, s_, c_);
+        if (cause == SwitchCause::primary_gone && site_gone(c_, *from))
+            d_.running->source = Switch::Source::lost;
         d_.hook_running = false;
         d_.durable = true;
         const Switch& running = *d_.running;

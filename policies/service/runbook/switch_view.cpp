@@ -6,6 +6,7 @@
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/turn_back.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -219,6 +220,10 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     if (c.votes) view.node = c.model.node.name;
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
+    if (running.awaits_automatic_promotion()) {
+        view.source_returned = source_has_returned(running, s, c);
+        view.target_data = target_data(running, s, c);
+    }
     if (to) {
         view.target_failed = target_failed(s, c, *to) && !awaits_only_standby(running, s, c) &&
                              !may_be_half_promoted(running, c, *to) && !is_tolerated(running, s, c, *to);

@@ -36,20 +36,35 @@ std::string SwitchSetup::name() const {
            (fence == Fence::required   ? ", required fence"
             : fence == Fence::optional ? ", optional fence"
                                        : ", no fence") +
-           (unfence ? ", unfence" : "");
+           (unfence ? ", unfence" : "") + (site_may_return ? ", the site may return" : "");
 }
 
 std::string SwitchState::key() const {
     if (!running) return "ended" + violation;
     const SwitchWorld& w = world;
     std::string key = key_of(*running) + violation;
-    for (const bool flag :
-         {w.source_runs, w.source_reachable, w.source_fenced, w.target_runs, w.target_behind, w.promoted,
-          w.followed, w.may_yet_promote, w.risk_accepted, w.loss_accepted, w.rollback_approved, w.proved,
-          hook.has_value(), hook && hook->first_fence, hook && hook->no_loss,
-          hook && running->last_hook->first_promotion,
-          running->promotion_begun && running->last_hook->may_still_run(),
-          hook && running->last_hook->follows_unended})
+    for (const bool flag : {w.source_runs,
+                            w.source_reachable,
+                            w.source_fenced,
+                            w.target_runs,
+                            w.target_behind,
+                            w.promoted,
+                            w.followed,
+                            w.may_yet_promote,
+                            w.risk_accepted,
+                            w.loss_accepted,
+                            w.rollback_approved,
+                            w.proved,
+                            w.source_returned,
+                            w.powered_off,
+                            running->fence.powered_off,
+                            running->operator_name.empty() && !running->requested(),
+                            hook.has_value(),
+                            hook && hook->first_fence,
+                            hook && hook->no_loss,
+                            hook && running->last_hook->first_promotion,
+                            running->promotion_begun && running->last_hook->may_still_run(),
+                            hook && running->last_hook->follows_unended})
         key += flag ? '1' : '0';
     return key;
 }
@@ -68,6 +83,9 @@ class SwitchModel::Run {
         result.switch_id = request.switch_id;
         result.step = request.step;
         result.first_fence = request.first_fence;
+        result.powered_off =
+            setup_.site_may_return && request.step == Step::fence && result.ok && !world().source_reachable;
+        world().powered_off |= result.powered_off;
         call([&] { return hook_ended(s(), hook_running_, result, view()); });
     }
 
@@ -125,8 +143,13 @@ class SwitchModel::Run {
     }
 
     SwitchState turn() && {
+        SwitchWorld& w = world();
+        w.source_returned |= setup_.site_may_return && w.source_runs && w.source_reachable;
         if (state_.running) call([&] { return advance(s(), hook_running_, view()); });
         if (state_.running) s().started = s().step_since = at(0s).wall;
+        if (state_.running && s().awaits_automatic_promotion() && s().waits_for(Wait::Cause::blocker) &&
+            s().wait->blocker.id == BlockerId::data_at_risk && !foremost(gate(GateStep::promote)))
+            violate("L17a: it still waits for a standby that has caught up");
         return std::move(state_);
     }
 
@@ -139,10 +162,16 @@ class SwitchModel::Run {
 
     template<class F> void call(const F& function) {
         const std::string before = key_of(s());
+        const bool was_fenced = s().awaits_automatic_promotion(), waited = s().waits();
         RunbookStep step;
         try {
             step = function();
         } catch (const Mistake& mistake) { return violate(to_string(mistake)); }
+        if (was_fenced && s().rollback && !world().rollback_approved &&
+            (!can_turn_back() || now_.wall == at(0s).wall))
+            violate("L17a: it turns back without its conditions");
+        if (was_fenced && !waited && can_turn_back() && !s().rollback && s().waits_for(Wait::Cause::blocker))
+            violate("L17a: it waits without a primary, although it could turn back");
         if (!step.changed && key_of(s()) != before) violate("a change is not stored");
         if (s().waits()) world().proved = false;
         if (!hook_running_ && state_.hook && state_.hook->step == Step::preflight) state_.hook.reset();
@@ -152,6 +181,11 @@ class SwitchModel::Run {
         if (must_keep_writes() && w.source_fenced && w.source_reachable && !w.promoted && w.target_behind)
             violate("G1: it leaves the primary fenced, so that a failover loses writes");
         state_.running.reset();
+    }
+
+    bool can_turn_back() {
+        const SwitchWorld& w = world();
+        return setup_.unfence && w.source_returned && w.source_reachable && w.target_behind && !w.powered_off;
     }
 
     bool must_keep_writes() { return setup_.planned && !world().loss_accepted; }
@@ -240,7 +274,9 @@ class SwitchModel::Run {
                 .still_there = serves && !w.followed,
                 .now = now_,
                 .repeats_fence = s().fence.begun() && !hook_running_ && s().step == SwitchStep::fence,
-                .needs_lock = true};
+                .needs_lock = true,
+                .source_returned = w.source_returned && w.source_reachable,
+                .target_data = w.target_behind ? TargetData::lacks_writes : TargetData::complete};
     }
 
     const SwitchSetup& setup_;
@@ -293,6 +329,8 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
     change("the target falls behind", Kind::other, w.source_runs && !w.promoted, &SwitchWorld::target_behind,
            true);
     change("the target catches up", Kind::repair, w.source_runs, &SwitchWorld::target_behind, false);
+    change("the last writes arrive after the fence", Kind::other, setup_.site_may_return && !w.source_runs,
+           &SwitchWorld::target_behind, false);
     change("the promotion is seen", Kind::progress, w.promoted && w.target_runs, &SwitchWorld::followed,
            true);
     move("the target is promoted late, or by hand", Kind::other, w.target_runs && !w.promoted, [](Run& run) {

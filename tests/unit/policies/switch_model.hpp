@@ -17,10 +17,11 @@ struct SwitchSetup {
     enum class Fence { required, optional, none };
     SwitchCause cause{};
     Fence fence{};
-    bool unfence = false;        ///< it has this hook
-    bool planned = false;        ///< it may lose no write
-    bool positions = false;      ///< they show when the standby has caught up
-    bool needs_approval = false; ///< before its first step
+    bool unfence = false;         ///< it has this hook
+    bool planned = false;         ///< it may lose no write
+    bool positions = false;       ///< they show when the standby has caught up
+    bool needs_approval = false;  ///< before its first step
+    bool site_may_return = false; ///< the failover has begun for a lost datacenter
     std::string name() const;
 };
 
@@ -35,6 +36,8 @@ struct SwitchWorld {
     bool loss_accepted = false;
     bool rollback_approved = false; ///< by an operator, who vouches that the target is no primary
     bool proved = false;            ///< the standby has been seen to catch up since the switch last waited
+    bool source_returned = false;   ///< the lost datacenter has passed a probe since
+    bool powered_off = false;       ///< by a fence
 };
 
 struct SwitchState {

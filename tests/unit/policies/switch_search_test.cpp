@@ -109,7 +109,7 @@ void search(SwitchSetup setup) {
 } // namespace
 
 TEST_CASE("every state of a failover keeps G3, and has an exit") {
-    search({.cause = SwitchCause::primary_gone});
+    search({.cause = SwitchCause::primary_gone, .site_may_return = true});
     search({.cause = SwitchCause::primary_gone, .needs_approval = true});
     search({.cause = SwitchCause::requested_failover});
 }
