@@ -50,8 +50,9 @@ std::string_view step_text(const Switch& s) { return s.waits() ? awaiting_approv
 std::string_view resume_text(const Switch& s) { return to_string(s.waits() ? s.step : s.resumed_at); }
 
 std::string fence_text(const Switch& s) {
-    if (s.fence.done() && s.no_loss() && s.waits() && !s.waits_for(Wait::Cause::old_primary))
-        return "Fairway has fenced the primary in " + s.from + " for a switchover, which has stopped";
+    if (s.waits_behind_fence())
+        return "Fairway has fenced the primary in " + s.from + " for a " +
+               (s.no_loss() ? "switchover" : "failover") + ", which has stopped";
     if (!s.fence.failed() && !s.fence.skipped()) return {};
     return "the fence of " + s.from + (s.fence.skipped() ? " was skipped" : " failed") +
            ", so the database there may still accept writes";

@@ -55,12 +55,12 @@ void read_nodes(const Mapping& m, Cluster& c, Binding& b) {
 }
 
 /// Without `node.name`, the host name may have a domain that the list of nodes leaves out. The one file of a
-/// pair can also be checked on a machine that is neither node.
+/// pair or of a larger cluster can also be checked on a machine that is no node.
 void complete_host_name(const Mapping& m, const Cluster& c, Binding& b) {
     std::string& name = b.model.node.name;
     if (b.node_name.line || c.find(name)) return;
     if (const std::string host = name.substr(0, name.find('.')); c.find(host)) name = host;
-    else if (c.pair && is_for_any_host()) {
+    else if ((c.pair || c.nodes.size() > 2) && is_for_any_host()) {
         b.problems.warning(m.place(), "the host name " + name +
                                           " is not among `cluster.nodes`, so the file is checked for " +
                                           c.nodes.front().name);
@@ -242,6 +242,12 @@ void review_probes_of_cluster(const Binding& b, const std::map<std::string, doub
 /// No rule keeps the two nodes from promoting different standbys if there is a third datacenter.
 static void review_service_of_pair(const Binding& b, const Service& s, const Place& place) {
     if (s.failover != Service::Failover::automatic || !s.has_data_hooks()) return;
+    if (s.follows_primary() && s.hooks.contains(Hook::Step::fence))
+        b.problems.warning(place,
+                           "a pair cannot distinguish a network partition from the loss of a site. With "
+                           "`failover: automatic`, an interruption of about ten seconds can fence a healthy "
+                           "primary and lose its last writes. Set `failover: approval`, or add a name server "
+                           "in a third location. Otherwise only synchronous replication avoids the loss");
     for (const Endpoint& e : s.endpoints) {
         const std::string& datacenter = b.model.datacenters[e.datacenter].name;
         if (std::ranges::count(b.model.cluster.nodes, datacenter, &ClusterNode::datacenter) > 0) continue;

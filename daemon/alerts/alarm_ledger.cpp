@@ -3,6 +3,7 @@
 #include "daemon/json/parts.hpp"
 #include "daemon/json/value.hpp"
 #include "policies/incidents/page_text.hpp"
+#include "policies/report/alarms.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -123,12 +124,16 @@ bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Ale
     }
     news |= std::ranges::any_of(entries_,
                                 [&](const auto& e) { return !e.second.ended && !there.contains(&e.second); });
-    end_missing(there, now, steady);
+    const bool abstains =
+        std::ranges::any_of(alarms, [](const Alarm& a) { return a.id == policies::AlarmId::abstains; });
+    end_missing(there, now, steady, abstains);
     forget_oldest();
     return news;
 }
 
-void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bool steady) {
+void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bool steady, bool abstains) {
+    const std::string end =
+        abstains ? "This page has ended, but " + node_ + " still abstains. " : "This is over. ";
     std::set<std::string_view> open; // the incidents that still have a page
     for (const auto& [labels, entry] : entries_)
         if (is_page(labels) && current.contains(&entry)) open.insert(labels.at("incident_uid"));
@@ -146,10 +151,8 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
         if (!is_page(labels) || open.contains(labels.at("incident_uid"))) continue;
         std::string& summary = entry.annotations["summary"];
         const std::size_t gap = entry.resolution.find('\n');
-        if (gap != std::string::npos) summary = "This is over. " + entry.resolution.substr(0, gap);
-        else
-            summary = "This is over. The page was: " +
-                      (entry.first_summary.empty() ? summary : entry.first_summary);
+        if (gap != std::string::npos) summary = end + entry.resolution.substr(0, gap);
+        else summary = end + "The page was: " + (entry.first_summary.empty() ? summary : entry.first_summary);
         const std::string details = gap == std::string::npos ? "" : entry.resolution.substr(gap + 1);
         if (details.empty()) entry.annotations.erase("description");
         else entry.annotations["description"] = details;

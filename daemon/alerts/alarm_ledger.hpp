@@ -72,7 +72,7 @@ class AlarmLedger {
         bool sure = true;       ///< other nodes may have delivered it
         std::string first_summary{}, resolution{};
     };
-    void end_missing(const std::set<const Entry*>& current, Now now, bool steady);
+    void end_missing(const std::set<const Entry*>& current, Now now, bool steady, bool abstains);
     void forget_oldest();
     std::string node_;
     AcceptedPages accepted_;

@@ -15,6 +15,7 @@
 #include "policies/service/runbook/prospect.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/troubles.hpp"
@@ -220,6 +221,7 @@ class Alarms {
                 "the old primary " + database_address(c_, e) +
                     " was not fenced, and may accept writes. Keep it stopped until it has rejoined",
                 *state.superseded, dc(e));
+        unfenceable_primary(e);
         lag_of_optional_checks(e);
         if (state.assessment.lost_v6 && !state.cold)
             add(AlarmId::lost_ipv6,
@@ -246,6 +248,20 @@ class Alarms {
             name_freeze(a, e);
         } else if (auto alarm = idle_failure_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
     }
+    /// With automatic failover, `not_ready` reports this.
+    void unfenceable_primary(EndpointIndex to) {
+        const EndpointState& state = s_.endpoints[to];
+        const auto from = seat(s_, c_);
+        if (!state.cannot_fence || !from || from == to || c_.service.failover != Service::Failover::approval)
+            return;
+        if (!requires_fence(c_.service) || !c_.service.hooks.contains(Hook::Step::preflight)) return;
+        add(AlarmId::cannot_fence,
+            "an unreachable machine in " + dc(*from) + " cannot be fenced, so a failover to " + dc(to) +
+                " would stop at its fence after the loss of " + dc(*from),
+            state.preflight_ended.value_or(s_.born), dc(to))
+            .next = "fairwayctl preflight " + c_.service.title();
+    }
+
     /// A required check makes its endpoint unhealthy instead.
     void lag_of_optional_checks(EndpointIndex e) {
         for (const BoundCheck& b : c_.bound[e].stateful)

@@ -220,6 +220,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
     r.coming_failover = coming_failover(s, c);
     r.moved_by_another = !s.running && moving_switch(s, c);
+    r.unconfirmed = r.state == ServiceStatus::abstains || is_only_out_of_reach(s, c);
     r.rejoins = c.service.hooks.contains(Hook::Step::rejoin);
     r.has_unlinked_servers = c.service.has_unlinked_servers;
     r.has_database = c.service.stateful.has_value();

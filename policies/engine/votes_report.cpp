@@ -144,6 +144,8 @@ void Engine::State::report_nodes(Report& r, Now now) const {
                                       votes.peers[n].since));
         r.alarms.back().subject = node.name;
     }
+    if (const std::string text = misplaced_node(*model); !text.empty())
+        r.alarms.push_back(make_alarm(AlarmId::unknown_datacenter, text, started));
     const EtcdAccess& etcd = votes.cluster.etcd;
     for (std::size_t m = 0; m < etcd.hosts.size(); ++m) {
         const auto fault = votes.etcd_faults.find(etcd.endpoints[m]);

@@ -162,6 +162,7 @@ struct Assembly {
 
     /// This node has just started, and not every other node and the etcd have told their records yet.
     bool asks(Instant now) const;
+    bool hears_no_peer() const { return peers.size() > 1 && heard == only(self()); }
     bool hears_most_places() const;
     explicit operator bool() const { return !places.names.empty(); }
     NodeIndex self() const { return cluster.self; }

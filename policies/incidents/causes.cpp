@@ -39,6 +39,11 @@ bool lost_name_server(const Report& r, const std::string& datacenter, Instant at
     return returned && steady;
 }
 
+bool reaches_no_peer(const Report& r) {
+    return r.cluster && r.cluster->nodes.size() > 1 &&
+           std::ranges::count(r.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
+}
+
 /// Where the cause of a service's alarm is looked for first.
 const std::string& site_of_cause(const Alarm& a, const ServiceReport& s) {
     if (a.id == AlarmId::approval && s.running) return s.running->from;
@@ -171,6 +176,9 @@ Incident& Grouping::site(const std::string& datacenter, const DeadSite& dead) {
                   dead.since, datacenter);
     if (dead.responds && !dead.returns)
         known->text = "All checks in " + datacenter + " have been failing since " + begun + ".";
+    // A network partition looks the same. The past tense stays true if the page is delivered after it.
+    if (!dead.responds && !dead.returns && reaches_no_peer(r_))
+        known->text = r_.cluster->self + " lost contact with " + datacenter + " at " + begun + ".";
     const auto is_fenced = [&](const MemberReport& m) { return m.fenced && m.datacenter == datacenter; };
     if (std::ranges::any_of(r_.members, is_fenced)) known->follows = Incident::Follows::service;
     known->ending = dead.returns;

@@ -23,11 +23,11 @@ std::string failback_outcome(const Incident& i) {
 }
 
 std::string fate_of_services(const Incident& i, AffectedServices affected) {
-    std::size_t moved = 0, elsewhere = 0, only_here = 0, waiting = 0, down = 0, kept = 0;
+    std::size_t moved = 0, elsewhere = 0, only_here = 0, waiting = 0, down = 0, unknown = 0, kept = 0;
     for (const ServiceReport* s : affected) {
         const auto e = std::ranges::find(s->endpoints, i.datacenter, &EndpointReport::datacenter);
         if (waits_for_approval(*s)) ++waiting;
-        else if (is_down(*s) || s->failing) ++down;
+        else if (is_down(*s) || s->failing) ++(s->unconfirmed ? unknown : down);
         else if (e == s->endpoints.end() || e->fit) continue;
         else if (e->in_plan) ++kept;
         else if (e->excluded && !e->ordered.empty() && s->has_unlinked_servers) ++only_here;
@@ -40,6 +40,7 @@ std::string fate_of_services(const Incident& i, AffectedServices affected) {
         text += n == 1 ? one : many;
     };
     add(down, " is down", " are down");
+    add(unknown, " has an unknown state", " have an unknown state");
     add(waiting, " needs approval", " need approval");
     add(kept, " is still served from there", " are still served from there");
     add(moved, " failed over", " failed over");
@@ -70,6 +71,9 @@ void add_first_acts(std::string& text, const Incident& i, AffectedServices affec
     for (const ServiceReport* s : affected) {
         if (!s->stake || !std::ranges::binary_search(i.waiting, s->name)) continue;
         if (!s->stake->first.empty()) acts.insert(s->stake->first);
+        if (s->unconfirmed && s->running && !s->running->requested())
+            acts.insert("check from another network whether " + s->running->from +
+                        " still serves clients, and approve only if it does not");
         if (s->stake->runs_elsewhere) acts.insert("check that the name server that runs the hooks is down");
     }
     constexpr std::size_t most_named = 3;

@@ -142,8 +142,8 @@ std::string command_of(const IncidentPage& page, const PageContent& c,
 std::string clock_time(WallTime t) { return fairway::to_string(t).substr(11, 8) + " UTC"; }
 
 /// "Clients of shop are failing. www is served from west."
-std::string client_experience(const PageContent& c) {
-    std::vector<std::string> failing;
+std::string client_experience(const Report& r, const PageContent& c) {
+    std::vector<std::string> failing, unknown;
     std::map<std::string, std::vector<std::string>> served; // by their sites
     for (const ServiceReport* s : c.services) {
         std::vector<std::string> sites;
@@ -152,11 +152,15 @@ std::string client_experience(const PageContent& c) {
         // The new primary is seen one probe before it is followed.
         const auto& w = s->running;
         const bool is_fenced = w && !w->requested() && w->fence.done() && sites == std::vector{w->from};
-        if (s->failing || is_down(*s) || is_fenced) failing.push_back(s->name);
+        if (s->unconfirmed && r.cluster) unknown.push_back(s->name);
+        else if (s->failing || is_down(*s) || is_fenced) failing.push_back(s->name);
         else if (!sites.empty()) served[some_names(sites, most_in_summary)].push_back(s->name);
     }
     std::string text;
     if (!failing.empty()) text = "Clients of " + some_names(failing, most_in_summary) + " are failing.";
+    if (!unknown.empty())
+        text += (text.empty() ? "" : " ") + r.cluster->self + " cannot tell whether clients of " +
+                some_names(unknown, most_in_summary) + " are served.";
     std::size_t told = 0;
     for (const auto& [sites, names] : served)
         if (++told <= most_in_summary)
@@ -171,7 +175,7 @@ std::string prospect_of(const ServiceReport& s, Now now) {
         return "to " + s.running->to + (s.running->waits() ? " needs approval" : " is in progress");
     if (const auto& next = s.coming_failover)
         return "to " + next->to + " starts at " + clock_time(now.wall_at(next->starts)) + " if this lasts";
-    if (!s.followed || !s.failing || s.moved_by_another) return {};
+    if (!s.followed || !s.failing || s.moved_by_another || s.state == ServiceStatus::abstains) return {};
     // The alarm `no_primary` has its own reason.
     const bool has_reason = s.state == ServiceStatus::partial_failure && !s.automatic_off.empty();
     return "does not start automatically" + (has_reason ? ": " + s.automatic_off : "");
@@ -203,6 +207,23 @@ std::string past_severity(const IncidentPage& page, const PageContent& c) {
     return "The incident was critical at " + clock_time(page.since) + ".";
 }
 
+/// An operator who reads only the beginning has to know that waiting keeps the database down.
+std::set<std::string> fenced_primaries(const PageContent& c) {
+    std::set<std::string> sentences;
+    for (const ServiceReport* s : c.services)
+        if (s->running && s->running->waits_behind_fence())
+            sentences.insert(as_sentence(fence_text(*s->running)));
+    return sentences;
+}
+
+/// Puts the sentence first, and removes it elsewhere.
+std::string beginning_with(const std::string& sentence, std::string text) {
+    text.insert(0, " ");
+    for (std::size_t at = 0; (at = text.find(" " + sentence, at)) != text.npos;)
+        text.erase(at, sentence.size() + 1);
+    return sentence + text;
+}
+
 std::string summary_of(const Report& r, const IncidentPage& page, const PageContent& c, Figures figures) {
     std::string cause = page.text;
     for (const Alarm* a : c.alarms)
@@ -214,7 +235,9 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
     if (page.kind == IncidentKind::node && !of_other_node && !r.node.empty()) parts.push_back(r.node + ":");
     if (!c.alarms.empty() && is_split_brain(*c.alarms.front()) && !cause.starts_with("Split brain"))
         parts.push_back("Split brain in " + c.alarms.front()->service + ".");
-    if (page.kind != IncidentKind::service || !c.failing.empty()) parts.push_back(client_experience(c));
+    if (page.kind != IncidentKind::service || !c.failing.empty()) parts.push_back(client_experience(r, c));
+    // A page outlasts its cause for some seconds, and a link that has just returned may deliver it only then.
+    if (c.causes.empty() && r.cluster && !r.redetecting) parts.emplace_back("Earlier report:");
     parts.push_back(cause.ends_with('.') ? cause : cause + ".");
     parts.push_back(switches_text(page.switches, r.at.wall, most_in_summary));
     parts.push_back(failover_prospects(c, r.at));
@@ -227,6 +250,7 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
     if (c.causes.empty()) parts.push_back(page.outcome); // the previous process has seen them
     std::string text;
     for (const std::string& part : parts) text += (text.empty() || part.empty() ? "" : " ") + part;
+    for (const std::string& sentence : fenced_primaries(c)) text = beginning_with(sentence, std::move(text));
     std::ranges::replace(text, '\n', ' ');
     return text;
 }
@@ -272,7 +296,8 @@ std::map<std::string, PageText> page_texts(const Report& r, Figures figures) {
         PageContent& c = by_uid[i.uid];
         by_cause[i.id] = &c;
         c.causes.push_back(&i);
-        c.failing.insert(i.failing.begin(), i.failing.end());
+        for (const std::string& name : i.failing)
+            (services.at(name)->unconfirmed ? c.critical : c.failing).insert(name);
         c.waiting.insert(i.waiting.begin(), i.waiting.end());
         c.others.insert(i.services.begin(), i.services.end());
         for (const std::string& name : i.waiting)

@@ -179,6 +179,13 @@ std::span<const AlarmKind> alarm_kinds() {
      "A service was removed during its switch or before its rejoin, and no other service has the same database and hooks. The alarm"
      " ends after an hour, or with a restart.",
      "Check which database is the primary. Complete or undo the switch manually, and keep an old primary stopped."},
+    {A::cannot_fence, "cannot_fence", warning, standalone,
+     "With `failover: approval`: the preflight hook reports that the fence could not switch off an unreachable machine. After the loss"
+     " of the primary's datacenter, an approved failover would stop at its fence.",
+     "Add or repair a [fence agent](runbook.md#fencing-an-unreachable-machine), then `fairwayctl preflight SERVICE`."},
+    {A::unknown_datacenter, "unknown_datacenter", warning, clusterwide | blocking,
+     "The `datacenter` of a node of a pair is none of the configured datacenters, so automatic failover is not ready.",
+     "Correct the name in `cluster.nodes` on both nodes."},
     {A::frozen, "frozen", warning, {},
      "A freeze holds the answers of the service, even if a datacenter fails.",
      "Run `fairwayctl unfreeze` when the work is done.",

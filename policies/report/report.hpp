@@ -174,6 +174,7 @@ struct ServiceReport {
     bool approval_required = false; ///< it is configured with `failover: approval`
     // What its alarms say of it (policies/incidents/incidents.hpp):
     bool failing = false;                 ///< its checks show that its clients are failing
+    bool unconfirmed = false;             ///< other name servers may serve its clients, unknown to this one
     Severity trouble = Severity::info;    ///< of the worst one that is no planned work
     std::string incident{};               ///< that of the worst one; empty: it has no alarm
     std::optional<Instant> state_since{}; ///< when its state began; unset: it is well, however long

@@ -61,9 +61,8 @@ OperatorMessage lone_start_text(const ServiceState& s, const ServiceContext& c, 
                             ". It cannot know whether the primary is still in " + c.datacenter(own) +
                             ", because it has reached no other name server since it started. Resolvers use "
                             "the others if they run"};
-    if (claims_of(s, c)[own].fresh)
-        message.offers.push_back(
-            accept_claim_offer("if you know that no other database has been promoted", c, own));
+    message.offers.push_back(
+        end_abstention_offer("if you know that no other database has been promoted", s, c, own));
     return message;
 }
 

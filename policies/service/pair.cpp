@@ -367,9 +367,8 @@ OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) 
                          peer.name + " if it runs";
     if (const auto sites = sites_of(c)) {
         const EndpointIndex primary = seat(s, c).value_or(sites->own);
-        if (claims_of(s, c)[primary].fresh)
-            message.offers.push_back(accept_claim_offer(
-                "if you know that the database in " + standby + " has not been promoted", c, primary));
+        message.offers.push_back(end_abstention_offer(
+            "if you know that the database in " + standby + " has not been promoted", s, c, primary));
     }
     return message;
 }

@@ -3,7 +3,9 @@
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/prospect.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/steering.hpp"
 
 #include <algorithm>
@@ -72,14 +74,37 @@ OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c,
             {accept_claim_offer("to use it as the primary instead", c, second)}};
 }
 
+Offer end_abstention_offer(std::string condition, const ServiceState& s, const ServiceContext& c,
+                           EndpointIndex e) {
+    if (!claims_of(s, c)[e].fresh)
+        condition += ", start the primary in " + c.datacenter(e) + ", and then run";
+    return accept_claim_offer(std::move(condition), c, e);
+}
+
 Offer accept_claim_offer(std::string condition, const ServiceContext& c, EndpointIndex e) {
     return {std::move(condition),
             "fairwayctl failover " + c.service.title() + " --to " + c.datacenter(e) + " --accept-claim",
             true};
 }
 
+bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || !c.votes->hears_no_peer() || s.plan.choices.empty()) return false;
+    if (const Switch* w = moving_switch(s, c); w && w->fence.done()) return false;
+    const auto responds = [](const MemberState& m) {
+        return looked_at(m) && !is_silence(m.health.last.reason);
+    };
+    return std::ranges::all_of(s.plan.choices, [&](const Choice& k) {
+        if (k.endpoint == no_endpoint ||
+            c.service.endpoints[k.endpoint].datacenter == c.model.node.datacenter)
+            return false;
+        return c.any_member(k.endpoint, looked_at) && !c.any_member(k.endpoint, responds);
+    });
+}
+
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
-    std::string text = "No database accepts writes.";
+    std::string text = is_only_out_of_reach(s, c)
+                           ? c.model.node.name + " reaches no database that accepts writes."
+                           : "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
     add_sentence(text, s.running ? switch_progress(*s.running) : who_could_take_over(s, c));
     return text;

@@ -43,4 +43,12 @@ OperatorMessage outage_text(const ServiceState& s, const ServiceContext& c);
 /// The endpoints of the first strict branch that has no healthy one; unset: each has one.
 std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s, const ServiceContext& c);
 
+/// The command needs a primary that runs, so the offer says if that has to be started first.
+Offer end_abstention_offer(std::string condition, const ServiceState& s, const ServiceContext& c,
+                           EndpointIndex e);
+
+/// Whether all that this node answers is in datacenters that it cannot reach, and no other node confirms
+/// that. A network partition looks the same, and the clients would not notice that.
+bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c);
+
 } // namespace fairway::policies

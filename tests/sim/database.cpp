@@ -193,7 +193,7 @@ void Cluster::settle() {
     for (auto& s : servers_) {
         if (s.role_ == Role::primary) continue;
         s.received_ = s.position(now);
-        bool streams = source && !s.fenced_ && s.state_ == Database::State::running &&
+        bool streams = source && !s.fenced_ && !s.stream_stalls && s.state_ == Database::State::running &&
                        s.system_ == source->system_ && connected_(s.site_, source->site_) &&
                        s.timeline_ <= source->timeline_;
         s.upstream_ = streams ? source : nullptr;

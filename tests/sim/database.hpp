@@ -56,6 +56,7 @@ class Database {
     void fence();      ///< a clean stop that holds: it comes back as a standby of nobody
     void unfence();    ///< the primary that it was before
     void rejoin();     ///< rewound and made a standby of the present primary (pg_rewind)
+    void receives_last_writes(const Database& from) { received_ = from.written(); } ///< after their fence
     void lags(Duration behind);                  ///< receives what the primary wrote so long ago
     void another_system(std::string identifier); ///< restored from elsewhere: not our data
 
@@ -73,6 +74,7 @@ class Database {
     Duration time_beyond(std::uint64_t position) const; ///< see Writes
     bool continues(const Database& primary) const; ///< its log is a prefix of that one's
     std::string address; ///< "host:port"
+    bool stream_stalls = false;            ///< it receives nothing, whatever the links do
     bool read_only = false;
     bool shutting_down = false;            ///< it admits no probe, and its open sessions still write
     bool without_role = false;             ///< it passes and names no role, as MySQL does after half a promotion

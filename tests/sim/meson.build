@@ -16,7 +16,7 @@ swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library(
   'swarm/answer_judge.cpp', 'swarm/commands.cpp', 'swarm/exceptions.cpp', 'swarm/hook_judge.cpp', 'swarm/node_faults.cpp',
   'swarm/outage_judge.cpp', 'swarm/preview_judge.cpp', 'swarm/recovery.cpp', 'swarm/routine.cpp', 'swarm/schedule.cpp', 'swarm/served.cpp',
   'swarm/pair_faults.cpp', 'swarm/rolling_restart.cpp', 'swarm/pair_judge.cpp', 'swarm/frozen_addresses.cpp', 'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
-  'swarm/database_judge.cpp',
+  'swarm/database_judge.cpp', 'swarm/interruption.cpp',
   cpp_args: no_doctest, dependencies: sim_dep))
 
 # One scenario a file, named by the rule or the situation that it shows.
@@ -46,12 +46,13 @@ scenarios = files(
   'cluster/operation.cpp', 'cluster/pages.cpp', 'cluster/pair_pages.cpp',
   'cluster/pair_stateless.cpp', 'cluster/deployments.cpp', 'drills/l10_deployments.cpp',
   'cluster/primary.cpp', 'cluster/readiness.cpp', 'cluster/records.cpp', 'cluster/required_role.cpp',
-  'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp')
+  'cluster/runbook.cpp', 'cluster/second_events.cpp', 'cluster/interruption.cpp', 'cluster/shared_database.cpp', 'cluster/votes.cpp', 'cluster/without_peer.cpp')
 # The scenarios of the gate and the pair are a program of their own, because the first tier has no time to compile the others.
 safety_scenarios = files(
   'drills/guarantees.cpp', 'drills/l15_not_known.cpp', 'drills/l15_one_database.cpp', 'drills/l15_when_the_runbook_starts.cpp',
   'drills/l16_rpo_guard.cpp', 'drills/l16_unobserved.cpp', 'drills/l17_guards.cpp', 'drills/l17_one_switch.cpp',
-  'cluster/pair.cpp', 'cluster/pair_abstention.cpp')
+  'cluster/pair.cpp', 'cluster/pair_abstention.cpp',
+  'drills/gate_conditions.cpp', 'cluster/gate_conditions.cpp', 'cluster/pair_conditions.cpp')
 foreach name, sources : {'sim': scenarios, 'safety': safety_scenarios}
   if get_option('unity') != 'off'
     sources = custom_target(input: sources, output: name + '_joined.cpp', command: join, capture: true)

@@ -85,7 +85,9 @@ std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
 std::string to_go_on(const Switch& s, const Danger& danger) { return fairway::to_string(ways_on(s, danger)); }
 
 OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
-    std::string text = danger.text();
+    std::string text;
+    if (s.waits_behind_fence()) add_sentence(text, fence_text(s));
+    add_sentence(text, danger.text());
     for (const std::string& why : {s.reason, s.wait_text()})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());

@@ -1,5 +1,6 @@
 #include "policies/service/runbook/runner.hpp"
 
+#include "config/diagnostics.hpp"
 #include "config/sentence.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/runbook/quorum.hpp"
@@ -259,7 +260,21 @@ std::string etcd_after_loss(const Assembly& votes, const std::string& lost) {
            (failed.size() == 1 ? " is failing" : " are failing");
 }
 
+std::string misplaced_node(const Model& model) {
+    if (!model.cluster.pair) return {};
+    for (const ClusterNode& node : model.cluster.nodes) {
+        if (model.find_datacenter(node.datacenter)) continue;
+        std::vector<std::string_view> names;
+        for (const Datacenter& datacenter : model.datacenters) names.push_back(datacenter.name);
+        const std::string near(fairway::nearest(node.datacenter, names));
+        return "the name server " + node.name + " has the datacenter `" + node.datacenter +
+               "`, which is not configured" + (near.empty() ? "" : " (did you mean `" + near + "`?)");
+    }
+    return {};
+}
+
 std::string pair_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost) {
+    if (std::string why = misplaced_node(c.model); !why.empty()) return why;
     const Assembly& votes = *c.votes;
     if (!votes.is_pair() || votes.nodes_in(lost) == 0 || !c.service.has_data_hooks()) return {};
     if (c.service.failover == Service::Failover::approval) return {};

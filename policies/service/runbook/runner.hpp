@@ -59,6 +59,9 @@ RunnersPreflight preflight_after_loss(const ServiceState& s, const ServiceContex
 /// none.
 std::string etcd_after_loss(const Assembly& votes, const std::string& lost);
 
+/// Names a node of a pair whose `datacenter` is not configured, with the nearest name. Empty: there is none.
+std::string misplaced_node(const Model& model);
+
 /// Why the remaining node of a pair would need an operator after the loss of a datacenter. Empty: it would
 /// not, or this is no pair.
 std::string pair_after_loss(const ServiceState& s, const ServiceContext& c, const std::string& lost);

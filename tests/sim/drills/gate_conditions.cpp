@@ -143,6 +143,7 @@ TEST_CASE("G3: a second standby needs approval if the first one was lost during 
     REQUIRE(s.database("west").takes_writes());
     CHECK(s.runbook().text() == "fence east, promote west");
     s.check_needs_approval("promotion of west was started earlier");
+    CHECK(s.count(Change::switch_started) == 2);
 }
 
 TEST_CASE("L14: an application that fails beside a read-only primary needs failover approval") {

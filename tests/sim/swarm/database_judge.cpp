@@ -32,7 +32,7 @@ void DatabaseJudge::begun(const Run& run) {
                            s.truth(from).primary.held_for(stage_.now(), noticed);
         if (!works || stage_.drills.within(stage_.now(), noticed)) continue;
         ++stage_.counts["One database: a switch moves another working service"];
-        const bool dead = !s.drawn.cold && s.truth(to).dead.held_for(stage_.now(), noticed);
+        const bool dead = !s.drawn.cold && s.truth(to).application_fails.held_for(stage_.now(), noticed);
         const bool accepted =
             stage_.history(s.drawn).accepts_unhealthy || s.under({policies::Override::Kind::force_up}, to);
         if (dead && !accepted)

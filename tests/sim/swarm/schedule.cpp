@@ -139,6 +139,13 @@ class ScheduleDraw {
         if (r_.chance(0.3)) add(one_of(r_, {abort, hook_command, move}), 30s, 90s);
     }
 
+    /// The only fault is an interruption of 5 to 30 s. Half of them end at about the time of the fence.
+    void short_interruption() {
+        Event& e = add(interruption, 25s, 30s);
+        e.at_primary = true;
+        e.lasts = r_.between(5s, r_.chance(0.5) ? 15s : 30s);
+    }
+
     /// The servers of an application restart one after the other, before or among the other events.
     void deployment() { add(rolling_restart, 0s, r_.chance(0.5) ? 0s : 2min); }
 
@@ -196,7 +203,8 @@ Schedule draw(const Script& script) {
         standby_site_isolated,
         partitions,
         ordinary_days,
-        shared_database
+        shared_database,
+        interruption
     };
     using enum Theme;
     Theme theme = script.cluster
@@ -209,6 +217,7 @@ Schedule draw(const Script& script) {
                                 primary_site_dies, fault_during_hook, fault_during_hook, routine});
     if (script.seed % 12 == 7) theme = standby_site_isolated;
     if (script.seed % 6 == 2) theme = shared_database;
+    if (script.seed % 12 == 10) theme = interruption;
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
                          theme >= standby_site_isolated || (script.pair && random.chance(0.6));
     Schedule s{draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook,
@@ -225,8 +234,10 @@ Schedule draw(const Script& script) {
     case partitions: events.partitions(); break;
     case ordinary_days: events.ordinary_days(); break;
     case shared_database: events.shared_database(); break;
+    case interruption: events.short_interruption(); break;
     }
-    if (script.pair && theme != standby_site_isolated && random.chance(0.3)) events.in_reverse();
+    if (script.pair && theme != standby_site_isolated && theme != interruption && random.chance(0.3))
+        events.in_reverse();
     if ((theme == anything || theme == partitions) && random.chance(0.6)) events.deployment();
     if (!script.events) return s;
     std::vector<Event> kept;

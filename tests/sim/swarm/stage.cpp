@@ -209,6 +209,7 @@ void Stage::refresh(const DrawnService& s, std::size_t site) {
     Truth& t = truths_[s.label][site];
     if (application && !t.application.holds) t.dead.set(false, now()); // Another cause takes its own time.
     t.application.set(application, now());
+    t.application_fails.set(!p.targets.empty() && all(p.targets, fails_plainly), now());
     t.primary.set(primary != nullptr, now());
     t.witnessed.set(primary && std::ranges::any_of(primary->cluster().servers(), receives), now());
     const bool was_up = t.healthy.held_for(now(), setup.rise() + setup.timing.hold_down) || !t.ever_unhealthy;

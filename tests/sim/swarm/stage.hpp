@@ -35,13 +35,14 @@ struct Fact {
 
 /// What is true of a service in one site. An endpoint with a partial fault is neither healthy nor dead.
 struct Truth {
-    Fact healthy;     ///< everything passes
-    Fact dead;        ///< no client can be served
-    Fact application; ///< all targets of the application pass
-    Fact responds;    ///< some target passes
-    Fact primary;     ///< a database there accepts writes
-    Fact witnessed;   ///< a standby that can be probed receives from that primary
-    Fact promoted;    ///< a database there has the primary role, whether or not it runs
+    Fact healthy;           ///< everything passes
+    Fact dead;              ///< no client can be served
+    Fact application;       ///< all targets of the application pass
+    Fact application_fails; ///< all of them fail
+    Fact responds;          ///< some target passes
+    Fact primary;           ///< a database there accepts writes
+    Fact witnessed;         ///< a standby that can be probed receives from that primary
+    Fact promoted;          ///< a database there has the primary role, whether or not it runs
     bool ever_unhealthy = false;
     Moment first_fault = long_ago; ///< since it was last healthy for long enough to be marked up
 };

@@ -87,6 +87,7 @@ void give_late_addresses(Stage& stage);
 void replace_frozen_addresses(Stage& stage);
 void strike_world(Happening& h);
 void restart_in_turn(Happening& h);
+void interrupt_links(Happening& h);
 void strike_node(Happening& h);
 void cut_links(Stage& stage, bool public_link, bool private_link, Duration lasts);
 void strike_pair(Happening& h);

@@ -328,6 +328,7 @@ void strike_world(Happening& h) {
     case standby_isolation: return isolate_standby_site(h);
     case address: return fail_address(h);
     case rolling_restart: return restart_in_turn(h);
+    case interruption: return interrupt_links(h);
     case flapping: return flap(h);
     case degraded:
         return fail_targets(h, h.place().targets, {.outcome = Outcome::degraded},

@@ -198,6 +198,25 @@ TEST_CASE("both nodes of a pair run hooks, and no witness is suggested") {
     CHECK_FALSE(with("{name: ns2}" + references, two, "  pair: false\n").model->node.runbook);
 }
 
+TEST_CASE("automatic failover with a fence is a warning in a pair, and only there") {
+    const auto warns = [](const std::string& failover, bool pair) {
+        const std::string service =
+            "services:\n  shop.gtm.example.com:\n    policy: {type: active_passive, follow: primary}\n"
+            "    stateful: {type: postgres, user: fairway, max_lag: 10s}\n"
+            "    hooks: {fence: {exec: [/bin/true]}, promote: {exec: [/bin/true]}}\n"
+            "    endpoints: {east: {addresses: [192.0.2.1]}, west: {addresses: [192.0.2.2]}}\n    "
+            "failover: " +
+            failover + "\n";
+        const Loaded l =
+            with("{name: ns1}" + references, (pair ? two : three) + service, pair ? "  pair: true\n" : "");
+        REQUIRE_MESSAGE(l.model, l.told());
+        return reports(l, "synchronous replication");
+    };
+    CHECK(warns("automatic", true));
+    CHECK_FALSE(warns("approval", true));
+    CHECK_FALSE(warns("automatic", false));
+}
+
 TEST_CASE("a pair refuses what it excludes") {
     const auto refuses = [](const Loaded& l, const std::string& cause) {
         return !l.model && reports(l, cause);
@@ -223,4 +242,5 @@ TEST_CASE("the file of a pair needs a node's host name, unless it is checked for
     REQUIRE(l.model);
     CHECK(reports(l, "checked for ns1"));
     CHECK_FALSE(with(unnamed, two).model);
+    CHECK(reports(with(unnamed, three), "the file is checked for"));
 }

@@ -6,6 +6,7 @@
 #include "daemon/base/sockets.hpp"
 #include "daemon/http/server.hpp"
 #include "daemon/json/value.hpp"
+#include "policies/report/alarms.hpp"
 #include "probes/uv_loop.hpp"
 
 #include <doctest/doctest.h>
@@ -326,6 +327,11 @@ TEST_CASE("the end of a page says that it is over, unless a revision replaces it
     ledger.heard();
     ledger.update({}, noon);
     CHECK(last_summary(ledger) == "This is over. The page was: east is down.");
+    const std::vector abstention{policies::make_alarm(policies::AlarmId::abstains, "ns1 abstains", noon.mono)};
+    ledger.update(abstention, noon, {page("3")});
+    ledger.heard();
+    ledger.update(abstention, noon);
+    CHECK(ledger.messages(noon, 4min).at(0).find("ns1 still abstains. The page was") != std::string::npos);
 }
 
 TEST_CASE("alerts: a replaced page that one Alertmanager has is given to the others too") {

@@ -1,0 +1,111 @@
+// L17a: a failover whose lost datacenter returns before the promotion.
+#include "tests/sim/cluster/pair_story.hpp"
+
+using namespace fairway;
+using namespace fairway::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+using Step = Hook::Step;
+
+const std::string web_east = "10.1.0.1:8080", turned_back = "fence east, unfence east";
+const std::string without_unfence = sites(2, {{"shop", automatic}}, with_references);
+
+/// The links return when the fence has begun, and the standby's stream stays stalled. The fence then ends.
+void interrupt(PairStory& s) {
+    s.runbook().programs[Step::fence].takes = 9s;
+    s.database(s.away).stream_stalls = true;
+    s.links(false, false);
+    const std::size_t runs = s.runbook().runs().size();
+    for (int n = 0; n < 200 && s.runbook().runs().size() == runs; ++n) s.runs(100ms);
+    s.links(true, true);
+    s.runs(9s);
+    REQUIRE(s.database(s.home).fenced());
+    s.database(s.away).stream_stalls = false;
+}
+
+void last_writes_arrive(PairStory& s) { s.database(s.away).receives_last_writes(s.database(s.home)); }
+
+} // namespace
+
+TEST_CASE("L17a: a failover turns back if the standby lacks writes 10 s after the fence") {
+    in_both_directions([](PairStory& s) {
+        interrupt(s);
+        s.runs(9s);
+        CHECK(s.hooks_run() == "fence " + s.home.site);
+        CHECK(s.waiting_switch(s.away) == "");
+        s.runs(10s);
+        CHECK(s.hooks_run() == "fence " + s.home.site + ", unfence " + s.home.site);
+        CHECK(s.both_answer(s.home.site));
+        CHECK(s.database(s.home).takes_writes());
+    });
+}
+
+TEST_CASE("L17a: it also turns back for a loss within max_lag") {
+    std::string yaml = sites(2, {{"shop", pair_service}}, with_references);
+    PairStory s(false, yaml.replace(yaml.find("max_lag: 10s"), 12, "max_lag: 60s"));
+    interrupt(s);
+    s.runs(20s);
+    CHECK(s.hooks_run() == turned_back);
+}
+
+TEST_CASE("L17a: it promotes if the last writes arrive in time") {
+    PairStory s(false);
+    interrupt(s);
+    s.runs(2s);
+    last_writes_arrive(s);
+    s.runs(10s);
+    CHECK(s.both_answer("west"));
+    REQUIRE(s.runbook().promotions().size() == 1);
+    CHECK(s.runbook().promotions().front().lost == 0s);
+}
+
+TEST_CASE("L17a: it turns back once in ten minutes") {
+    for (const Duration pause : {2min, 11min}) {
+        PairStory s(false);
+        interrupt(s);
+        s.runs(pause);
+        interrupt(s);
+        s.runs(20s);
+        CHECK(s.hooks_run() == turned_back + ", " + (pause > 10min ? turned_back : "fence east"));
+    }
+}
+
+TEST_CASE("L17a: it does not turn back to a site whose application is broken") {
+    PairStory s(false);
+    s.links(false, false);
+    s.target(web_east, saying::status(503));
+    interrupt(s);
+    s.runs(20s);
+    CHECK(s.hooks_run() == "fence east");
+    CHECK(s.waiting_switch(s.away) != "");
+}
+
+TEST_CASE("L17a: it turns back if the fence has come before any response of the application") {
+    PairStory s(false);
+    s.target(web_east, saying::nothing());
+    interrupt(s);
+    s.target(web_east, saying::status(503));
+    s.runs(15s);
+    CHECK(s.hooks_run() == turned_back);
+}
+
+TEST_CASE("L17a: without an unfence hook it waits, and continues when the standby has caught up") {
+    PairStory s(false, without_unfence);
+    interrupt(s);
+    s.runs(20s);
+    CHECK(s.alarm("ns2", "approval").starts_with("Fairway has fenced the primary in east"));
+    last_writes_arrive(s);
+    s.runs(10s);
+    CHECK(s.both_answer("west"));
+}
+
+TEST_CASE("L17a: a lag that a restart has forgotten does not end the wait") {
+    PairStory s(false, without_unfence);
+    interrupt(s);
+    s.runs(5s);
+    s.reboot(s.away);
+    CHECK(s.hooks_run() == "fence east");
+    CHECK(s.waiting_switch(s.away) != "");
+}
