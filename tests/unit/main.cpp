@@ -1,5 +1,7 @@
 // The entry point of every unit test program.
 #define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN
+#include "policies/mistake.hpp"
+
 #include <doctest/doctest.h>
 
 #include <cstdio>
@@ -26,5 +28,13 @@ struct SkipListener : doctest::IReporter {
     void log_message(const doctest::MessageData&) override {}
 };
 REGISTER_LISTENER("skips", 1, SkipListener);
+
+/// A broken expectation aborts a test and the daemons that it starts, whichever way they were built.
+const struct AbortOnMistake {
+    AbortOnMistake() {
+        fairway::policies::mistakes_end_the_process = true;
+        setenv("FAIRWAY_ABORT_ON_MISTAKE", "1", 1);
+    }
+} abort_on_mistake;
 
 } // namespace

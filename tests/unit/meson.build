@@ -1,4 +1,4 @@
-unit_main = static_library('unit_main', 'main.cpp', dependencies: doctest_dep)
+unit_main = static_library('unit_main', 'main.cpp', include_directories: root, dependencies: doctest_dep)
 unit_dep = declare_dependency(link_whole: unit_main, dependencies: doctest_dep)
 
 builders_dep = declare_dependency(dependencies: policies_dep,
