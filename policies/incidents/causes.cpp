@@ -39,6 +39,22 @@ bool lost_name_server(const Report& r, const std::string& datacenter, Instant at
     return returned && steady;
 }
 
+/// The datacenter that a failover to this standby has fenced, while that is open or has just turned back. The
+/// standby then lags because of the same interruption. Empty: there is none.
+std::string fenced_source(const Report& r, const MemberReport& m) {
+    if (!m.stateful || m.verdict != Readiness::ready || !m.lag) return {};
+    for (const ServiceReport& s : r.services) {
+        const auto& w = s.running;
+        const auto& end = s.last_switch;
+        const bool is_open = w && !w->requested() && w->fence.begun() && w->to == m.datacenter;
+        const bool has_turned_back = end && !end->done && end->fence_begun && end->to == m.datacenter &&
+                                     r.at.wall_at(m.failing_since) <= end->at && r.at.wall - end->at < 2min;
+        if ((is_open || has_turned_back) && std::ranges::count(m.services, s.name) > 0)
+            return is_open ? w->from : end->from;
+    }
+    return {};
+}
+
 bool reaches_no_peer(const Report& r) {
     return r.cluster && r.cluster->nodes.size() > 1 &&
            std::ranges::count(r.cluster->nodes, true, &ClusterReport::Node::heard) == 1;
@@ -219,7 +235,10 @@ Incident& Grouping::target(const MemberReport& m) {
     // A standby still lags for a while after the private link of a pair has returned.
     if (m.stateful && m.verdict == Readiness::ready && m.lag && r_.cluster && r_.cluster->pair)
         known->follows = Incident::Follows::service;
-    return in_site(*known, m.datacenter, is_gone(m));
+    const std::string source = fenced_source(r_, m);
+    if (source.empty()) return in_site(*known, m.datacenter, is_gone(m));
+    known->follows = Incident::Follows::service;
+    return in_site(*known, source, true);
 }
 
 /// In a pair, a database that only its own node reaches shows that the private link has failed. Null: none
@@ -271,6 +290,7 @@ Incident* Grouping::cause_at(const Standing& s, const EndpointReport& e) {
     if (e.suppressed) return &unsteady(e);
     const auto m = std::ranges::find(s.failing, e.datacenter, &MemberReport::datacenter);
     if (m == s.failing.end() || (e.cold && is_being_started(**m))) return nullptr;
+    if (!fenced_source(r_, **m).empty()) return &target(**m);
     Incident* const link =
         (*m)->stateful && (*m)->verdict == Readiness::ready ? broken_link((*m)->failing_since) : nullptr;
     return link ? link : &target(**m);

@@ -1,4 +1,5 @@
 // L17a: a failover whose lost datacenter returns before the promotion.
+#include "tests/sim/cluster/pager.hpp"
 #include "tests/sim/cluster/pair_story.hpp"
 
 using namespace fairway;
@@ -40,6 +41,27 @@ TEST_CASE("L17a: a failover turns back if the standby lacks writes 10 s after th
         CHECK(s.both_answer(s.home.site));
         CHECK(s.database(s.home).takes_writes());
     });
+}
+
+TEST_CASE("L17a: the lag of the standby belongs to the incident of the interrupted site") {
+    ClusterStory s(sites(2, {{"shop", pair_service}}, with_references),
+                   {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd);
+    Pager pager(s);
+    s.without_invariants();
+    s.runbook().verifies = true;
+    s.runbook().programs[Step::fence].takes = 9s;
+    s.runbook().programs[Step::unfence].takes = 15s;
+    pager.runs(1min);
+    s.world().database("west").stream_stalls = true;
+    s.isolate("east");
+    pager.runs(10s);
+    s.heal("east");
+    pager.runs(15s);
+    s.world().database("west").stream_stalls = false;
+    pager.runs(2min);
+    INFO(pager.log());
+    REQUIRE(s.runbook().text() == turned_back);
+    CHECK_FALSE(mentions(pager.take(), "site-west"));
 }
 
 TEST_CASE("L17a: it also turns back for a loss within max_lag") {
