@@ -58,9 +58,9 @@ void judge_resumption(Stage& stage) {
 void interrupt_links(Happening& h) {
     Stage& stage = h.stage;
     // A fence keeps trying to log in, and a stream resumes only with its next retransmission.
-    stage.story.runbook().programs[Hook::Step::fence].takes = h.random.between(1s, 7500ms);
+    stage.story.runbook().programs[Hook::Step::fence].takes = h.random.between(4s, 7900ms);
     stage.after(h.event.lasts - 1ms, [&stage] { stall_streams(stage, true); });
-    stage.after(h.event.lasts + h.random.between(0s, 8s), [&stage] { stall_streams(stage, false); });
+    stage.after(h.event.lasts + h.random.between(0s, 15s), [&stage] { stall_streams(stage, false); });
     stage.after(h.event.lasts + writes_resume_within, [&stage] { judge_resumption(stage); });
     Event fault = h.event;
     fault.kind = h.random.chance(0.5) ? Kind::link_cut : Kind::site_isolation;

@@ -125,9 +125,13 @@ class ScheduleDraw {
 
     /// A database moves while one of its services is unhealthy, frozen or drained, or is being removed.
     void shared_database() {
-        for (auto n = r_.below(4); n > 0; --n)
-            add(one_of(r_, {application, application, freeze, freeze, exclude, hook_fault}), 0s, 5s).lasts =
-                r_.between(1min, 3min);
+        for (auto n = r_.below(3); n > 0; --n) {
+            Event& e =
+                add(one_of(r_, {application, application, application, freeze, freeze, exclude, hook_fault}),
+                    0s, 5s);
+            e.lasts = r_.between(1min, 3min);
+            e.at_follower = r_.chance(0.8);
+        }
         Event& cause = add(one_of(r_, {move, move, move, site_loss, database, application}), 30s, 35s);
         cause.at_primary = true;
         cause.lasts = s_.setup.no_primary_hold + r_.between(15s, 40s);
@@ -139,11 +143,13 @@ class ScheduleDraw {
         if (r_.chance(0.3)) add(one_of(r_, {abort, hook_command, move}), 30s, 90s);
     }
 
-    /// The only fault is an interruption of 5 to 30 s. Half of them end at about the time of the fence.
+    /// The only fault is an interruption of 5 to 30 s. Most of them end at about the time of the fence.
     void short_interruption() {
         Event& e = add(interruption, 25s, 30s);
         e.at_primary = true;
-        e.lasts = r_.between(5s, r_.chance(0.5) ? 15s : 30s);
+        e.lasts = r_.chance(0.3) ? r_.between(5s, 30s)
+                                 : std::max<Duration>(s_.setup.detection() + r_.between(0s, 5s), 5s);
+        if (s_.setup.sections.find("references") == std::string::npos) s_.setup.sections += with_references;
     }
 
     /// The servers of an application restart one after the other, before or among the other events.

@@ -32,7 +32,8 @@ struct Event {
     /// `at` counts from the start of this hook, and the event concerns its node. Without the hook it does not
     /// happen.
     std::optional<Hook::Step> during{};
-    bool at_primary = false; ///< it concerns the first service, in the site from which that is served
+    bool at_primary = false;  ///< it concerns the first service, in the site from which that is served
+    bool at_follower = false; ///< it concerns the second service, in west
 };
 
 /// Names a world, and the parts of it that a shrunk failure does without.

@@ -133,8 +133,10 @@ void Trial::happen(const Event& e, Server* of_hook) {
     const Setup& setup = stage.setup;
     const std::size_t present = setup.services.size() - (stage.wanted.has_extra ? 0 : 1);
     const std::uint64_t service_draw = random.next(), node_draw = random.next();
-    const DrawnService& service = setup.services[e.at_primary ? 0 : service_draw % present];
+    const DrawnService& service =
+        setup.services[e.at_primary ? 0 : (e.at_follower ? 1 : service_draw) % present];
     std::size_t site = random.below(setup.sites);
+    if (e.at_follower) site = 1;
     if (const std::vector<Server*> all = stage.running(); e.at_primary && !all.empty())
         if (const auto served = all[0]->served.find(service.name()); served != all[0]->served.end())
             site = served->second.only_site().value_or(site);
