@@ -105,7 +105,14 @@ Duration announcement_lasts(const ServiceState& s, const ServiceContext& c) {
 
 std::optional<EndpointIndex> promoted_for_another(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed || std::ranges::none_of(s.endpoints, &EndpointState::promoted)) return std::nullopt;
-    for (const ServiceState* other : initiators_of(s, c)) {
+    // A freeze can outlast the initiator. Its rejoin, or any service that has moved, then proves the
+    // promotion.
+    if (s.rejoin && s.rejoin->datacenter == c.datacenter(s.followed->endpoint))
+        if (const auto to = c.endpoint_in(s.rejoin->to); to && s.endpoints[*to].promoted) return to;
+    std::vector<const ServiceState*> others = initiators_of(s, c);
+    if (s.primaries.size() > 1)
+        for (const ServiceIndex index : followers_of(s, c)) others.push_back(&c.all[index]);
+    for (const ServiceState* other : others) {
         if (other == &s || !other->followed) continue;
         const ServiceContext its = context_of(c, other->index);
         const auto to = c.endpoint_in(its.datacenter(other->followed->endpoint));

@@ -30,7 +30,8 @@ bool has_seen_operation(const Legacy& legacy, const ServiceState& s, const Servi
     if (!s.followed) return true;
     if (legacy.running) return s.no_primary || c.datacenter(s.followed->endpoint) == legacy.running->to;
     const auto old = c.endpoint_in(legacy.rejoin->datacenter);
-    return old && s.endpoints[*old].superseded;
+    const auto to = c.endpoint_in(legacy.rejoin->to);
+    return old && to && (s.endpoints[*old].superseded || s.endpoints[*to].promoted);
 }
 
 bool has_needed_hooks(const Legacy& legacy, const Service& service) {

@@ -208,6 +208,10 @@ void run_rejoin(Turn& t) {
     if (t.s.running && !t.s.running->waits()) return; // it may move the service there
     if (!site || !t.c.service.hooks.contains(Hook::Step::rejoin))
         return end(t, "the rejoin hook is not configured any more");
+    // An heir may not have followed the promotion yet.
+    if (const auto to = t.c.endpoint_in(t.s.rejoin->to);
+        to && seat(t.s, t.c) == site && t.s.endpoints[*to].promoted)
+        return;
     if (seat(t.s, t.c) == site) return end(t, "the service is in " + t.s.rejoin->datacenter + " again");
     if (a_standby(t, *site)) return end(t, "the database in " + t.s.rejoin->datacenter + " is a standby");
     if (!t.s.rejoin->failure.empty()) return; // not repeated: it waits for whoever mends it

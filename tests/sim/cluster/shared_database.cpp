@@ -243,6 +243,25 @@ TEST_CASE("L15a: a rejoin outlives its service, through a reload or a start") {
         }
 }
 
+TEST_CASE("L15a: when its freeze ends, a service follows the failover of one that was removed") {
+    PairStory s(false, both());
+    REQUIRE(freeze(s, api).accepted);
+    s.runs(5s);
+    s.lose_power(s.home);
+    s.runs(30s);
+    s.stop_node("ns2");
+    for (const char* node : {"ns1", "ns2"}) s.reload(node, file_with(service("api")));
+    s.start_node("ns2");
+    s.regain_power(s.home);
+    s.runs(30s);
+    REQUIRE(s.answers("ns2", "api") == "east");
+    REQUIRE(s.command("ns2", policies::EndOverride{.scope = {api}, .kind = policies::Override::Kind::freeze})
+                .accepted);
+    s.runs(40s);
+    for (const std::string& node : s.running()) CHECK(s.answers(node, "api") == "west");
+    CHECK(s.database(s.home).role() == Role::standby);
+}
+
 TEST_CASE("L15a: without an heir a switch ends with an alarm, and its hook blocks others until it ends") {
     Drill s{file_with(service("shop"))};
     s.program(Step::fence).takes = 9s;
