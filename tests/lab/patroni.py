@@ -121,6 +121,7 @@ class Patroni:
         self.api, self.postgres = lab.free_port(*addresses), lab.free_port(*addresses)
         self.members = [PatroniMember(self, number) for number in range(1, size + 1)]
         self.ended = threading.Event()
+        self.other_zombies: set[int] = set()  # hooks leave hundreds, which are too costly to read again
         threading.Thread(target=self.reap, daemon=True).start()
         lab.at_close.append(lambda: [member.end_postmaster() for member in self.members])
         lab.at_close.append(self.ended.set)
@@ -142,10 +143,14 @@ class Patroni:
         """Postmasters among our children that ended before they wrote a pid file."""
         found = set()
         with open(f"/proc/self/task/{os.getpid()}/children") as children:
-            for pid in set(map(int, children.read().split())) - {process.pid for process in self.lab.processes}:
+            pids = set(map(int, children.read().split()))
+            self.other_zombies &= pids
+            for pid in pids - self.other_zombies - {process.pid for process in self.lab.processes}:
                 with contextlib.suppress(OSError), open(f"/proc/{pid}/stat") as stat:
-                    if "(postgres) Z" in stat.read():
+                    if "(postgres) Z" in (text := stat.read()):
                         found.add(pid)
+                    elif ") Z " in text:
+                        self.other_zombies.add(pid)
         return found
 
     def start(self):
