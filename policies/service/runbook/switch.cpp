@@ -83,6 +83,7 @@ class Stage {
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
         watch_return();
+        review_lag();
         advance_runbook();
     }
 
@@ -124,6 +125,18 @@ class Stage {
         const bool fences = w.source == Switch::Source::lost && by_itself(w) && w.step <= SwitchStep::fence;
         if (fences && returned_broken(w, c_)) w.source = Switch::Source::broken;
         if (fences || w.awaits_automatic_promotion()) due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
+    }
+
+    /// A restart forgets the lag and relies on `data_judged`, so that must not outlast a lag above `max_lag`.
+    void review_lag() {
+        Switch& w = *d_.running;
+        const auto to = c_.endpoint_in(w.to);
+        if (!to || w.requested() || !w.operator_name.empty() || !w.fence.begun() || w.promotion_begun) return;
+        const bool at_risk = lag_exceeds(s_, c_, *to) && rpo_guard(s_, c_, *to);
+        const bool knows_lag = c_.now.at(w.started) >= s_.born && lag_of(s_, c_, *to);
+        const bool judged = !at_risk && (w.data_judged || knows_lag);
+        d_.durable |= judged != w.data_judged;
+        w.data_judged = judged;
     }
 
     void begin_step(const std::string& why) {

@@ -131,3 +131,15 @@ TEST_CASE("L17a: a lag that a restart has forgotten does not end the wait") {
     CHECK(s.hooks_run() == "fence east");
     CHECK(s.waiting_switch(s.away) != "");
 }
+
+TEST_CASE("L17a, G2: a short restart before the turn back does not promote a standby beyond max_lag") {
+    PairStory s(false);
+    interrupt(s);
+    s.runs(3s);
+    s.stop_node("ns2");
+    s.runs(500ms);
+    s.start_node("ns2");
+    s.runs(1min);
+    CHECK(s.hooks_run() == "fence east");
+    CHECK(s.waiting_switch(s.away) != "");
+}
