@@ -184,11 +184,18 @@ CommandResult Engine::State::refuse_frozen(const Command& command, Now now) {
 
 /// What a freeze of these services means for the others of their databases. Empty: nothing.
 std::string Engine::State::freeze_notice(std::span<const ServiceIndex> frozen, Now now) const {
-    for (const ServiceIndex i : frozen)
-        for (const ServiceIndex other : followers_of(services[i], context(i, now)))
-            if (!services[other].frozen)
-                return "The freeze also holds the database of " + model->services[other].title() +
-                       ". Its failover needs approval, unless the whole datacenter is lost.";
+    for (const ServiceIndex i : frozen) {
+        const ServiceContext c = context(i, now);
+        const std::vector<ServiceIndex> others = followers_of(services[i], c);
+        const auto other = std::ranges::find_if(others, [&](ServiceIndex o) { return !services[o].frozen; });
+        if (other == others.end()) continue;
+        const Switch* w = moving_switch(services[i], c);
+        if (w && w->service != c.service.title() && w->has_to_move() && (w->fence.begun() || w->promotion_begun))
+            return "Switch " + w->id + " has already begun to move the database to " + w->to + ". Clients of " +
+                   c.service.title() + " cannot write until the freeze ends.";
+        return "The freeze also holds the database of " + model->services[*other].title() +
+               (others.size() > 1 ? " and others" : "") + ". Its failover needs approval, unless the whole datacenter is lost.";
+    }
     return {};
 }
 

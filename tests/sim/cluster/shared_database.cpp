@@ -107,6 +107,15 @@ TEST_CASE("L15a: the freeze of one service holds the database while its site res
     CHECK(all_answer(s, "west"));
 }
 
+TEST_CASE("L15a: the reply to a freeze names a switch that it can no longer hold") {
+    PairStory s(false, both());
+    s.runbook().programs[Step::fence].takes = 5s;
+    REQUIRE(s.command("ns2", Move{shop, "west"}).accepted);
+    s.run_until_hook(Step::fence);
+    CHECK(std::ranges::any_of(freeze(s, api).details,
+                              [](const auto& line) { return mentions(line, "cannot write"); }));
+}
+
 TEST_CASE("L15a: after the loss of the site, the services that are not frozen fail over") {
     PairStory s(false, both());
     REQUIRE(freeze(s, api).accepted);
