@@ -237,7 +237,8 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
         parts.push_back("Split brain in " + c.alarms.front()->service + ".");
     if (page.kind != IncidentKind::service || !c.failing.empty()) parts.push_back(client_experience(r, c));
     // A page outlasts its cause for some seconds, and a link that has just returned may deliver it only then.
-    if (c.causes.empty() && r.cluster && !r.redetecting) parts.emplace_back("Earlier report:");
+    const bool is_past = c.causes.empty() && r.cluster && !r.redetecting;
+    if (is_past) parts.emplace_back("Earlier report:");
     parts.push_back(cause.ends_with('.') ? cause : cause + ".");
     parts.push_back(switches_text(page.switches, r.at.wall, most_in_summary));
     parts.push_back(failover_prospects(c, r.at));
@@ -247,7 +248,7 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
         if (i->node_lost && !c.services.empty()) continue; // the rows name the node
         if (told.size() < most_in_summary && told.insert(i->cautions).second) parts.push_back(i->cautions);
     }
-    if (c.causes.empty()) parts.push_back(page.outcome); // the previous process has seen them
+    if (c.causes.empty() && !is_past) parts.push_back(page.outcome); // the previous process has seen them
     std::string text;
     for (const std::string& part : parts) text += (text.empty() || part.empty() ? "" : " ") + part;
     for (const std::string& sentence : fenced_primaries(c)) text = beginning_with(sentence, std::move(text));

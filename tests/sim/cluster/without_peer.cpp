@@ -1,4 +1,5 @@
 // What a node of a pair reports while it cannot reach the other one (L30).
+#include "policies/incidents/page_text.hpp"
 #include "tests/sim/cluster/pager.hpp"
 #include "tests/sim/cluster/pair_story.hpp"
 
@@ -46,6 +47,22 @@ TEST_CASE("pages: a partition asks for approval, and reports no outage") {
     for (const char* claim : {"are failing", "been down", "1 service is down", "No database accepts"})
         CHECK_FALSE(mentions(p.pages(), claim));
     CHECK(p.story.runbook().text() == "");
+}
+
+TEST_CASE("pages: one that outlasts a partition no longer asks for approval") {
+    PagedPair p(by_approval);
+    p.story.cut("east", "west");
+    p.pager.runs(20s);
+    p.story.mend("east", "west");
+    std::string late;
+    for (int second = 0; second < 60; ++second) {
+        p.pager.runs(1s);
+        for (const auto& [uid, text] : policies::page_texts(p.story.report("ns2")))
+            if (mentions(text.summary, "Earlier report:")) late += text.summary;
+    }
+    INFO(late);
+    CHECK(mentions(late, "lost contact with east"));
+    CHECK_FALSE(mentions(late, "needs approval"));
 }
 
 TEST_CASE("pages: a node whose primary was fenced behind a partition abstains, and reports no outage") {
