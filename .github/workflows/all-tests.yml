@@ -14,8 +14,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]
+        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]
     uses: ./.github/workflows/run.yml
     with:
-      options: --all --part ${{ matrix.part }}/10
+      options: --all --part ${{ matrix.part }}/13
       minutes: 350
