@@ -331,6 +331,8 @@ class Stage {
 
     void start_for_followed() {
         if (!s_.followed || !c_.service.hooks.contains(Hook::Step::promote)) return;
+        // A follower with probes of its own may not have seen the result of the database's switch yet.
+        if (promoted_for_another(s_, c_)) return;
         probe_site();
         const Outage o = outage_of(s_, c_, claims_);
         if (o.kind == Outage::Kind::none) return;
