@@ -170,6 +170,14 @@ Basis inherited_basis(const ServiceState& s, const ServiceContext& c) {
     return Basis::none;
 }
 
+/// The peer has no record of a service that it has removed, but those of the others concern the same primary.
+bool awaits_record_of_database(const ServiceState& s, const ServiceContext& c) {
+    if (s.pair.basis != Basis::none || c.votes->claims.empty()) return false;
+    return std::ranges::any_of(sharing_database(s, c), [&](ServiceIndex other) {
+        return !c.all[other].frozen && c.votes->claims.contains(c.model.services[other].title());
+    });
+}
+
 struct PairDecision {
     PairStanding standing;
     bool abstains = false;
@@ -179,7 +187,7 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
                             PairSites sites) {
     const Instant now = c.now.mono;
     PairStanding next = s.pair;
-    OwnSite site{.contact = is_in_contact(s, c)};
+    OwnSite site{.contact = is_in_contact(s, c) && !awaits_record_of_database(s, c)};
     site.informed = site.contact || is_seen_as_standby(claims[sites.other], s, c);
     // A pooler hides a fence, because it goes on responding, and so does a start without the peer. The other
     // database may show the promotion, also after it has been seen as a standby.
