@@ -48,3 +48,19 @@ TEST_CASE("L30: a node fences nothing unless a reference has responded since the
     CHECK(s.hooks_run() == "");
     CHECK(mentions(s.alarm(s.away.node, "approval"), "no reference has responded since"));
 }
+
+TEST_CASE("L15a: a service with probes of its own does not repeat the failover of its database") {
+    std::string yaml = sites(2, {{"api", pair_service}, {"shop", pair_service}}, with_references);
+    yaml.replace(yaml.rfind("stateful: db"), 12, "stateful: slow");
+    yaml.insert(yaml.find("  db:"),
+                "  slow: {type: postgres, port: 5432, user: other, max_lag: 60s, interval: 9s}\n");
+    for (const auto phase : {0s, 3s, 6s}) {
+        PairStory s(false, yaml);
+        s.runbook().programs[fairway::Hook::Step::fence].takes = 9s;
+        s.runs(phase);
+        s.database(s.home).crash();
+        s.runs(100s);
+        CHECK(std::ranges::count(s.runbook().runs(), fairway::Hook::Step::promote, &Run::step) == 1);
+        CHECK(s.both_answer("west"));
+    }
+}
