@@ -73,6 +73,9 @@ class Image:
         (root / "etc/systemd/system/console-getty.service").symlink_to("/dev/null")
         (root / "etc/systemd/system.conf.d").mkdir(exist_ok=True)
         (root / "etc/systemd/system.conf.d/test.conf").write_text("[Manager]\nDefaultEnvironment=FAIRWAY_ABORT_ON_MISTAKE=1\n")
+        # The default key exchange takes a tenth of a test's CPU time, and all machines share the host's cores.
+        (root / "etc/ssh/sshd_config.d").mkdir(parents=True, exist_ok=True)
+        (root / "etc/ssh/sshd_config.d/test.conf").write_text("KexAlgorithms curve25519-sha256\n")
         with open(root / "etc/ssl/certs/ca-certificates.crt", "a") as bundle:
             bundle.write(authority.read_text())
         packages.prepare(root, tree)
