@@ -162,8 +162,6 @@ struct Daemon::State {
         control_thread.close();
         neighbours.leave();
         listeners.close();
-        // A UDP socket that was shut down is readable for ever: systemd would start us again at once.
-        if (given.shared && !handover.done()) front.leave();
         log.write(Severity::info, "stopped", {});
     }
 

@@ -9,6 +9,7 @@
 #include <sys/time.h>
 
 #include <cerrno>
+#include <csignal>
 #include <ctime>
 
 namespace fairway::dns {
@@ -35,6 +36,21 @@ constexpr timeval idle_wake{1, 0};
 // second. Some 1.5 MB, of which nothing is touched where nobody waits.
 constexpr std::size_t waiting_seats = 2048;
 
+// This signal ends a worker's wait in recvmmsg, which is never restarted on a socket with a timeout. A
+// shutdown() would make the socket readable for ever, also for systemd and the other process of an upgrade.
+constexpr int wake_signal = SIGURG;
+
+void accept_wake_signal() {
+    struct sigaction action {};
+    action.sa_handler = [](int) {};
+    action.sa_flags = SA_RESTART;
+    sigaction(wake_signal, &action, nullptr);
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, wake_signal);
+    pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+}
+
 } // namespace
 
 struct UdpWorker::Loop {
@@ -59,6 +75,7 @@ struct UdpWorker::Loop {
     }
 
     void run() {
+        accept_wake_signal();
         while (!stopping.load(std::memory_order_relaxed)) {
             const int n = receive();
             handover.refresh(snapshot);
@@ -185,13 +202,11 @@ UdpWorker::UdpWorker(Descriptor socket, Handover& handover, unsigned workers, st
       thread_(start_thread("dns-udp", [this] { loop_->run(); })) {}
 
 UdpWorker::~UdpWorker() {
-    if (!loop_->stopping.exchange(true))
-        shutdown(loop_->socket.fd(), SHUT_RD); // says ENOTCONN, and wakes the thread in recvmmsg
+    if (!loop_->stopping.exchange(true)) pthread_kill(thread_.native_handle(), wake_signal);
     left();
 }
 
-// Without a shutdown, which would be one for every process that has the socket: an idle worker looks up once
-// a second.
+// An idle worker notices it within `idle_wake`.
 void UdpWorker::leave() { loop_->stopping = true; }
 
 void UdpWorker::left() {

@@ -18,10 +18,9 @@ class UdpWorker {
     /// Starts at once. `handover` has a snapshot already. `workers`: how many share the address, and with it
     /// the rates of response rate limiting.
     UdpWorker(Descriptor socket, Handover& handover, unsigned workers, std::uint64_t seed);
-    ~UdpWorker(); ///< stops within the batch at hand
+    ~UdpWorker(); ///< Stops after the current batch. Another process can continue to use the socket.
 
-    /// Stops likewise, but leaves the socket to whoever has it, too: what waits in it is theirs. leave()
-    /// asks, left() waits for it, a second at most.
+    /// leave() asks the worker to stop, and left() waits for that, a second at most.
     void leave();
     void left();
     const Descriptor& socket() const;

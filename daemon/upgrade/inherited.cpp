@@ -50,7 +50,6 @@ Inherited from_service_manager(const std::string& control_path) {
     Inherited all;
     for (const int fd : sockets_of_service_manager()) {
         sort(all, Descriptor(fd), control_path);
-        all.shared = true;
     }
     all.control_stays = static_cast<bool>(all.control);
     return all;
@@ -60,7 +59,6 @@ Inherited from_process(std::shared_ptr<Takeover> takeover, const std::string& co
     Inherited all;
     for (auto& fd : takeover->take_sockets()) sort(all, std::move(fd), control_path);
     all.control_stays = takeover->control_stays();
-    all.shared = true; // who gave them to the first of us is not known
     all.from = std::move(takeover);
     return all;
 }

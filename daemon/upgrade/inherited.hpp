@@ -18,7 +18,6 @@ struct Inherited {
     dns::GivenSockets sockets;        ///< UDP and TCP, found by their address
     Descriptor control;               ///< the control socket, if it is where the configuration wants it
     bool control_stays = false;       ///< its file is the service manager's, and stays when we end
-    bool shared = false;              ///< the service manager has the sockets, too, and goes on with them
     std::vector<std::string> unknown; ///< what nobody can be meant by: "a Unix socket at /run/other"
     std::shared_ptr<Takeover> from;   ///< who we take the place of; null: nobody
 };

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import signal
+import socket
 import threading
 
 from world import BATCH, HEAD, WEB_CHECKS, WWW, WWW_SERVICE, Fairwayd, batch, check, equal, story, tell, two_sites, wait_until, words
@@ -189,6 +190,19 @@ def _(world):
     equal(fairway.process.tree()[1:], [p for p in fairway.process.tree()[1:] if is_helper(p)], "what is left of them")
 
 
+@story("a new process that fails after it has begun to answer leaves the DNS workers of the old one idle")
+def _(world):
+    fairway = world.fairway
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        fairway.configure(CONFIG.replace("$http", "127.0.0.1:%d" % taken.getsockname()[1]))
+        refused(world, "cannot listen", "in use")
+    fairway.configure(CONFIG)
+    threads = pathlib.Path(f"/proc/{fairway.process.pid}/task")
+    workers = [stat for stat in threads.glob("*/stat") if is_dns_worker(stat)]
+    check(workers, "there are no DNS workers")
+    wait_until("the DNS workers sleep", lambda: all("(dns-udp) S " in stat.read_text() for stat in workers), 5)
+
+
 @story("after a failed upgrade it decides and stores as before, and the next one succeeds")
 def _(world):
     fairway = world.fairway
@@ -198,6 +212,13 @@ def _(world):
     os.kill(fairway.process.pid, signal.SIGUSR2)
     fairway.adopt()
     equal(fairway.addresses(BATCH), [world.west.address], "what it decided is handed over")
+
+
+def is_dns_worker(stat):
+    try:
+        return "(dns-udp)" in stat.read_text()
+    except OSError:  # the thread of a request has ended
+        return False
 
 
 def is_helper(pid):
