@@ -92,6 +92,8 @@ class Walkthrough(Scenario):
         self._show_page("lost-writes", "The only copy")
         self._await_standby("east")
         self._show("saved-wal", "ls /var/lib/postgresql/15/main.diverged/*/pg_wal", host="db1")
+        self.expect("MANUAL", "status counts recent answers",
+                    lambda: self.clients.sample("ns2") and self.survivor.endpoint("west").get("observed_share") == 1, RECOVERY)
         self._show("rejoined", "fairwayctl status shop")
         self._show("failback", "fairwayctl failback shop")
         self.serving = "east"
