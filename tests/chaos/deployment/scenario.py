@@ -236,9 +236,10 @@ class Scenario:
         """It follows the disasters, which then meet name servers that remember no earlier failure."""
         begin = time.time()
         self._preflight("END")
+        standby = next(site for site in self.layout.sites if site != self.serving)
         if self.short:
-            proof.decline_fence_test(self, self.layout.sites[1])
-        for site in reversed(self.layout.sites):
+            proof.decline_fence_test(self, standby)
+        for site in (standby, self.serving):
             if not self.short:
                 proof.test_fence(self, site)
             self._move(site)
