@@ -12,7 +12,7 @@
 #include "policies/service/active_site.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/roles.hpp"
-#include "policies/service/runbook/shared_database.hpp"
+#include "policies/service/runbook/superseded.hpp"
 #include "policies/service/shared_claim.hpp"
 #include "policies/service/wrong_checks.hpp"
 
@@ -320,8 +320,9 @@ AnswerPlan followers_plan(const Turn& t) {
     if (t.s.followed && !t.s.endpoints[t.s.followed->endpoint].excluded)
         return only(list[t.s.followed->endpoint]);
     auto told = told_primary(t);
-    if (const auto precedent = told ? std::nullopt : precedent_for(t.s, t.c)) told = precedent->primary;
-    if (told && !t.s.endpoints[*told].excluded) return only(list[*told]);
+    if (!told) told = inherited_primary(t.s, t.c);
+    // Any other site may have the primary that this one has replaced (G4).
+    if (told) return t.s.endpoints[*told].excluded ? AnswerPlan{} : only(list[*told]);
     const auto rank = [&](EndpointIndex e) {
         std::optional<Role> said;
         t.c.each_stateful(e, [&](const MemberState& m) {

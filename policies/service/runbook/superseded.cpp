@@ -105,6 +105,12 @@ bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedCl
     return news;
 }
 
+std::optional<EndpointIndex> inherited_primary(const ServiceState& s, const ServiceContext& c) {
+    if (const auto precedent = precedent_for(s, c)) return precedent->primary;
+    const auto former = former_primary(s, c);
+    return former ? c.endpoint_in(former->datacenter) : std::nullopt;
+}
+
 void follow_precedent(Turn& t) {
     const auto precedent = precedent_for(t.s, t.c);
     const auto known = precedent ? shared_claim_of(*precedent->of, t.c.model) : former_primary(t.s, t.c);

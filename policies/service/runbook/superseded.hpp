@@ -32,6 +32,8 @@ bool take_supersessions(ServiceState& s, const ServiceContext& c, const SharedCl
 
 /// A service that is added after a switch begins with the primary and the marks of its database.
 void follow_precedent(Turn& t);
+/// The site that follow_precedent() would take.
+std::optional<EndpointIndex> inherited_primary(const ServiceState& s, const ServiceContext& c);
 
 /// Another standby in the datacenter does not replace the old primary, which is the server that the hooks
 /// know.
