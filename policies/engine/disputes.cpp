@@ -19,6 +19,13 @@ std::map<CheckIndex, std::vector<MemberSlot>> targets_by_check(std::span<const B
     return targets;
 }
 
+/// The other half of a service with `families: independent`.
+std::optional<ServiceIndex> other_family(const Model& model, ServiceIndex s) {
+    const auto family = model.services[s].family;
+    if (!family) return std::nullopt;
+    return family == Family::v4 ? s + 1 : s - 1;
+}
+
 /// Whether the verdict rests on the peer's vote, against this node's own.
 bool rests_on_peer(const MemberState& m, const Cast& own, const Assembly& votes, Instant now) {
     const Dispute& dispute = m.health.dispute();
@@ -36,15 +43,20 @@ bool rests_on_peer(const MemberState& m, const Cast& own, const Assembly& votes,
 void Engine::State::find_siblings() {
     votes.siblings.clear();
     for (Poll& poll : votes.polls) poll.siblings.reset();
-    for (const auto& endpoints : binding->services)
-        for (auto& entry : targets_by_check(endpoints)) {
-            std::vector<MemberSlot>& slots = entry.second;
+    for (ServiceIndex s = 0; s < binding->services.size(); ++s)
+        for (const auto& entry : targets_by_check(binding->services[s])) {
+            const std::vector<MemberSlot>& own = entry.second;
             const auto is_elsewhere = [&](MemberSlot slot) {
-                return members[slot].datacenter != members[slots.front()].datacenter;
+                return members[slot].datacenter != members[own.front()].datacenter;
             };
             const auto is_new = [&](MemberSlot slot) { return !votes.polls[slot].siblings; };
-            if (std::ranges::none_of(slots, is_elsewhere) || std::ranges::none_of(slots, is_new)) continue;
-            for (const MemberSlot slot : slots)
+            if (std::ranges::none_of(own, is_new)) continue;
+            std::vector<MemberSlot> slots = own;
+            if (const auto other = other_family(*model, s); other && std::ranges::none_of(own, is_elsewhere))
+                std::ranges::copy(targets_by_check(binding->services[*other])[entry.first],
+                                  std::back_inserter(slots));
+            if (std::ranges::none_of(slots, is_elsewhere)) continue;
+            for (const MemberSlot slot : own)
                 if (is_new(slot))
                     votes.polls[slot].siblings = static_cast<std::uint32_t>(votes.siblings.size());
             votes.siblings.push_back(std::move(slots));
