@@ -147,14 +147,16 @@ void drop_target_alarms(std::vector<JsonValue>& alarms, const JsonValue& report,
             for (const JsonValue& service : m.at("services").items()) failing[service.text()].push_back(m);
     const auto repeats_target = [&](const JsonValue& a) {
         const std::string text = a.text("text");
-        // A further sentence adds something, such as a freeze that keeps the traffic there.
-        if (a.text("id") != "endpoint_unfit" || split_sentences(text).size() > 1) return false;
+        if (a.text("id") != "endpoint_unfit") return false;
         return std::ranges::any_of(failing[a.text("service")],
                                    [&](const JsonValue& m) { return names_target(text, m); });
     };
     for (const JsonValue& a : alarms)
-        if (repeats_target(a)) stated.add(a.text("service"), a.text("text"));
-    std::erase_if(alarms, repeats_target);
+        if (repeats_target(a)) stated.add(a.text("service"), split_sentences(a.text("text")).front());
+    // A further sentence adds something, such as a freeze that keeps the traffic there.
+    std::erase_if(alarms, [&](const JsonValue& a) {
+        return repeats_target(a) && split_sentences(a.text("text")).size() == 1;
+    });
 }
 
 void show_alarm(Context& c, const JsonValue& alarm, const JsonValue& report, const StatedFaults& stated) {

@@ -18,7 +18,7 @@ bool freeze_refuses_command(const policies::Alarm& a) {
            is_of_class(a, alarm_class::database | alarm_class::unconfirmed);
 }
 
-/// The conditions of Gate::check_rejoin that the report shows.
+/// The conditions of Gate::check_rejoin that also apply if another node would run the hook.
 bool rejoin_is_blocked(const Report& r, const ServiceReport& s) {
     const auto doubts_primary = [&](const policies::Alarm& a) {
         return a.service == s.name && (a.id == AlarmId::no_primary || a.id == AlarmId::two_primaries ||
@@ -34,7 +34,7 @@ bool preflight_lacks_site(const Report& r, const ServiceReport& s, const std::st
 }
 
 bool command_would_fail(const Report& r, const policies::Alarm& a, const ServiceReport& s) {
-    if (a.id == AlarmId::rejoin) return rejoin_is_blocked(r, s);
+    if (a.id == AlarmId::rejoin) return s.refuses_rejoin || rejoin_is_blocked(r, s);
     if (a.id == AlarmId::preflight || a.id == AlarmId::cannot_fence)
         return preflight_lacks_site(r, s, a.datacenter);
     return false;

@@ -48,9 +48,7 @@ std::string what_socket(int descriptor) {
 
 Inherited from_service_manager(const std::string& control_path) {
     Inherited all;
-    for (const int fd : sockets_of_service_manager()) {
-        sort(all, Descriptor(fd), control_path);
-    }
+    for (const int fd : sockets_of_service_manager()) sort(all, Descriptor(fd), control_path);
     all.control_stays = static_cast<bool>(all.control);
     return all;
 }

@@ -8,6 +8,7 @@
 #include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/ranking.hpp"
+#include "policies/service/reason.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/data_risk.hpp"
@@ -230,6 +231,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (r.state == ServiceStatus::switching) r.state_detail = step_text(*s.running);
     if (s.history.last) r.last_switch = *s.history.last;
     if (s.rejoin_hook.running) r.rejoin_progress = s.rejoin_hook.progress;
+    r.refuses_rejoin = refuses_rejoin(s, c);
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
@@ -352,7 +354,7 @@ std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     if (!held.empty()) return held;
     if (answers_unreached_stores(s, c)) return outage_text(s, c).text();
     // Why it left may be over.
-    return status_of(s, c) == ServiceStatus::awaiting_failback ? return_text(s, c) : s.answer.reason;
+    return status_of(s, c) == ServiceStatus::awaiting_failback ? return_text(s, c) : current_reason(s, c);
 }
 
 double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share(plan, shares(plan), e); }

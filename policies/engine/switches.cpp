@@ -278,13 +278,7 @@ std::optional<NodeIndex> Engine::in_charge(const Command& given, Now now) const 
     }
     if (const auto* retry = std::get_if<RetryRejoin>(&command.what)) {
         const auto index = st.moved_by(retry->service);
-        if (!index || st.services[*index].rejoin) return std::nullopt;
-        const ServiceContext c = st.context(*index, now);
-        const auto held = st.votes.rejoins.find(c.service.title());
-        if (held != st.votes.rejoins.end() && !st.votes.orphaned(held->second)) return held->second.node;
-        const auto place = seat(st.services[*index], c);
-        const auto runs = place ? runs_hooks(st.services[*index], c, *place, true) : std::nullopt;
-        return runs != st.votes.self() ? runs : std::nullopt;
+        return index ? rejoin_runner(st.services[*index], st.context(*index, now)) : std::nullopt;
     }
     std::string service, to;
     if (const auto* c = std::get_if<Failover>(&command.what); c && !c->accept_claim)

@@ -167,6 +167,7 @@ struct ServiceReport {
     std::optional<ComingFailover> coming_failover{};
     bool moved_by_another = false; ///< another service has a switch that moves its database
     bool rejoins = false;          ///< it has a rejoin hook
+    bool refuses_rejoin = false;   ///< `fairwayctl rejoin` cannot repeat that hook now
     std::string rejoin_progress{}; ///< as a running rejoin hook has reported it
     std::string running_on{}; ///< the other name server that has it; empty: this one
     std::optional<SwitchEnd> last_switch{};

@@ -72,16 +72,19 @@ std::string standing_reason(const Turn& t, const AnswerPlan& plan) {
     return text;
 }
 
+std::string place_of_primary(const ServiceState& s, const ServiceContext& c, bool is_seen) {
+    const auto& epoch = s.followed->epoch;
+    return std::string(is_seen ? "the primary database is in " : "the primary database was last seen in ") +
+           c.datacenter(s.followed->endpoint) + (epoch ? " (epoch " + std::to_string(*epoch) + ")" : "");
+}
+
 std::string followed_reason(const Turn& t) {
     const std::string& dc = t.datacenter(t.s.followed->endpoint);
-    const auto& epoch = t.s.followed->epoch;
     if (t.s.absence.critical && t.c.service.on_no_primary == Service::OnNoPrimary::standby)
         return "no database has accepted writes for " + brief(t.c.service.no_primary_hold) +
                ". Traffic goes to a standby (on_no_primary: standby)";
     if (t.s.absence.no_primary) return "no database accepts writes. Traffic stays on " + dc;
-    return std::string(t.s.claims.claimed ? "the primary database is in "
-                                          : "the primary database was last seen in ") +
-           dc + (epoch ? " (epoch " + std::to_string(*epoch) + ")" : "");
+    return place_of_primary(t.s, t.c, t.s.claims.claimed);
 }
 
 /// The turn took a decision: the latch has moved, a switch was done, another primary is followed.
@@ -108,6 +111,11 @@ Cause reason_of(const Turn& t, const AnswerPlan& before, const AnswerPlan& after
     else if (t.c.service.follows_primary() && t.s.followed) cause.why = followed_reason(t);
     else if (!found) cause.why = standing_reason(t, after);
     return cause;
+}
+
+std::string current_reason(const ServiceState& s, const ServiceContext& c) {
+    const bool outdated = s.followed && s.claims.claimed && s.answer.reason == place_of_primary(s, c, false);
+    return outdated ? place_of_primary(s, c, true) : s.answer.reason;
 }
 
 } // namespace fairway::policies

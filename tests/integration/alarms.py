@@ -109,5 +109,16 @@ def _(world: World) -> None:
     check("hold_window" not in world.fairway.alarms(), "the status agrees")
 
 
+@story("the status of a frozen service states the fault of its site once, and what the freeze does")
+def _(world: World) -> None:
+    fairway = world.fairway
+    fairway.ctl("freeze", "--reason", "audit")
+    world.servers[1].stop()
+    wait_until("west is unhealthy", lambda: "endpoint_unfit" in fairway.alarms(), 20, every=0.2)
+    status = fairway.ctl("status", "www")
+    for words in ("connection refused", "A freeze keeps the traffic there"):
+        equal(" ".join(status.split()).count(words), 1, f"{words!r} in:\n{status}")
+
+
 if __name__ == "__main__":
     tell(World)

@@ -222,6 +222,24 @@ void run_rejoin(Turn& t) {
         request_rejoin(t, *site);
 }
 
+std::optional<NodeIndex> rejoin_runner(const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || s.rejoin) return std::nullopt;
+    const auto held = c.votes->rejoins.find(c.service.title());
+    if (held != c.votes->rejoins.end() && !c.votes->orphaned(held->second)) return held->second.node;
+    const auto place = seat(s, c);
+    const auto runs = place ? runs_hooks(s, c, *place, true) : std::nullopt;
+    return runs != c.votes->self() ? runs : std::nullopt;
+}
+
+bool refuses_rejoin(const ServiceState& s, const ServiceContext& c) {
+    const auto rejoin = stalled_rejoin(s, c);
+    if (!rejoin || rejoin_runner(s, c)) return false;
+    // Without its peer, the node of a pair takes the command for an approval.
+    const bool approves = c.votes && c.votes->is_pair() && c.votes->decides_alone();
+    if (approves) return !never_runs_hooks(c).empty();
+    return foremost(blockers(GateStep::rejoin, switch_before(*rejoin), {s, c, claims_of(s, c)})) != nullptr;
+}
+
 std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext& c) {
     if (!c.service.hooks.contains(Hook::Step::rejoin)) return std::nullopt;
     const Rejoin* known = s.rejoin ? &*s.rejoin : nullptr;

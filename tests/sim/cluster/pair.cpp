@@ -397,6 +397,21 @@ TEST_CASE("G5: a node that sees the application recover disputes its failure dur
     CHECK(s.both_answer(s.home.site));
 }
 
+TEST_CASE("L30: a primary that responds late after a start does not stay `last seen`") {
+    for (const auto delay : {2s, 5s, 8s}) {
+        PairStory s(false);
+        for (const std::string& node : s.running()) s.kill_node(node);
+        s.world().target("10.1.0.1:5432").slow = 1min;
+        s.runs(10min);
+        for (const std::string& node : {s.home.node, s.away.node}) s.start_node(node);
+        s.runs(delay);
+        s.world().target("10.1.0.1:5432").slow = {};
+        s.runs(2min);
+        for (const std::string& node : s.running())
+            CHECK(s.report(node).services.back().reason == "The primary database is in east (epoch 1).");
+    }
+}
+
 TEST_CASE("L30: a new node that learns the primary from its peer gives that as the reason of its answer") {
     in_both_directions([](PairStory& s) {
         s.power_off(s.away.node);

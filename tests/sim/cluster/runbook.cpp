@@ -287,6 +287,12 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
     REQUIRE(s.command("ns1", fairway::policies::Move{name, "west"}).accepted);
     s.runs(2min);
     SUBCASE("its node runs") {}
+    SUBCASE("its node has not queried the others yet, and reports that it would refuse") {
+        s.kill_node("ns2");
+        s.start_node("ns2");
+        CHECK(s.report("ns2").services.front().refuses_rejoin);
+        CHECK_FALSE(s.command("ns2", fairway::policies::RetryRejoin{name}).accepted);
+    }
     SUBCASE("its node is gone") { s.power_off("ns2"); }
     SUBCASE("its node has lost its disk while the others restarted") {
         for (const Stands& node : three) s.kill_node(node.node);
@@ -297,6 +303,7 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
     INFO(s.journal());
     for (const std::string& node : s.running()) CHECK(has_alarm(node));
     s.runbook().programs[fairway::Hook::Step::rejoin].failure.clear();
+    for (const std::string& node : s.running()) CHECK_FALSE(s.report(node).services.front().refuses_rejoin);
     REQUIRE(s.command("ns3", fairway::policies::RetryRejoin{name}).accepted);
     s.runs(2min);
     CHECK(s.runbook().runs().back().ok);
