@@ -74,7 +74,11 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     const NodeSet voters = votes.cluster.pair ? votes.present() & ~(linked ? poll.partitioned : 0)
                                               : votes.heard & ~outdated_voters(votes, poll.casts);
     const NodeSet present = of_same_target(poll.casts, votes.self(), votes.present());
-    const NodeSet suspect = discounted_voters(votes, poll.casts, present & voters);
+    // The last vote of a stopped node counts for no more than it did while that node ran.
+    const NodeSet stopped = votes.departed & voters;
+    const NodeSet suspect =
+        discounted_voters(votes, poll.casts, present & voters) |
+        (stopped == 0 ? 0 : stopped & discounted_voters(votes, poll.casts, (present & voters) | stopped));
     const NodeSet heard = of_same_target(poll.casts, votes.self(), voters) & ~suspect;
     const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
     const auto tally = [&](std::span<const Cast> casts, bool silence) {
