@@ -1,6 +1,7 @@
 #include "policies/service/ramps.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/service/early_use.hpp"
 #include "policies/service/service.hpp"
 
 namespace fairway::policies {
@@ -18,6 +19,12 @@ void climb(Turn& t, EndpointIndex e) {
     EndpointState& state = t.s.endpoints[e];
     const Ramp& ramp = t.c.service.ramp;
     if (!state.ramp.step) return;
+    // The news of another node's last resort may arrive just after the return.
+    if (is_used_early_elsewhere(t.c, e, EarlyUse::last_resort) && *state.ramp.step == 0) {
+        state.ramp.end();
+        t.noted = true;
+        return t.because(e, t.datacenter(e) + " gets its full share, as on another name server");
+    }
     if (unwell(t.c, e)) state.ramp.since = t.c.now.mono; // the guard: the step begins anew
     if (t.c.now.mono - state.ramp.since < ramp.hold) return t.due(state.ramp.since + ramp.hold);
     ++*state.ramp.step;
