@@ -103,6 +103,7 @@ struct Announcement {
         std::map<std::string, bool> preflights{};
         bool alone = false; ///< in a pair: it would fail over automatically without its peer (L30)
         std::vector<std::string> untested{}; ///< the targets for which its preflight has no result
+        bool stays = false; ///< an override with --this-node would keep it from following a failover
         bool operator==(const Hooks&) const = default;
     };
     std::map<std::string, Hooks> hooks;            ///< by service

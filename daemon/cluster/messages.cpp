@@ -206,7 +206,9 @@ template<class A> void transfer(A& a, Is<Votes> auto& message) {
     const auto has_untested = [](const auto& of_service) { return !of_service.second.untested.empty(); };
     const auto has_evidence = [](const Ballot& b) { return b.evidence.is_allocated(); };
     const auto has_store_facts = [](const Observation& o) { return o.facts->store.is_allocated(); };
-    const bool stores = std::ranges::any_of(m.votes.seen, has_store_facts);
+    const auto would_stay = [](const auto& of_service) { return of_service.second.stays; };
+    const bool stays = m.announcement && std::ranges::any_of(m.announcement->hooks, would_stay);
+    const bool stores = stays || std::ranges::any_of(m.votes.seen, has_store_facts);
     const bool evidence = stores || std::ranges::any_of(m.votes.ballots, has_evidence) ||
                           (m.announcement && !m.announcement->orders.empty());
     const bool untested =
@@ -240,6 +242,8 @@ template<class A> void transfer(A& a, Is<Votes> auto& message) {
     }
     if (A::reads ? !a.at_end() : stores)
         for (auto& o : m.votes.seen) transfer_store_facts(a, o);
+    if (A::reads ? m.announcement && !a.at_end() : stays)
+        for (auto& [service, hooks] : m.announcement->hooks) a(hooks.stays);
     if constexpr (A::reads) {
         m.records.overrides = std::move(overrides);
         std::ranges::move(steering, std::back_inserter(m.records.overrides));

@@ -246,6 +246,11 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (r.runs_runbook) {
         NotAutomatic off = automatic_is_off(s, c, claims_of(s, c));
         r.automatic_off = std::move(off.text);
+        if (const NodeSet staying = r.automatic_off.empty() ? nodes_left_behind(s, c) : 0) {
+            r.automatic_off =
+                c.votes->names(staying) + " would not follow it, because of an override with --this-node";
+            r.leaves_nodes_behind = true;
+        }
         if (r.automatic_off.empty() && c.votes && c.votes->is_pair() && has_pair_database(c))
             r.fails_over_on =
                 c.model.cluster.nodes[s.pair.follows_peer ? c.votes->self() : c.model.cluster.peer()].name;

@@ -64,7 +64,7 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     if (!votes.switches.empty() && is_abandoned(s, context(index, now)))
         votes.switches.erase(model->services[index].title());
     if (!model->services[index].hooks.empty()) {
-        const Announcement::Hooks hooks = own_hooks(s, context(index, now));
+        const Announcement::Hooks hooks = announced_hooks(s, context(index, now));
         votes.owes_announcement |= std::exchange(s.announced.hooks, hooks) != hooks;
     }
     std::string is = gist(s);
@@ -90,7 +90,7 @@ Announcement Engine::State::announcement(Now now) const {
     if (votes.cluster.etcd) own.etcd = votes.records_answer;
     for (const ServiceState& s : services)
         if (const Service& service = model->services[s.index]; !service.hooks.empty())
-            own.hooks.emplace(service.title(), own_hooks(s, context(s.index, now)));
+            own.hooks.emplace(service.title(), announced_hooks(s, context(s.index, now)));
     return own;
 }
 

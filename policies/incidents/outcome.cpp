@@ -88,7 +88,8 @@ void add_first_acts(std::string& text, const Incident& i, AffectedServices affec
 std::string automatic_failover_outcome(const Report& r) {
     std::vector<const ServiceReport*> off;
     for (const ServiceReport& s : r.services)
-        if (!s.automatic_off.empty() && !s.approval_required && !s.running) off.push_back(&s);
+        if (!s.automatic_off.empty() && !s.leaves_nodes_behind && !s.approval_required && !s.running)
+            off.push_back(&s);
     if (off.empty()) return {};
     return "automatic failover is off for " + off.front()->name +
            (off.size() > 1 ? " and " + counted(off.size() - 1, "other service") : "") + ": " +

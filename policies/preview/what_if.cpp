@@ -330,7 +330,7 @@ void add_observed(WhatIfQuestion& question, const Report& report) {
         if (answers >= enough) question.observed.emplace(s.name, std::move(shares));
         // The preview itself shows what becomes of a switch that awaits approval.
         const bool awaits_approval = s.off_for_switch && s.running->waits();
-        if (s.followed && !s.automatic_off.empty() && !awaits_approval)
+        if (s.followed && !s.automatic_off.empty() && !s.leaves_nodes_behind && !awaits_approval)
             question.not_ready[s.name] = {s.followed->datacenter, s.automatic_off};
     }
 }

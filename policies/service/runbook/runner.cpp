@@ -185,6 +185,30 @@ Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c) {
     return own;
 }
 
+Announcement::Hooks announced_hooks(const ServiceState& s, const ServiceContext& c) {
+    Announcement::Hooks own = own_hooks(s, c);
+    if (!s.followed) return own;
+    const Override* freeze = s.frozen ? freezing_override(c) : nullptr;
+    own.stays = freeze && freeze->this_node;
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
+        const Override* ruling = e == s.followed->endpoint ? nullptr : ruling_override(c, e);
+        own.stays |= ruling && ruling->this_node && excludes(ruling);
+    }
+    return own;
+}
+
+NodeSet nodes_left_behind(const ServiceState& s, const ServiceContext& c) {
+    if (!c.votes || !s.followed) return 0;
+    NodeSet staying = 0;
+    for (NodeIndex n = 0; n < c.votes->cluster.nodes.size(); ++n) {
+        const auto& announced = c.votes->peers[n].announced;
+        if (n == c.votes->self() || !c.votes->is_present(n) || !announced) continue;
+        const auto hooks = announced->hooks.find(c.service.title());
+        if (hooks != announced->hooks.end() && hooks->second.stays) staying |= only(n);
+    }
+    return staying & ~c.votes->nodes_in(c.datacenter(s.followed->endpoint));
+}
+
 Ability ability_for(NodeIndex n, std::string_view to, const ServiceState& s, const ServiceContext& c) {
     return is_left_to_peer(n, to, c) ? Ability::none : hooks_of(n, s, c).ability;
 }

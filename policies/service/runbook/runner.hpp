@@ -10,6 +10,10 @@ namespace fairway::policies {
 
 /// What this node announces for the service.
 Announcement::Hooks own_hooks(const ServiceState& s, const ServiceContext& c);
+/// own_hooks(), and whether this node would follow a failover.
+Announcement::Hooks announced_hooks(const ServiceState& s, const ServiceContext& c);
+/// The other nodes that would survive the primary's datacenter, and not follow its failover (G6).
+NodeSet nodes_left_behind(const ServiceState& s, const ServiceContext& c);
 
 /// How far a node can run the hooks of a switch to this datacenter.
 Ability ability_for(NodeIndex n, std::string_view to, const ServiceState& s, const ServiceContext& c);

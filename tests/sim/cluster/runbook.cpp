@@ -272,6 +272,30 @@ TEST_CASE("L28: name servers that are upgraded one after the other run a failove
     }
 }
 
+TEST_CASE("G6: failover is not ready while one node would not follow it, and still starts") {
+    using fairway::policies::Override, fairway::policies::SetOverride;
+    const std::string keys =
+        follow +
+        "failover: automatic\nhooks: {fence: {exec: [/srv/fence]}, promote: {exec: [/srv/promote]}}\n";
+    const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
+    ClusterStory s{sites(3, {{"shop", keys}}), three, with_etcd};
+    s.runs(1min);
+    REQUIRE(s.report("ns2").services.front().automatic_off == "");
+    SUBCASE("it is frozen") {
+        REQUIRE(
+            s.command("ns3", SetOverride{.reason = "x", .kind = Override::Kind::freeze, .this_node = true})
+                .accepted);
+    }
+    SUBCASE("it has drained the standby") { REQUIRE(s.drain("ns3", "shop", "west", true).accepted); }
+    s.runs(10s);
+    CHECK(s.report("ns2").services.front().automatic_off.starts_with("ns3 would not follow it"));
+    s.allow_outages();
+    s.power_off("ns1");
+    s.kill("east");
+    s.runs(1min);
+    CHECK(s.answers("ns2", "shop") == "west");
+}
+
 TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node runs it again") {
     const std::vector<Stands> three{{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}};
     const std::string keys = follow + "failover: automatic\nhooks: {fence: {exec: [/srv/fence]}, "
