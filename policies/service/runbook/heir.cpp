@@ -104,11 +104,11 @@ void inherit_rejoin(ServiceState& heir, const ServiceContext& c, ServiceState& r
 }
 
 /// A node that removed the service earlier has missed the switch, so its end is shared again as the heir's.
-void inherit_failed_promotion(ServiceState& heir, const ServiceContext& c, ServiceState& removed) {
+void inherit_failed_promotion(ServiceState& heir, ServiceState& removed) {
     if (heir.failed_promotion || !removed.failed_promotion) return;
     heir.failed_promotion = std::move(removed.failed_promotion);
     for (const SwitchEnd& end : removed.history.ends)
-        if (!end.of_rejoin && end.node == c.model.node.name && end.id == heir.failed_promotion->switch_id &&
+        if (!end.of_rejoin && end.id == heir.failed_promotion->switch_id &&
             end.started == heir.failed_promotion->started)
             heir.history.untold.push_back(end);
 }
@@ -151,7 +151,7 @@ void inherit(ServiceState& heir, const ServiceContext& c, ServiceState removed) 
     }
     inherit_switch(heir, c, removed);
     inherit_rejoin(heir, c, removed);
-    inherit_failed_promotion(heir, c, removed);
+    inherit_failed_promotion(heir, removed);
     if (removed.lost_writes) note_lost_writes(heir, *removed.lost_writes);
     if (removed.history.last && (!heir.history.last || heir.history.last->at < removed.history.last->at))
         heir.history.last = removed.history.last;
