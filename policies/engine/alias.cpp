@@ -22,6 +22,14 @@ constexpr Duration rebind_every = 1s;
 /// The old load balancer may still answer for so long after an object has been replaced.
 constexpr Duration recreation_settles = 60s;
 
+/// A service whose clients get no address waits less long for one.
+Duration rebind_pause(std::span<const ServiceIndex> waiting, std::span<const ServiceState> services) {
+    const auto fails = [&](ServiceIndex s) {
+        return services[s].plan.kind == AnswerPlan::Kind::servfail && !services[s].plan.undecided;
+    };
+    return std::ranges::any_of(waiting, fails) ? rebind_every / 4 : rebind_every;
+}
+
 std::string text_of(const std::vector<IpAddress>& addresses) {
     std::string text;
     for (const IpAddress& a : addresses) text += (text.empty() ? "" : ", ") + a.to_string();
@@ -405,7 +413,7 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
             if (unbound.erase(address) == 0) realiased.push_back(address.service);
         for (const RetiredAddress& address : unbound) realiased.push_back(address.service);
     }
-    if (realiased.empty() || now.mono < rebound + rebind_every) return false;
+    if (realiased.empty() || now.mono < rebound + rebind_pause(realiased, services)) return false;
     rebound = now.mono;
     rebind(now);
     out.aliases = out.members_changed = true;
@@ -424,7 +432,7 @@ void Engine::State::rebind(Now now) {
 }
 
 Instant Engine::State::alias_due() const {
-    Instant due = realiased.empty() ? Instant::max() : rebound + rebind_every;
+    Instant due = realiased.empty() ? Instant::max() : rebound + rebind_pause(realiased, services);
     for (const auto& [key, a] : aliases)
         if (!a.alias.failing) due = std::min(due, fails_at(a.alias));
     return due;
