@@ -6,6 +6,7 @@ import shlex
 import sys
 import time
 from collections.abc import Callable
+from fractions import Fraction
 
 from lab.world import PATIENCE
 
@@ -18,6 +19,7 @@ from .table import ROOT, Program
 CORES = len(os.sched_getaffinity(0))
 ISOLATED_AT_ONCE = 8  # programs that mostly wait, each in its own network namespace
 SANITIZED_AT_ONCE = 4  # more of these saturate two cores, and probes time out; the builds use the time that is left
+HEAVY_AT_ONCE = 3  # each takes up to two thirds of a core
 STEP_LIMIT = 7200  # seconds
 SANITIZER_OPTIONS = {
     "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:allow_addr2line=1",
@@ -36,6 +38,20 @@ def environment_of(program: Program) -> dict[str, str]:
     if program.build == "deb":
         return env | {"FAIRWAY_DEB": str(next(DEB.glob("*.deb")))}
     return env | ({"FAIRWAY_BUILD": str(ROOT / directory_of(program.build))} if program.build else {})
+
+
+def share_of(program: Program, isolated: bool) -> Fraction:
+    """How much of the machine it takes. Programs that only compute have a low priority, and are counted apart."""
+    if "cpu" in program.flags or not isolated:
+        return Fraction(1, CORES)
+    return Fraction(1, HEAVY_AT_ONCE if "heavy" in program.flags else SANITIZED_AT_ONCE if "san" in program.build else ISOLATED_AT_ONCE)
+
+
+def has_room(program: Program, running: list[Program], isolated: bool) -> bool:
+    if any("alone" in other.flags for other in running):
+        return False
+    rivals = [other for other in running if ("cpu" in other.flags) == ("cpu" in program.flags)]
+    return sum(share_of(p, isolated) for p in (program, *rivals)) <= 1
 
 
 class Schedule:
@@ -112,14 +128,9 @@ class Schedule:
         return Child(program.label, command, limit, environment_of(program))
 
     def _has_room(self, program: Program) -> bool:
-        others = [job for job in self._running.values() if isinstance(job, Program)]
         if "alone" in program.flags:
             return not self._running and not self._steps
-        if any("alone" in other.flags for other in others):
-            return False
-        computes = "cpu" in program.flags
-        room = CORES if computes or not self._isolated else SANITIZED_AT_ONCE if "san" in program.build else ISOLATED_AT_ONCE
-        return sum(("cpu" in other.flags) == computes for other in others) < room
+        return has_room(program, [job for job in self._running.values() if isinstance(job, Program)], self._isolated)
 
     def _step_ended(self, step: Step, child: Child) -> None:
         self._count(step.name, child)

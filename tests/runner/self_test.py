@@ -10,7 +10,7 @@ from lab import Lab, Skip, check, equal, story, tell  # noqa: E402
 from runner import tree  # noqa: E402
 from runner.inputs import Inputs  # noqa: E402
 from runner.results import judge  # noqa: E402
-from runner.schedule import command_of  # noqa: E402
+from runner.schedule import command_of, has_room  # noqa: E402
 from runner.severity import severe_failure  # noqa: E402
 from runner.table import FIXED_SEED, ROOT, Program, campaign, read_table  # noqa: E402
 
@@ -43,6 +43,17 @@ def _(lab: Lab) -> None:
     equal(verdict(skip), (2, 0, 1), "a skip")
     equal(verdict(skip, strict=True), (2, 1, 1), "a skip under CI")
     equal(verdict(skip, strict=True, flag="optional"), (2, 0, 1), "an optional skip under CI")
+
+
+@story("heavy programs leave less room for others, except for those that only compute")
+def _(lab: Lab) -> None:
+    def starts(*flags: str) -> bool:
+        *running, last = (Program("a", "all", "", 1, frozenset([flag]), (), "") for flag in flags)
+        return has_room(last, running, isolated=True)
+    equal([starts(*["heavy"] * count) for count in (3, 4)], [True, False], "heavy programs")
+    equal([starts(*[""] * count) for count in (8, 9)], [True, False], "ordinary programs")
+    equal([starts(*["heavy"] * 3, flag) for flag in ("", "cpu")], [False, True], "beside three heavy programs")
+    check(not starts("alone", "cpu"), "a program starts beside one that runs alone")
 
 
 @story("the tiers use fixed seeds, and a campaign runs only the seeded programs on its own")

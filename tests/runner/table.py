@@ -5,7 +5,7 @@ import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TIERS = ["quick", "full", "all"]
-FLAGS = {"cpu", "alone", "online", "optional", "late-asan", "no-asan"}
+FLAGS = {"cpu", "heavy", "alone", "online", "optional", "late-asan", "no-asan"}
 FIXED_SEED = 70001  # With the same seeds in every run, a failure is a regression.
 
 
