@@ -529,6 +529,8 @@ def _(w: World) -> None:
 
 @story("a rejoin that lacks a binary log fails without waiting for its timeout, and names the command for a new copy")
 def _(w: World) -> None:
+    if ORACLE:  # Only MariaDB's east was rebuilt, so no replica would be left to confirm a commit.
+        w.sql("west", f"SET GLOBAL {SEMI} = OFF")
     w.sql("north", f"STOP {REPLICA}")
     w.sql("west", "DROP DATABASE IF EXISTS missed; FLUSH LOCAL BINARY LOGS")
     newest = w.sql("west", "SHOW BINARY LOGS")[-1].split()[0]
