@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 CONFIGURATION = "/etc/fairway/fairway.yaml"
 PARTITIONS = (24, 90)  # seconds: shorter and longer than a node that is cut off holds back its own page
+GOSSIP = 5             # seconds for an Alertmanager to tell its peers what it has sent, which they would otherwise send again
 ROLLOUT_STEP = 45      # seconds between two nodes, so that the nodes differ for long enough to raise their alarms
 SHORTEST_PAGED_OUTAGE = 4  # seconds for which an incident has to settle
 
@@ -72,6 +73,7 @@ def cut_off_location(scenario: "Scenario") -> None:
     location = world.rng.choice([name for name in scenario.layout.locations if name != scenario.serving])
     inside, outside = ([world.namespace(name) for name, host in scenario.layout.hosts.items() if (host.location == location) == there] for there in (True, False))
     services = ", ".join((TEST, *REFERENCES))
+    time.sleep(GOSSIP)
     fault = Fault("partition", location, time.time())
     history.faults.append(fault)
     world.network.filter("partition", [*partition(inside, outside), *(("prerouting", f"iifname {name} ip daddr {{ {services} }} drop") for name in inside)])
