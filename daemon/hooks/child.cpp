@@ -49,7 +49,8 @@ std::string one_line(std::string_view text) {
 
 }
 
-HookChild::HookChild(HookJob job) : job_(std::move(job)), deadline_(Clock::now() + job_.timeout) {
+HookChild::HookChild(HookJob job, const std::function<void(pid_t)>& announce)
+    : job_(std::move(job)), deadline_(Clock::now() + job_.timeout) {
     Pipe in, out;
     if (!in.write || !out.write) {
         error_ = std::string("cannot make a pipe: ") + std::strerror(errno);
@@ -60,6 +61,7 @@ HookChild::HookChild(HookJob job) : job_(std::move(job)), deadline_(Clock::now()
     if (pid_ == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL); // nobody else would end it at its deadline
         if (getppid() != helper) _exit(1);
+        announce(getpid());
         become(in.read.fd(), out.write.fd());
     }
     if (pid_ < 0) error_ = std::string("cannot fork: ") + std::strerror(errno);

@@ -5,6 +5,8 @@
 
 #include <sys/wait.h>
 
+#include <functional>
+
 namespace fairway::daemon {
 
 class HookChild {
@@ -13,7 +15,9 @@ class HookChild {
     static constexpr std::chrono::seconds grace{
         2}; ///< from TERM to KILL: time to release a lock, not to finish
 
-    explicit HookChild(HookJob job); ///< forks; a failure to is its end
+    /// Forks; a failure to is its end. The child calls `announce` with its process group before the hook
+    /// runs, so that the daemon can end that group whenever the helper dies.
+    HookChild(HookJob job, const std::function<void(pid_t)>& announce);
 
     pid_t pid() const { return pid_; }
     int input() const { return input_.fd(); }   ///< to poll for writing; -1 once all is written

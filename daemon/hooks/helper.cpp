@@ -71,8 +71,11 @@ class Helping {
 
     void begin(HookJob job) {
         const std::uint64_t number = job.number;
-        HookChild& child = children_.emplace_back(std::move(job));
-        if (child.pid() > 0) return tell({number, false, {}, static_cast<std::uint64_t>(child.pid())});
+        const auto announce = [&](pid_t group) {
+            tell({number, false, {}, static_cast<std::uint64_t>(group)});
+        };
+        const HookChild& child = children_.emplace_back(std::move(job), announce);
+        if (child.pid() > 0) return;
         tell(child.not_started());
         children_.pop_back();
     }
