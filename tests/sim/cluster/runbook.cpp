@@ -314,6 +314,7 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
     SUBCASE("its node has not queried the others yet, and reports that it would refuse") {
         s.kill_node("ns2");
         s.start_node("ns2");
+        s.runs(10ms);
         CHECK(s.report("ns2").services.front().refuses_rejoin);
         CHECK_FALSE(s.command("ns2", fairway::policies::RetryRejoin{name}).accepted);
     }
