@@ -20,7 +20,11 @@ constexpr Duration longest_skip = 5min;
 bool may_be_skipped(const IncidentPage& page, Now now) {
     using enum IncidentPage::Delivery;
     if (page.delivery == if_delivered) return true;
-    return !page.instance.empty() && page.delivery != when_steady && now.wall - page.since >= page_is_new;
+    if (page.instance.empty() || page.delivery == when_steady) return false;
+    // A member that lacks the previous revision cannot report its end, so the others would notify again.
+    // Only a critical page is worth that duplicate.
+    if (page.revision > 1 && page.severity != Severity::critical) return true;
+    return now.wall - page.since >= page_is_new;
 }
 
 } // namespace

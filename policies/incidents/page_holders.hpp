@@ -36,7 +36,7 @@ class PageHolders {
 
   private:
     struct Group {
-        bool late = false;                ///< all its pages are the cluster's, and none is new
+        bool late = false;                ///< each of its pages may be skipped
         std::optional<Instant> adopted{}; ///< when this node learned of it, if it was late by then
     };
     struct Member {

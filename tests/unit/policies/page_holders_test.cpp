@@ -36,10 +36,23 @@ TEST_CASE("page holders: an Alertmanager that has missed a page is skipped") {
     SUBCASE("until the other one fails") { a.holders.reset("west"); }
     SUBCASE("until the other one is removed") { a.holders.remove("west"); }
     SUBCASE("until another node has sent it the page") { a.holders.holds("east", {"site-east"}, a.now.mono); }
-    SUBCASE("until the next revision") { a.pages[0].since = a.now.wall; }
+    SUBCASE("until a new page of the group") { a.pages[0].since = a.now.wall; }
     SUBCASE("until this node is cut off") { a.pages[0].delivery = IncidentPage::Delivery::when_steady; }
     SUBCASE("unless the page is that of one node") { a.pages[0].instance.clear(); }
     SUBCASE("for five minutes") { CHECK(a.skips_east_after(299s)); }
+    CHECK_FALSE(a.skips_east_after(1s));
+}
+
+TEST_CASE("page holders: a later revision ends the skip only if it is critical") {
+    TwoAlertmanagers a;
+    a.holders.holds("west", {"site-east"}, a.now.mono);
+    REQUIRE(a.skips_east_after(20s));
+    a.pages[0].revision = 2;
+    a.pages[0].since = a.now.wall;
+    CHECK(a.skips_east_after(0s));
+    CHECK(a.holders.skipped("west", a.now.mono).empty());
+    SUBCASE("it is critical") { a.pages[0].severity = Severity::critical; }
+    SUBCASE("the holder fails") { a.holders.reset("west"); }
     CHECK_FALSE(a.skips_east_after(1s));
 }
 
