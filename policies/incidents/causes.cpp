@@ -322,6 +322,8 @@ Incident* Grouping::cause_in(const Standing& s, const std::string& datacenter, b
         Incident* cause = e.fit ? nullptr : cause_at(s, e);
         if (!cause || (urgent && cause->planned)) continue;
         if (!urgent || !datacenter.empty() || s.report->followed) return cause;
+        // Before a primary is known, the later failure may be that of a standby, which no client uses.
+        if (s.report->runs_runbook && e.in_plan) return cause;
         if (!found || cause->since > found->since + probe_round) found = cause;
     }
     return found;

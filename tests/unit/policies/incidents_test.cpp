@@ -96,6 +96,26 @@ TEST_CASE("a service says how it stands: its worst alarm, and since when it is i
     CHECK(*down.state_since - *moved.state_since >= 50s); // not when the first site failed
 }
 
+TEST_CASE("before a primary is known, an outage is due to the site that has the clients") {
+    Model m = world(2);
+    serve(m, "api", in_order(2));
+    Desk d(std::move(m));
+    d.everywhere(Sight::pass);
+    d.beats(30);
+    for (const int site : {0, 1}) {
+        d.now_sees(site_name(site), Sight::refuse);
+        d.beats(30);
+    }
+    Report r = d.engine.report(d.now);
+    ServiceReport& api = r.services.front();
+    api.endpoints[0].in_plan = true;
+    api.endpoints[1].in_plan = false;
+    SUBCASE("with a runbook") { api.runs_runbook = true; }
+    SUBCASE("without one it is due to the last failure") {}
+    group_incidents(r);
+    CHECK(incident_of(r, api.name, "all_down") == "datacenter-" + site_name(api.runs_runbook ? 0 : 1));
+}
+
 TEST_CASE("an approval that would make two primaries is not the next step: to stop the old one is") {
     Report r{.at = at(1h)};
     ServiceReport shop{.name = "shop.test", .state = ServiceStatus::switching};
