@@ -1,5 +1,5 @@
-// Threads of the DNS front: named for whoever looks at them, and deaf to signals: those that ask for
-// something are the main thread's, and SIGPIPE says what errno does.
+// Starts a named thread with all signals blocked, because the main thread handles them. A UDP worker
+// unblocks SIGURG, which interrupts its wait for a query.
 #pragma once
 
 #include <pthread.h>

@@ -181,7 +181,7 @@ struct ServiceReport {
     bool has_unlinked_servers = false; ///< as the service has: they do not know the overrides of this one
     bool runs_runbook = false; ///< it follows a primary, and has a promote hook
     std::string automatic_off; ///< why the failover would not complete if the followed site were lost now; empty: it would
-    bool leaves_nodes_behind = false; ///< that is the only reason, so the failover would still start
+    bool leaves_nodes_behind = false; ///< the failover would start, but a node would not follow it
     std::string fails_over_on{}; ///< in a pair: the node that would run that failover
     bool off_for_switch = false; ///< `running` is that reason
     bool delays_readiness = true; ///< while it is undecided or awaited

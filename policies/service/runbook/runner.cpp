@@ -2,6 +2,7 @@
 
 #include "config/diagnostics.hpp"
 #include "config/sentence.hpp"
+#include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
