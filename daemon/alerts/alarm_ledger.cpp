@@ -160,6 +160,13 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
     }
 }
 
+void AlarmLedger::drop_ends(const std::set<std::string>& groups) {
+    std::erase_if(entries_, [&](const auto& item) {
+        const auto& [labels, entry] = item;
+        return entry.ended && is_page(labels) && groups.contains(labels.at("page"));
+    });
+}
+
 void AlarmLedger::adopt(std::string_view response, Now now) {
     const auto fields = [](const JsonValue& object) {
         Alert::Fields all;

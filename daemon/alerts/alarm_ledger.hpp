@@ -49,6 +49,9 @@ class AlarmLedger {
     /// accepted all messages for a while.
     bool update(std::span<const policies::Alarm> alarms, Now now, std::vector<Alert> incidents = {},
                 bool steady = true);
+    /// Call it after update(), with the groups whose pages this Alertmanager lacks and is not sent. It would
+    /// report the end of an earlier revision as the end of the incident.
+    void drop_ends(const std::set<std::string>& groups);
     bool empty() const { return entries_.empty(); }
 
     /// Takes over this node's alerts from a response to GET /api/v2/alerts. The next update() ends those that

@@ -138,6 +138,7 @@ policies::PageHolders::Groups AlertmanagerSender::update_ledger() {
     }
     if (setup_.heartbeat) alerts.push_back(heartbeat_alert(setup_.node, *report_, now));
     ledger_.update(report_->alarms, report_->at, std::move(alerts), now >= steady_from_);
+    ledger_.drop_ends(skipped);
     return sent;
 }
 

@@ -108,8 +108,8 @@ struct World {
         for (policies::Alarm& a : now) a.since = clock_now().mono; // which may be less than the hour of an_alarm()
         control_thread.ask([&] { return alarms = std::move(now), reports.changed(), true; }, 5s);
     }
-    void page(std::chrono::seconds age) {
-        const IncidentPage p{.uid = "1", .group = "site-east", .since = clock_now().wall - age, .instance = "prod", .shared = true};
+    void page(std::chrono::seconds age, unsigned revision = 1) {
+        const IncidentPage p{.uid = "1", .group = "site-east", .revision = revision, .since = clock_now().wall - age, .instance = "prod", .shared = true};
         control_thread.ask([&] { return pages = {p}, reports.changed(), true; }, 5s);
     }
     void happen(std::uint64_t id) {
@@ -382,4 +382,30 @@ TEST_CASE("alerts: an Alertmanager that has missed a page gets it when the one t
     holder.say(503);
     w.happen(2);
     CHECK(returned.gets("site-east", 60s));
+}
+
+TEST_CASE("alerts: an Alertmanager that has lost a page does not get only the end of its old revision") {
+    Listener holder, rebooted;
+    holder.respond(R"([{"labels": {"page": "site-east"}}])");
+    rebooted.respond(R"([{"labels": {"page": "site-east"}}])");
+    World w;
+    w.page(1min);
+    w.alerts.configure({.alertmanagers = {{"http://" + rebooted.host, "", ""}, {"http://" + holder.host, "", ""}}}, "ns1");
+    REQUIRE(holder.gets("site-east"));
+    REQUIRE(rebooted.gets("site-east"));
+    rebooted.say(503);
+    const std::size_t before = rebooted.after(0).size();
+    w.happen(1);
+    rebooted.after(before + 1);
+    w.page(1min, 2);
+    w.raise({an_alarm("no_primary")});
+    w.happen(2);
+    REQUIRE(holder.gets("FairwayNoPrimary"));
+    // It returns in the pause after a failed message, and not between the requests of one attempt.
+    for (std::size_t n = before + 1; n < before + 8; ++n)
+        if (rebooted.after(n).back().body.find("FairwayNoPrimary") != std::string::npos) break;
+    rebooted.respond("[]");
+    rebooted.say(200);
+    REQUIRE(rebooted.gets("FairwayNoPrimary"));
+    CHECK(rebooted.after(0).back().body.find("site-east") == std::string::npos);
 }
