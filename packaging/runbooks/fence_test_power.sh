@@ -146,6 +146,16 @@ recover() {
     return "$status"
 }
 
+# The checks may pass before all that a switch needs has started, such as rbd-mirror.
+await_preflight() {
+    local end=$((SECONDS + fairway_boot_seconds))
+    until passes_preflight; do
+        stop_if_interrupted
+        ((SECONDS < end)) || fail "FAILED: $fairway_boot_seconds s after the standby has started, $finding"
+        sleep 2
+    done
+}
+
 finish() { # STATUS
     set +e
     [[ ! $current_agent ]] || recover
@@ -172,6 +182,7 @@ test_agents() {
         await_failed_probe
         recover || exit 1
     done
+    await_preflight
     has_agents_for_all "$to" || tell "Warning: $lack."
     tell "Every fence agent of $to works."
 }

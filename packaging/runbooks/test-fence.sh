@@ -51,11 +51,16 @@ check_agents() {
     done
 }
 
-# The settings must describe the same roles as the daemon sees.
-check_settings() {
+# On failure $finding is the reason.
+passes_preflight() {
     local output
-    output=$(FAIRWAY_FROM=$from FAIRWAY_SECONDS_LEFT=600 "$hooks_directory/preflight.sh" 2>&1 </dev/null) || fail "preflight fails: ${output##*$'\n'}"
+    output=$(FAIRWAY_FROM=$from FAIRWAY_SECONDS_LEFT=600 "$hooks_directory/preflight.sh" 2>&1 </dev/null) && return 0
+    finding="preflight fails: ${output##*$'\n'}"
+    return 1
 }
+
+# The settings must describe the same roles as the daemon sees.
+check_settings() { passes_preflight || fail "$finding"; }
 
 confirm() {
     local i reply
