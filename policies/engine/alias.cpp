@@ -407,7 +407,9 @@ bool Engine::State::review_aliases(Effects& out, Now now) {
             key, Change::alias_failing, Severity::warning,
             a.alias.deleted ? "there is no " + key.name + " any more" : trouble_text(key, a).text(), now));
     }
-    if (realiased.empty() && (!overrides.empty() || !binding->retired.empty())) {
+    // This runs after each probe, and the search reads all services.
+    const bool has_freeze = std::ranges::count(overrides, Override::Kind::freeze, &Override::kind) > 0;
+    if (realiased.empty() && (has_freeze || !binding->retired.empty())) {
         std::set<RetiredAddress> unbound = retired_addresses(*model, services);
         for (const auto& [address, checks] : binding->retired)
             if (unbound.erase(address) == 0) realiased.push_back(address.service);
