@@ -46,6 +46,7 @@ TEST_CASE("page holders: an Alertmanager that has missed a page is skipped") {
 TEST_CASE("page holders: a later revision ends the skip only if it is critical") {
     TwoAlertmanagers a;
     a.holders.holds("west", {"site-east"}, a.now.mono);
+    REQUIRE_FALSE(a.skips_east_after(0s));
     REQUIRE(a.skips_east_after(20s));
     a.pages[0].revision = 2;
     a.pages[0].since = a.now.wall;
