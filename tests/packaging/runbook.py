@@ -9,9 +9,10 @@ from packages import PACKAGING, CHECKS, HEAD, SHOP, Fairwayd, check, equal, shop
 from lab.fairwayd import program
 
 QUICK = "defaults: {check: {rise: 2, hold_down: 1s}}\n"  # the rejoined standby may take over soon
+# The stories run rejoin.sh themselves. If fairwayd ran it too, it could start the old primary between two of their steps.
 HOOKS = """
 failover: approval
-hooks: {use: postgresql, sites: "$sites", failback: {timeout: 120s}}
+hooks: {use: postgresql, sites: "$sites", rejoin: {exec: [/bin/true]}, failback: {timeout: 120s}}
 """
 # What stands for ssh: the machines are this one, and one that "is off" does not answer.
 REMOTE = """#!/bin/bash
