@@ -465,10 +465,10 @@ void Engine::State::settle_rejoin(const ServiceState& s, Effects& out, Now now) 
         if (!own || !e || other.rejoin_hook.running || databases_in(its, *e).size() > databases_in(c, *own).size()) continue;
         const bool planned = other.rejoin && other.rejoin->datacenter == site;
         if (!planned && !other.endpoints[*e].owes_rejoin) continue;
-        Transition& ended = add_transition(out.transitions, its, Change::rejoin_ended, Severity::info,
+        Transition& event = add_transition(out.transitions, its, Change::rejoin_ended, Severity::info,
                                            "the rejoin hook has finished for " + c.service.title());
-        ended.datacenter = site;
-        ended.subject = (planned ? other : s).rejoin->switch_id;
+        event.datacenter = site;
+        event.subject = (planned ? other : s).rejoin->switch_id;
         if (planned) other.rejoin.reset();
         other.endpoints[*e].owes_rejoin = false;
         update(other, out, now);
