@@ -38,7 +38,7 @@ template<class A> void transfer_evidence(A& a, Is<Ballot> auto& b) {
     VoteEvidence evidence = *b.evidence;
     bool is_open = evidence.breadth == Breadth::open;
     bool is_everywhere = evidence.breadth == Breadth::everywhere;
-    bool has_failure = evidence.failure.reason != Reason::ok;
+    bool has_failure = evidence.failure != ProbeFailure{}; // an unknown reason leaves only the detail
     std::string reason(to_string(evidence.failure.reason));
     a.flags(is_open, is_everywhere, evidence.overruled, has_failure);
     if (has_failure) a(reason, evidence.failure.detail);
