@@ -4,6 +4,7 @@
 
 #include <ldns/ldns.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 
@@ -51,6 +52,19 @@ unsigned bare_error(std::string_view message, const DnsQuestion& q) {
     return bare && LDNS_QR_WIRE(wire) && LDNS_ID_WIRE(wire) == q.id ? unsigned{wire[3]} & LDNS_RCODE_MASK : 0;
 }
 
+/// ldns 1.8 leaks a repeated TSIG record of the additional section, so that section is read as part of the
+/// authority section. The check uses neither.
+Packet parse_dns_packet(std::string_view message) {
+    if (message.size() < LDNS_HEADER_SIZE) return nullptr;
+    std::vector<std::uint8_t> wire(message.begin(), message.end());
+    const int records = std::min(LDNS_NSCOUNT(wire.data()) + LDNS_ARCOUNT(wire.data()), UINT16_MAX);
+    ldns_write_uint16(&wire[LDNS_NSCOUNT_OFF], static_cast<std::uint16_t>(records));
+    ldns_write_uint16(&wire[LDNS_ARCOUNT_OFF], 0);
+    ldns_pkt* read = nullptr;
+    if (ldns_wire2pkt(&read, wire.data(), wire.size()) != LDNS_STATUS_OK) return nullptr;
+    return Packet(read);
+}
+
 } // namespace
 
 std::string dns_query(const DnsQuestion& q) {
@@ -72,12 +86,8 @@ std::optional<DnsReply> read_dns_reply(std::string_view message, const DnsQuesti
     DnsReply reply;
     reply.rcode = bare_error(message, q);
     if (reply.rcode != 0) return reply;
-    ldns_pkt* read = nullptr;
-    if (ldns_wire2pkt(&read, reinterpret_cast<const std::uint8_t*>(message.data()), message.size()) !=
-        LDNS_STATUS_OK)
-        return std::nullopt;
-    const Packet p(read);
-    if (!ldns_pkt_qr(p.get()) || ldns_pkt_id(p.get()) != q.id || !asks(p.get(), q)) return std::nullopt;
+    const Packet p = parse_dns_packet(message);
+    if (!p || !ldns_pkt_qr(p.get()) || ldns_pkt_id(p.get()) != q.id || !asks(p.get(), q)) return std::nullopt;
 
     reply.rcode = ldns_pkt_get_rcode(p.get());
     reply.truncated = ldns_pkt_tc(p.get());

@@ -48,6 +48,13 @@ Packet with_version(Packet query) {
     return query;
 }
 
+/// ldns 1.8 leaks a repeated TSIG record of the additional section, which the question does not depend on.
+Packet without_additional(Packet query) {
+    query[10] = 0;
+    query[11] = 0;
+    return query;
+}
+
 } // namespace
 
 SnapshotPtr fuzz_world(const RateLimitSettings& rate_limit, std::uint64_t generation) {
@@ -147,7 +154,7 @@ void check_answer(Bytes query, const Snapshot& snapshot) {
         }
         const auto read_back = decode(reply);
         require(read_back.has_value(), "ldns cannot read it", copy);
-        if (const auto asked = decode(copy); asked && !read_back->question.empty())
+        if (const auto asked = decode(without_additional(copy)); asked && !read_back->question.empty())
             require(asked->question == read_back->question, "ldns sees another question", copy);
     }
 }
