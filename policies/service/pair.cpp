@@ -1,5 +1,6 @@
 #include "policies/service/pair.hpp"
 
+#include "policies/health/readiness.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/lone_start.hpp"
 #include "policies/service/promotion_signs.hpp"
@@ -204,6 +205,18 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
     return {std::move(next), !knows && may_be_failed_over(s, c)};
 }
 
+/// With --without-cluster, the peer may have promoted this node's standby while this node was down.
+bool may_have_missed_promotion(const ServiceState& s, const ServiceContext& c, const SiteClaim& own) {
+    const bool returns = s.pair.reviewed == Instant{} && c.votes->was_away && !c.votes->informed;
+    if (!returns && !s.pair.doubts_standby) return false;
+    if (!s.followed || is_in_contact(s, c) || !may_be_failed_over(s, c)) return false;
+    bool probed = true;
+    c.each_stateful(own.endpoint, [&](const MemberState& m) {
+        probed &= !looked_at(m) || m.health.last.ended >= s.pair.interrupted;
+    });
+    return !probed || (own.fresh && !own.superseded && own.epoch >= s.followed->epoch);
+}
+
 PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims,
                         PairSites sites) {
     const bool elsewhere = s.followed ? s.followed->endpoint == sites.other : claims[sites.other].fresh;
@@ -213,7 +226,8 @@ PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::spa
         d.standing.alone_since.reset();
         d.standing.promoted_here = false;
     }
-    d.abstains |= is_promotion_in_doubt(s, c, claims);
+    d.standing.doubts_standby = elsewhere && may_have_missed_promotion(s, c, claims[sites.own]);
+    d.abstains |= d.standing.doubts_standby || is_promotion_in_doubt(s, c, claims);
     d.standing.follows_peer = elsewhere && s.followed;
     d.standing.may_fail_over_until = permission_until(s, c, sites);
     return d;
@@ -249,7 +263,8 @@ void review_pair(Turn& t) {
     else if (own) t.abstains = standing.abstains_since && seat(t.s, t.c) == own && before != Basis::sole;
     else if (!sites) standing = {.abstains_since = standing.abstains_since};
     else if (!t.c.votes) // A preview has no news.
-        t.abstains = standing.abstains_since && seat(t.s, t.c) != sites->other && before != Basis::sole;
+        t.abstains = standing.abstains_since && (standing.doubts_standby || seat(t.s, t.c) != sites->other) &&
+                     before != Basis::sole;
     else {
         if (standing.reviewed != Instant{} && now - standing.reviewed > longest_pause)
             standing = after_pause(standing, now);
@@ -305,6 +320,7 @@ PairStanding after_reconnection(PairStanding standing, Instant now) {
 
 PairStanding after_accepted_claim(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     PairStanding next = s.pair;
+    next.doubts_standby = false;
     const auto sites = sites_of(c);
     if ((sites ? sites->own : site_in_larger_cluster(c)) == e) next.basis = Basis::sole;
     return next;
@@ -356,6 +372,14 @@ OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) 
     const auto promoted = promoted_after_fence(s, c);
     const std::string& standby = promoted ? c.datacenter(*promoted) : peer.datacenter;
     OperatorMessage message{self.name + " abstains, and returns SERVFAIL for " + c.service.title() + ". "};
+    if (const auto sites = sites_of(c); sites && s.pair.doubts_standby) {
+        message.prose += "It cannot know whether " + peer.name + " has moved the primary to " +
+                         self.datacenter + " in its absence";
+        for (const EndpointIndex e : {sites->own, sites->other})
+            message.offers.push_back(
+                accept_claim_offer("if you know that the primary is in " + c.datacenter(e), c, e));
+        return message;
+    }
     if (promoted) message.prose += "It cannot know whether the promotion in " + standby + " has taken effect";
     else
         message.prose += "It cannot know whether the primary is still in " + self.datacenter + ", because " +

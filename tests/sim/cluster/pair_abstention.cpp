@@ -402,3 +402,37 @@ TEST_CASE("G4: a node that has started alone abstains if the standby is promoted
     CHECK(s.answer(s.home) != "SERVFAIL");
     CHECK(s.answer(s.home) == s.answer(s.away));
 }
+
+TEST_CASE("L30: a node whose standby was promoted in its absence never names the replaced primary") {
+    for (const bool linked : {false, true})
+        in_both_directions([&](PairStory& s) {
+            CAPTURE(linked);
+            s.power_off(s.away.node);
+            s.runs(20s);
+            s.database(s.home).crash();
+            s.runs(2min);
+            REQUIRE(s.approve(s.home.node, s.waiting_switch(s.home), true).accepted);
+            s.runs(30s);
+            s.links(linked, linked);
+            s.answered = [&](const std::string&, const std::string&, const std::string& answer) {
+                CHECK_FALSE(mentions(answer, s.home.site));
+            };
+            s.start_node(s.away.node);
+            s.runs(15s);
+            CHECK(s.answer(s.away) == s.away.site);
+        });
+}
+
+TEST_CASE("L30: the standby's node boots alone, and answers after one probe of the standby") {
+    for (const bool crashed : {false, true})
+        in_both_directions([&](PairStory& s) {
+            CAPTURE(crashed);
+            s.power_off(s.away.node);
+            if (crashed) s.database(s.away).crash();
+            s.runs(1min);
+            s.links(false, false);
+            s.start_node(s.away.node);
+            s.runs(3s);
+            CHECK(s.answer(s.away) == s.home.site);
+        });
+}
