@@ -206,7 +206,8 @@ PairDecision judge_own_site(const ServiceState& s, const ServiceContext& c, std:
 }
 
 /// With --without-cluster, the peer may have promoted this node's standby while this node was down.
-bool may_have_missed_promotion(const ServiceState& s, const ServiceContext& c, const SiteClaim& own) {
+bool may_have_missed_promotion(const ServiceState& s, const ServiceContext& c, const SiteClaim& own,
+                               const SiteClaim& other) {
     const bool returns = s.pair.reviewed == Instant{} && c.votes->was_away && !c.votes->informed;
     if (!returns && !s.pair.doubts_standby) return false;
     if (!s.followed || is_in_contact(s, c) || !may_be_failed_over(s, c)) return false;
@@ -214,7 +215,9 @@ bool may_have_missed_promotion(const ServiceState& s, const ServiceContext& c, c
     c.each_stateful(own.endpoint, [&](const MemberState& m) {
         probed &= !looked_at(m) || m.health.last.ended >= s.pair.interrupted;
     });
-    return !probed || (own.fresh && !own.superseded && own.epoch >= s.followed->epoch);
+    const bool sees_database = own.answers || other.answers || is_seen_as_standby(own, s, c);
+    const bool claims_role = own.fresh && !own.superseded && own.epoch >= s.followed->epoch;
+    return !probed || !sees_database || claims_role;
 }
 
 PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims,
@@ -226,7 +229,8 @@ PairDecision judge_pair(const ServiceState& s, const ServiceContext& c, std::spa
         d.standing.alone_since.reset();
         d.standing.promoted_here = false;
     }
-    d.standing.doubts_standby = elsewhere && may_have_missed_promotion(s, c, claims[sites.own]);
+    d.standing.doubts_standby =
+        elsewhere && may_have_missed_promotion(s, c, claims[sites.own], claims[sites.other]);
     d.abstains |= d.standing.doubts_standby || is_promotion_in_doubt(s, c, claims);
     d.standing.follows_peer = elsewhere && s.followed;
     d.standing.may_fail_over_until = permission_until(s, c, sites);
@@ -375,9 +379,13 @@ OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) 
     if (const auto sites = sites_of(c); sites && s.pair.doubts_standby) {
         message.prose += "It cannot know whether " + peer.name + " has moved the primary to " +
                          self.datacenter + " in its absence";
+        const auto claims = claims_of(s, c);
         for (const EndpointIndex e : {sites->own, sites->other})
-            message.offers.push_back(
-                accept_claim_offer("if you know that the primary is in " + c.datacenter(e), c, e));
+            if (claims[e].fresh)
+                message.offers.push_back(
+                    accept_claim_offer("if you know that the primary is in " + c.datacenter(e), c, e));
+        if (message.offers.empty())
+            message.prose += ". Start the database in " + self.datacenter + ", or reconnect the nodes";
         return message;
     }
     if (promoted) message.prose += "It cannot know whether the promotion in " + standby + " has taken effect";

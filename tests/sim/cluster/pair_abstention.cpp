@@ -423,16 +423,38 @@ TEST_CASE("L30: a node whose standby was promoted in its absence never names the
         });
 }
 
-TEST_CASE("L30: the standby's node boots alone, and answers after one probe of the standby") {
+TEST_CASE("L30: the standby's node boots alone, and answers if it sees the standby or the primary") {
     for (const bool crashed : {false, true})
         in_both_directions([&](PairStory& s) {
             CAPTURE(crashed);
             s.power_off(s.away.node);
+            s.power_off(s.home.node);
             if (crashed) s.database(s.away).crash();
+            s.runs(1min);
+            s.links(crashed, crashed);
+            s.start_node(s.away.node);
+            s.runs(3s);
+            CHECK(s.answer(s.away) == s.home.site);
+        });
+}
+
+TEST_CASE("G4: the standby's node boots, and sees neither its peer nor a database") {
+    for (const std::string end : {"standby", "peer"})
+        in_both_directions([&](PairStory& s) {
+            CAPTURE(end);
+            s.power_off(s.away.node);
+            s.database(s.away).crash();
             s.runs(1min);
             s.links(false, false);
             s.start_node(s.away.node);
-            s.runs(3s);
+            s.runs(10min);
+            CHECK(s.answer(s.away) == "SERVFAIL");
+            CHECK(s.answer(s.home) == s.home.site);
+            CHECK(mentions(s.alarm(s.away.node, "abstains"), "in its absence"));
+            CHECK_FALSE(mentions(s.alarm(s.away.node, "abstains"), "--accept-claim")); // It would be refused.
+            if (end == "standby") s.database(s.away).recover();
+            if (end == "peer") s.links(true, true);
+            s.runs(20s);
             CHECK(s.answer(s.away) == s.home.site);
         });
 }
