@@ -34,7 +34,10 @@ Schedule world_with(std::initializer_list<const char*> words, std::vector<Event>
 }
 
 Schedule runbook_world(std::vector<Event> events = {}) {
-    return world_with({"follow", "failover: automatic", "prepare", "unfence", "rejoin"}, std::move(events));
+    Schedule schedule =
+        world_with({"follow", "failover: automatic", "prepare", "unfence", "rejoin"}, std::move(events));
+    schedule.seed = 2; // With seed 1, each promote hook fails after its effect, and an operator steps in.
+    return schedule;
 }
 Schedule weighted_world(bool cluster = false) {
     return world_with({"policy: weighted", "application: web"}, {}, cluster);
