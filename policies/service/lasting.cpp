@@ -397,6 +397,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
       [&](auto unbroken) { s.pair.basis = unbroken ? Basis::unbroken : s.pair.basis; });
     a("pair_sole", s.pair.basis == Basis::sole,
       [&](auto sole) { s.pair.basis = sole ? Basis::sole : s.pair.basis; });
+    a("doubts_standby", s.pair.doubts_standby);
     if (!A::reads || s.start.warm()) describe_told(a, s);
 }
 

@@ -22,7 +22,8 @@ LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& 
     PairStanding next{.reviewed = s.pair.reviewed, .abstains_since = s.pair.abstains_since};
     if (!s.followed || s.followed->endpoint != own || votes.acts() || votes.added_by_reload) return {next};
     if (votes.informed) { // The records of the others arrive after the connection, and may await a probe.
-        const bool has_waited = next.abstains_since && next.reviewed >= votes.asks_until;
+        const bool opening_is_over = !votes.was_away || next.reviewed >= votes.asks_until;
+        const bool has_waited = next.abstains_since && opening_is_over;
         const bool awaits = now - next.reviewed < records_arrive || votes.claims.contains(c.service.title());
         return {next, has_waited && awaits};
     }
@@ -31,7 +32,7 @@ LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& 
     const auto may_be_promoted = [&](const SiteClaim& site) {
         return site.endpoint != own && !is_seen_as_standby(site, s, c);
     };
-    const bool has_missed_time = votes.was_away || now >= votes.asks_until;
+    const bool has_missed_time = votes.was_away || s.pair.doubts_standby || now >= votes.asks_until;
     return {next, has_missed_time && next.basis != PairStanding::Basis::sole &&
                       std::ranges::any_of(claims, may_be_promoted) && may_be_failed_over(s, c)};
 }
@@ -45,11 +46,10 @@ std::optional<EndpointIndex> site_in_larger_cluster(const ServiceContext& c) {
 }
 
 void review_lone_start(Turn& t, EndpointIndex own) {
-    const PairStanding::Basis before = t.s.pair.basis;
     LoneStartDecision d = judge_lone_start(t.s, t.c, t.claims, own);
+    d.standing.doubts_standby = d.abstains;
     t.s.pair = std::move(d.standing);
     t.abstains = d.abstains;
-    t.noted |= t.s.pair.basis != before;
     if (t.abstains) t.due(t.c.now.mono + 1s);
     if (!t.c.votes->informed) t.due(t.c.votes->asks_until);
 }

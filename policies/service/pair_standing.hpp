@@ -17,13 +17,13 @@ struct PairStanding {
         unbroken, ///< its database has claimed the role without a break since the last news
         sole      ///< the peer cannot fail over automatically before the two are connected again
     };
-    Basis basis = Basis::none; ///< the only field that is stored
+    Basis basis = Basis::none; ///< only this and `doubts_standby` are stored
 
     std::optional<Instant> alone_since{}; ///< there has been no sign of the other datacenter since then
     std::optional<Instant> may_fail_over_until{}; ///< without the peer
     bool follows_peer = false;                    ///< the primary is in the peer's datacenter
     bool promoted_here = false;  ///< this process has seen its own standby promoted, and no break since
-    bool doubts_standby = false; ///< its own standby may have been promoted while this node was down
+    bool doubts_standby = false; ///< a standby may have been promoted while this node was down
     /// The ids of the switch and of the rejoin that may continue without the peer.
     std::string cleared_switch{}, cleared_rejoin{};
     Instant reviewed{};

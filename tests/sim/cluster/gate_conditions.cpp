@@ -23,6 +23,12 @@ TEST_CASE("G4: a node that has started alone abstains until it has applied the r
     s.answered = [](const std::string& node, const std::string&, const std::string& answer) {
         CHECK_MESSAGE(answer != "east", node);
     };
+    SUBCASE("in one run") {}
+    SUBCASE("also after a quick restart") {
+        s.stop_node("ns1");
+        s.start_node("ns1");
+        s.runs(30s);
+    }
     s.world().private_link = false;          // Only the records can show the promotion to ns1.
     s.world().target(db_east).slow = 3500ms; // They apply after its next probe.
     s.heal("east");

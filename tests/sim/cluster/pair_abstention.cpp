@@ -449,6 +449,10 @@ TEST_CASE("G4: the standby's node boots, and sees neither its peer nor a databas
             s.start_node(s.away.node);
             s.runs(10min);
             CHECK(s.answer(s.away) == "SERVFAIL");
+            s.stop_node(s.away.node); // A quick restart or an upgrade brings no news.
+            s.start_node(s.away.node);
+            s.runs(1min);
+            CHECK(s.answer(s.away) == "SERVFAIL");
             CHECK(s.answer(s.home) == s.home.site);
             CHECK(mentions(s.alarm(s.away.node, "abstains"), "in its absence"));
             CHECK_FALSE(mentions(s.alarm(s.away.node, "abstains"), "--accept-claim")); // It would be refused.

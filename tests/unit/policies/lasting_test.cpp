@@ -139,6 +139,7 @@ TEST_CASE("every field that lasts is stored and read back") {
     Model m = world(3);
     serve(m, "www", in_order(3));
     ServiceState s = eventful(m);
+    s.pair.doubts_standby = true;
     std::string unset; // The two fields of a pair exclude each other.
     SUBCASE("unbroken") { s.pair.basis = PairStanding::Basis::unbroken, unset = "pair_sole"; }
     SUBCASE("sole") { s.pair.basis = PairStanding::Basis::sole, unset = "pair_unbroken"; }
