@@ -108,12 +108,14 @@ class Walk {
                                                     "possible. The failover rules apply instead");
         if (s_.by_positions() && lost_its_primary()) return skip_catch_up();
         if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
-        if (s_.awaits_automatic_promotion() && (!s_.waits() || waits_for_lag())) return promote_or_turn_back();
+        if (s_.awaits_automatic_promotion() && (!s_.waits() || waits_for_target())) return promote_or_turn_back();
         return take_step();
     }
 
-    bool waits_for_lag() const {
-        return s_.waits_for(Wait::Cause::blocker) && s_.wait->blocker.id == BlockerId::data_at_risk;
+    bool waits_for_target() const {
+        if (!s_.waits_for(Wait::Cause::blocker)) return false;
+        const BlockerId id = s_.wait->blocker.id;
+        return id == BlockerId::data_at_risk || id == BlockerId::target_unhealthy;
     }
 
     /// A primary that was only unreachable has writes that a promotion would lose (L17a).
@@ -130,7 +132,7 @@ class Walk {
         if (!s_.waits() || view_.target_data == TargetData::unknown || foremost(view_.gate(GateStep::promote)))
             return take_step();
         end_wait(s_, view_.service);
-        enter(s_.step, "the lag of the database in " + s_.to + " is within max_lag again, so the switch continues");
+        enter(s_.step, s_.to + " is healthy and within max_lag again, so the switch continues");
         return true;
     }
 

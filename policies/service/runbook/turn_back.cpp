@@ -3,6 +3,7 @@
 #include "policies/service/database.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
 #include "policies/timeouts.hpp"
 
@@ -48,6 +49,8 @@ bool returned_broken(const Switch& w, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from);
     const auto passed = from ? primary_passed(c, *from) : std::nullopt;
     if (!passed) return false;
+    // With synchronous replication, a sound application fails until the standby is connected again.
+    if (awaited_standby(c, *from)) return false;
     const auto may_work = [&](const MemberHealth& health) {
         const Observation& last = health.last;
         return last.outcome != Outcome::fail || !last.answered() || last.begun < c.now.at(w.started) ||

@@ -143,3 +143,29 @@ TEST_CASE("L17a, G2: a short restart before the turn back does not promote a sta
     CHECK(s.hooks_run() == "fence east");
     CHECK(s.waiting_switch(s.away) != "");
 }
+
+TEST_CASE("L17a: it turns back although the application fails while commits wait for the standby") {
+    PairStory s(false);
+    s.database(s.home).cluster().synchronous = true;
+    s.runs(10s);
+    s.links(false, false);
+    s.target(web_east, saying::status(503));
+    interrupt(s);
+    s.runs(15s);
+    CHECK(s.hooks_run() == turned_back);
+}
+
+TEST_CASE("L17a: it waits for the application of the target, and continues when that has recovered") {
+    const std::string web_west = "10.2.0.1:8080";
+    PairStory s(false);
+    s.runbook().programs[Step::fence].takes = 9s;
+    s.lose_power(s.home);
+    s.run_until_hook(Step::fence);
+    s.target(web_west, saying::status(503));
+    s.runs(30s);
+    CHECK(s.hooks_run() == "fence east");
+    CHECK(mentions(s.alarm("ns2", "approval"), "application in west is unhealthy"));
+    s.world().target(web_west).says.reset();
+    s.runs(1min);
+    CHECK(s.answer(s.away) == "west");
+}
