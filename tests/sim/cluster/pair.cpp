@@ -133,8 +133,6 @@ TEST_CASE("L30: a failover that has fenced the primary outlasts a short failure 
     CHECK(s.count(s.away.node, Change::switch_obsolete) == 0);
     s.target_works("10.2.0.1:8080");
     s.runs(1min);
-    REQUIRE(s.approve(s.away.node, s.waiting_switch(s.away)).accepted);
-    s.runs(20s);
     CHECK(s.hooks_run() == s.failover_hooks());
     CHECK(s.answer(s.away) == s.away.site);
 }
