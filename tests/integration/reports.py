@@ -44,8 +44,24 @@ class World:
     def period(self) -> Json:
         return self.ask("report", "--since", "1d")
 
-    def drill_result(self) -> Json:
-        wait_until("the result is stored", lambda: self.ask("report", "last-drill")["drill"]["result"] != "running", 20)
+    def newest_line(self) -> int:
+        return max((e["number"] for e in self.ask("history", "--limit", "1")["entries"]), default=0)
+
+    def lines_after(self, number: int) -> list[Json]:
+        return [e for e in self.ask("history", "--limit", "500")["entries"] if e["number"] > number]
+
+    def lose_east(self, *options: str) -> None:
+        """An answer is published, and its outage recorded, before its state is stored. Its history line comes after the state."""
+        before = self.newest_line()
+        self.fairway.ctl("drill", "lose", "east", *options)
+        wait_until("the new answer is stored", lambda: any(
+            e["what"] == "plan-changed" and e["service"] == WWW and e["drill"] for e in self.lines_after(before)), 30)
+        wait_until("both outages are stored", lambda: service(r := self.ask("report", "last-drill"), WWW).get("until")
+                   and service(r, SHOP).get("last_outage", {}).get("needs_hooks"), 30)
+
+    def drill_result(self, number: int) -> Json:
+        wait_until("the result is stored", lambda: number == sum(
+            i["type"] == "drill" and i["result"] != "running" for i in self.ask("incidents")["incidents"]), 20)
         return self.ask("report", "last-drill")
 
 
@@ -64,13 +80,11 @@ def _(world: World) -> None:
 @story("a drill passes, survives a crash, marks its recovery, and keeps the operator's text as text", stop=True)
 def _(world: World) -> None:
     fairway = world.fairway
-    fairway.ctl("drill", "lose", "east", "--reason", HOSTILE)
-    wait_until("both outages are stored", lambda: service(r := world.ask("report", "last-drill"), WWW).get("until")
-               and service(r, SHOP).get("last_outage", {}).get("needs_hooks"), 30)
+    world.lose_east("--reason", HOSTILE)
     fairway.kill()
     fairway.start(env=world.environment)
     fairway.ctl("drill", "abort")
-    report = world.drill_result()
+    report = world.drill_result(1)
     equal((report["drill"]["result"], report["drill"]["reason"], report["crashes"]), ("pass", HOSTILE, 1), str(report["drill"]))
     equal((service(report, WWW)["rto"]["status"], service(report, SHOP)["last_outage"]["end"]), ("met", "drill_ended"), "services")
     check("Result: pass" in fairway.ctl("drill", "status"), "drill status has the result")
@@ -84,15 +98,13 @@ def _(world: World) -> None:
     fairway = world.fairway
     fairway.ctl("drill", "lose", "east", "--for", "200ms")
     wait_until("it has expired", lambda: not world.ask("drill", "status")["running"], 20)
-    equal(world.drill_result()["drill"]["result"], "fail", "the short drill")
-    before = world.ask("history", "--limit", "1")["entries"][0]["number"]
-    fairway.ctl("drill", "lose", "east")
-    wait_until("both outages are stored", lambda: service(r := world.ask("report", "last-drill"), WWW).get("until")
-               and service(r, SHOP).get("last_outage", {}).get("needs_hooks"), 30)
+    equal(world.drill_result(2)["drill"]["result"], "fail", "the short drill")
+    before = world.newest_line()
+    world.lose_east()
     fairway.ctl("drill", "abort")
     world.await_health()
-    world.drill_result()
-    entries = [e for e in world.ask("history", "--limit", "500")["entries"] if e["number"] > before]
+    world.drill_result(3)
+    entries = world.lines_after(before)
     check({"drill", "end drill", "endpoint-fit"} <= {e["what"] for e in entries}, f"the history: {entries}")
     equal([e for e in entries if not e["drill"]], [], "unmarked lines")
     equal([i["result"] for i in world.ask("incidents")["incidents"] if i["type"] == "drill"], ["pass", "fail", "pass"], "drills")
