@@ -13,10 +13,9 @@ namespace {
 constexpr std::size_t most_asked = 64; // of the records of one text: a fuzzer wants many texts
 
 Packet question(const RecordView& record) {
-    Packet q(header_size);
+    Packet q(header_size + record.owner.size() + 4);
     put16(&q[4], 1);
-    q.insert(q.end(), record.owner.begin(), record.owner.end());
-    q.resize(q.size() + 4);
+    std::ranges::copy(record.owner, q.begin() + header_size);
     put16(&q[q.size() - 4], record.type);
     put16(&q[q.size() - 2], class_in);
     return q;
