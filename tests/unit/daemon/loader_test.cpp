@@ -14,6 +14,7 @@ using namespace fairway::daemon;
 namespace {
 
 constexpr const char* good = R"(
+state: {directory: .}
 dns: {listen: ["127.0.0.1:5300"]}
 zones: {example.com: {nameservers: {ns1: [127.0.0.1]}}}
 datacenters: {east: {}, west: {}}
@@ -92,7 +93,8 @@ TEST_CASE("what would take most of the services or zones away has to be forced")
     CHECK(r.adopted.size() == 2);
     CHECK(r.loader->reload({"ann", "here"}, true).get().accepted);
     CHECK(r.adopted.size() == 3);
-    r.write("zones: {example.net: {nameservers: {ns1: [127.0.0.1]}}}\ndatacenters: {east: {}}\n"
+    r.write("state: {directory: .}\n"
+            "zones: {example.net: {nameservers: {ns1: [127.0.0.1]}}}\ndatacenters: {east: {}}\n"
             "dns: {listen: [\"127.0.0.1:5300\"]}\nservices: {web.example.net: {policy: weighted, unchecked: "
             "true, "
             "endpoints: {east: {addresses: [192.0.2.1]}}}}\n");
@@ -155,7 +157,7 @@ TEST_CASE("what sockets and files in use depend on needs a restart") {
     SUBCASE("") {
         r.write(std::string(good) + "control: {socket: /tmp/other.sock}\n"), key = "control.socket";
     }
-    SUBCASE("") { r.write(std::string(good) + "state: {directory: /tmp/other}\n"), key = "state.directory"; }
+    SUBCASE("") { r.write_with("directory: .", "directory: other"), key = "state.directory"; }
     SUBCASE("") { r.write(std::string(good) + "http: {listen: \"127.0.0.1:1\"}\n"), key = "http.listen"; }
     SUBCASE("") { r.write(std::string(good) + "probes: {threads: 1}\n"), key = "probes.threads"; }
     const auto result = r.loader->reload({"ann", "here"}).get();
