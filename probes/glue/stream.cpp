@@ -63,8 +63,16 @@ void note_verdict(void* ssl, void*, CRYPTO_EX_DATA*, int, long, void*) noexcept 
     if (ssl) last_verdict = SSL_get_verify_result(static_cast<const SSL*>(ssl));
 }
 
-std::string openssl_text() {
-    const unsigned long e = ERR_peek_last_error();
+/// Empties OpenSSL's error queue. Version 3.5 adds a system error after the cause if it cannot send its
+/// alert.
+unsigned long take_tls_error() {
+    unsigned long last = 0;
+    while (const unsigned long e = ERR_get_error())
+        if (ERR_GET_LIB(e) != ERR_LIB_SYS) last = e;
+    return last;
+}
+
+std::string openssl_text(unsigned long e) {
     const char* text = e ? ERR_reason_error_string(e) : nullptr;
     return text ? text : "TLS";
 }
@@ -154,21 +162,21 @@ Heard Stream::failure(int result) const {
     const int saved = errno;
     if (!tls_) return {reason_of_errno(saved, to_), std::strerror(saved), {}};
     const int error = SSL_get_error(tls_->get(), result);
+    const unsigned long cause = take_tls_error();
     Heard h;
     if (error == SSL_ERROR_SYSCALL && saved != 0) {
         h.reason = reason_of_errno(saved, to_);
         h.detail = std::strerror(saved);
     } else if (const long verdict = SSL_get_verify_result(tls_->get());
-               ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+               ERR_GET_REASON(cause) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
         h.reason = reason_of_verdict(verdict);
         h.detail = X509_verify_cert_error_string(verdict);
-    } else if (error == SSL_ERROR_SYSCALL ||
-               ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_UNEXPECTED_EOF_WHILE_READING) {
+    } else if (error == SSL_ERROR_SYSCALL || ERR_GET_REASON(cause) == SSL_R_UNEXPECTED_EOF_WHILE_READING) {
         h.reason = Reason::closed;
         h.detail = "ended without a goodbye";
     } else {
         h.reason = Reason::tls_failure;
-        h.detail = openssl_text();
+        h.detail = openssl_text(cause);
     }
     return h;
 }
@@ -198,7 +206,7 @@ Task<Heard> Stream::start_tls(TlsClient& client, const TlsSettings& settings, st
     SSL_CTX* context = client.impl_->context(settings);
     if (!context) {
         heard.reason = Reason::internal;
-        heard.detail = "a certificate file cannot be used: " + openssl_text();
+        heard.detail = "a certificate file cannot be used: " + openssl_text(take_tls_error());
         co_return heard;
     }
     tls_ = std::make_unique<Tls>(Tls{*client.impl_, Handle(SSL_new(context))});
