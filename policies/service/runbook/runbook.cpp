@@ -120,8 +120,7 @@ class Walk {
 
     /// A primary that was only unreachable has writes that a promotion would lose (L17a).
     bool promote_or_turn_back() {
-        const bool reversible = !s_.fence.powered_off && can_roll_back(s_, view_.service);
-        if (reversible && view_.source_returned && view_.target_data != TargetData::complete) {
+        if (should_turn_back(s_, view_)) {
             const WallTime due = s_.fence.ended + std::chrono::ceil<WallTime::duration>(last_writes_arrive_within);
             if (view_.now.wall >= due)
                 return give_up(s_.from + " was only unreachable, and the database in " + s_.to + " lacks its last writes");
@@ -493,6 +492,11 @@ RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view) {
     Walk walk(s, hook_running, view);
     walk.give_up(std::move(why));
     return std::move(walk).said();
+}
+
+bool should_turn_back(const Switch& s, const RunbookView& view) {
+    const bool reversible = !s.fence.powered_off && can_roll_back(s, view.service);
+    return reversible && view.source_returned && view.target_data != TargetData::complete;
 }
 
 } // namespace fairway::policies

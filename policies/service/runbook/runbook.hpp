@@ -73,4 +73,7 @@ void accept_two_primaries(Switch& s);
 /// Begins to undo the fence; can_roll_back() has to hold.
 RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view);
 
+/// The failover turns back unless the last writes reach the target in time (L17a).
+bool should_turn_back(const Switch& s, const RunbookView& view);
+
 } // namespace fairway::policies

@@ -228,7 +228,9 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
         view.target_data = target_data(running, s, c);
     }
     if (to) {
-        view.target_failed = target_failed(s, c, *to) && !awaits_only_standby(running, s, c) &&
+        // `unfence` needs only the target's database, to verify that it was not promoted.
+        const bool turns_back = should_turn_back(running, view) && !target_down(c, *to);
+        view.target_failed = target_failed(s, c, *to) && !turns_back && !awaits_only_standby(running, s, c) &&
                              !may_be_half_promoted(running, c, *to) && !is_tolerated(running, s, c, *to);
         view.lag = lag_of(s, c, *to);
     }

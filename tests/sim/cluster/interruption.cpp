@@ -169,3 +169,25 @@ TEST_CASE("L17a: it waits for the application of the target, and continues when 
     s.runs(1min);
     CHECK(s.answer(s.away) == "west");
 }
+
+TEST_CASE("L17a: it turns back although the application of the target fails") {
+    for (const Duration delay : {0s, 3s, 8s}) {
+        ClusterStory s(sites(2, {{"shop", pair_service}}, with_references),
+                       {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd);
+        s.runbook().verifies = true;
+        s.runbook().programs[Step::fence].takes = 9s;
+        s.runs(1min);
+        s.world().database("west").stream_stalls = true;
+        s.isolate("east");
+        s.runs(10s);
+        s.heal("east");
+        s.runs(delay);
+        s.world().target("10.2.0.1:8080").says = saying::status(503);
+        s.runs(15s);
+        s.world().target("10.2.0.1:8080").says.reset();
+        s.world().database("west").stream_stalls = false;
+        s.runs(1min);
+        CHECK(s.runbook().text() == turned_back);
+        CHECK(s.world().database("east").takes_writes());
+    }
+}
