@@ -48,8 +48,8 @@ std::string fenced_source(const Report& r, const MemberReport& m) {
         const auto& w = s.running;
         const auto& end = s.last_switch;
         const bool is_open = w && !w->requested() && w->fence.begun() && w->to == m.datacenter;
-        const bool has_turned_back = end && !end->done && end->fence_begun && end->to == m.datacenter &&
-                                     r.at.wall_at(m.failing_since) <= end->at && r.at.wall - end->at < 2min;
+        const bool has_turned_back =
+            end && !end->done && end->fence_begun && end->to == m.datacenter && r.at.wall - end->at < 2min;
         if ((is_open || has_turned_back) && std::ranges::count(m.services, s.name) > 0)
             return is_open ? w->from : end->from;
     }

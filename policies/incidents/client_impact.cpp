@@ -32,11 +32,24 @@ bool is_part_of_switchover(const Report& r, const Alarm& a, const ServiceReport&
     return r.at.wall_at(a.since) - moved.last_switch->at < tolerated_outage;
 }
 
+/// The fence of this datacenter has just been undone, and its targets pass, though not yet `rise` times.
+bool recovers_from_rollback(const Report& r, const ServiceReport& s, const std::string& datacenter) {
+    const auto& end = switching(r, s).last_switch;
+    if (!end || end->done || !end->fence_begun || end->from != datacenter) return false;
+    const auto still_fails = [&](const MemberReport& m) {
+        const bool is_healthy = m.verdict == Readiness::ready && m.requirements != Readiness::unready;
+        return m.datacenter == datacenter && !is_healthy && !m.recovers &&
+               std::ranges::count(m.services, s.name) > 0;
+    };
+    return r.at.wall - end->at < 30s && std::ranges::none_of(r.members, still_fails);
+}
+
 /// Whether DNS still sends clients to the unhealthy endpoint of this alarm.
 bool serves_unhealthy(const Report& r, const Alarm& a, const ServiceReport& s) {
     const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
     if (e == s.endpoints.end() || !e->in_plan || e->share <= 0 || e->held_down || is_down(s)) return false;
     if (e->application != Readiness::unready && (e->stateful != Readiness::unready || e->fit)) return false;
+    if (recovers_from_rollback(r, s, a.datacenter)) return false;
     const bool held = s.state == ServiceStatus::frozen || e->braked || !e->ordered.empty();
     return held || lasts_too_long(r, a, s);
 }

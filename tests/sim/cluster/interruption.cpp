@@ -191,3 +191,35 @@ TEST_CASE("L17a: it turns back although the application of the target fails") {
         CHECK(s.world().database("east").takes_writes());
     }
 }
+
+TEST_CASE("L17a: after turning back, the same page says whether clients fail, and covers a late lag") {
+    bool lag_lasts = false, application_fails = false;
+    SUBCASE("everything recovers") {}
+    SUBCASE("the lag lasts") { lag_lasts = true; }
+    SUBCASE("the application fails again") { application_fails = true; }
+    std::string yaml = sites(2, {{"shop", pair_service}}, with_references);
+    yaml.replace(yaml.find("max_lag: 10s"), 12, "max_lag: 40s");
+    ClusterStory s(yaml, {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd);
+    Pager pager(s);
+    s.without_invariants();
+    s.runbook().verifies = true;
+    s.runbook().programs[Step::fence].takes = 9s;
+    pager.runs(1min);
+    s.world().database("west").stream_stalls = true;
+    s.isolate("east");
+    pager.runs(10s);
+    s.heal("east");
+    for (int n = 0; n < 60 && s.runbook().text() != turned_back; ++n) pager.runs(1s);
+    if (application_fails) s.world().target(web_east).says = saying::status(503);
+    pager.runs(20s);
+    INFO(pager.log());
+    REQUIRE(s.runbook().text() == turned_back);
+    CHECK(mentions(pager.notifications().back().summary, "are failing") == application_fails);
+    pager.runs(70s);
+    s.world().database("west").stream_stalls = lag_lasts;
+    for (auto& database : s.world().clusters()) database.settle();
+    pager.runs(5min);
+    const std::string pages = pager.take();
+    CHECK_FALSE(mentions(pages, "site-west"));
+    CHECK(pages.ends_with("resolved site-east") == (!lag_lasts && !application_fails));
+}
