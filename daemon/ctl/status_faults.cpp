@@ -36,6 +36,13 @@ bool target_fails(const JsonValue& member) {
     return member.text("verdict") == "unready" && member.at("last").text("outcome") == "fail";
 }
 
+/// The target responds, and an incident says which requirement it does not meet.
+bool has_stated_requirement(const JsonValue& member, const JsonValue& report) {
+    const auto names_it = [&](const JsonValue& i) { return names_target(i.text("text"), member); };
+    return member.text("verdict") == "ready" && member.text("requirements") == "unready" &&
+           std::ranges::any_of(report.at("incidents").items(), names_it);
+}
+
 /// "shop.example.com, east: "; a datacenter that the alarm's own text begins with is not named again.
 std::string place_of(const JsonValue& alarm) {
     std::string place = alarm.text("service");
@@ -59,15 +66,16 @@ bool restates_alarm(const JsonValue& incident, const JsonValue& alarm) {
     return comparable_clause(incident.text("text")).ends_with(prose.substr(colon));
 }
 
-void show_with_alarms(Context& c, const JsonValue& incident, const std::vector<JsonValue>& alarms,
-                      const JsonValue& report, const StatedFaults& stated) {
+void show_with_alarms(Context& c, const JsonValue& incident, const std::string& new_outcome,
+                      const std::vector<JsonValue>& alarms, const JsonValue& report,
+                      const StatedFaults& stated) {
     StatedFaults in_alarms;
     std::set<std::string> commands;
     for (const JsonValue& a : alarms) {
         in_alarms.add("", alarm_prose(a));
         for (const JsonValue& offer : a.at("offers").items()) commands.insert(offer.text("command"));
     }
-    const std::string outcome = in_alarms.rest_of("", incident.text("outcome"));
+    const std::string outcome = in_alarms.rest_of("", new_outcome);
     // The commands follow the text of their incident, and not an alarm that they have nothing to do with.
     const auto is_cause = [&](const JsonValue& a) { return restates_alarm(incident, a); };
     for (const JsonValue& a : alarms)
@@ -143,7 +151,7 @@ std::vector<JsonValue> requested_alarms(const Context& c, const JsonValue& repor
 void drop_target_alarms(std::vector<JsonValue>& alarms, const JsonValue& report, StatedFaults& stated) {
     std::map<std::string, std::vector<JsonValue>> failing;
     for (const JsonValue& m : report.at("members").items())
-        if (target_fails(m) && !m.flag("cold"))
+        if ((target_fails(m) || has_stated_requirement(m, report)) && !m.flag("cold"))
             for (const JsonValue& service : m.at("services").items()) failing[service.text()].push_back(m);
     const auto repeats_target = [&](const JsonValue& a) {
         const std::string text = a.text("text");
@@ -184,12 +192,15 @@ void show_faults_once(Context& c, const JsonValue& report, std::vector<JsonValue
     // Alarms stay whole, except for the error of a target that they quote.
     const StatedFaults of_targets = stated;
     for (const JsonValue& a : alarms) stated.add(a.text("service"), a.text("text"));
+    StatedFaults outcomes;
     for (const JsonValue& i : shown) {
         const auto belongs = [&](const JsonValue& a) { return a.text("incident") == i.text("id"); };
         std::vector<JsonValue> own;
         std::ranges::copy_if(alarms, std::back_inserter(own), belongs);
         std::erase_if(alarms, belongs);
-        show_with_alarms(c, i, own, report, of_targets);
+        const std::string services = items_of(i.at("services"), " ");
+        show_with_alarms(c, i, outcomes.rest_of(services, i.text("outcome")), own, report, of_targets);
+        outcomes.add(services, i.text("outcome"));
     }
     if (shown.size() < incidents.size())
         c.terminal.line(and_more(incidents.size() - shown.size(), "incident"));

@@ -204,6 +204,30 @@ TEST_CASE("status NAME states each fault once, and prints the command of a faile
     CHECK(status("www.test").find("incomplete") == said.npos);
 }
 
+TEST_CASE("status NAME states a lag once, and an outcome once for the same services") {
+    Scratch scratch;
+    const std::string path = (scratch.path / "s").string();
+    HttpServer server(listen_unix(path), [](const HttpRequest&) {
+        return HttpResponse{200, R"({"headline":"Trouble.","services":[{"name":"shop.test"}],
+            "members":[
+            {"id":1,"check":"db","target":"192.0.2.1:1","services":["shop.test"],"verdict":"ready",
+             "requirements":"unready","last":{"outcome":"pass","reason":"ok","facts":"lag=47s"}}],
+            "incidents":[
+            {"id":"a","services":["shop.test"],"text":"No commits.","outcome":"1 service is down."},
+            {"id":"b","services":["shop.test"],"text":"The check db of 192.0.2.1:1 lags.",
+             "outcome":"1 service is down."},
+            {"id":"c","services":["shop.test","www.test"],"text":"No power.","outcome":"1 service is down."}],
+            "alarms":[{"id":"endpoint_unfit","service":"shop.test","incident":"b",
+             "text":"The check db of 192.0.2.1:1 does not meet its requirements: lag=47s."}]})"};
+    });
+    const std::string said = ctl("--socket " + path + " status shop.test").said;
+    INFO(said);
+    for (const char* text : {"No commits. 1 service is down", "No power. 1 service is down", "lag=47s"})
+        CHECK(said.find(text) != said.npos);
+    CHECK(said.find("lags. 1 service") == said.npos);
+    CHECK(said.find("endpoint_unfit") == said.npos);
+}
+
 namespace {
 
 /// A daemon with some names, which notes what it is told to drain.
