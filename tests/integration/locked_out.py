@@ -5,7 +5,6 @@ PostgreSQL and MariaDB in two sites each, `failover: automatic` and hooks that o
 than `no_primary_hold`, after which a database that is really down would be left.
 """
 
-import os
 import socket
 import struct
 import subprocess
@@ -63,11 +62,6 @@ class World:
         self.pg.process.stop()
         self.pg.restart()
         self.pg_standby = Postgres(lab, "west", west, self.port(lab, "pg")).start_standby(self.pg)
-        # Any MariaDB that starts deletes the temporary tables in /tmp, including those of another test.
-        temporary = lab.directory / "tmp"
-        temporary.mkdir()
-        temporary.chmod(0o1777)
-        os.environ["TMPDIR"] = str(temporary)
         self.my, self.my_standby = (MariaDB(lab, site, address, self.port(lab, "my"), n + 1)
                                     for n, (site, address) in enumerate((("east", east), ("west", west))))
         self.my.start(skip_name_resolve=0, max_connect_errors=3)  # who is not resolved is never blocked

@@ -50,12 +50,14 @@ def initialize(directory: pathlib.Path, schema: str) -> None:
     file = directory.with_suffix(".sql")
     file.write_text("FLUSH PRIVILEGES;\n" + schema)
     run("mariadb-install-db", "--no-defaults", f"--datadir={directory}", f"--user={USER}", "--skip-test-db", "--auth-root-authentication-method=normal",
-        f"--extra-file={file}", *(f"--{key}={value}" for key, value in STORAGE.items()))
+        f"--extra-file={file}", f"--tmpdir={directory}", *(f"--{key}={value}" for key, value in STORAGE.items()))
 
 
 def options(directory: pathlib.Path, server_id: int, **settings: object) -> list[str]:
     """All settings of a server, as lines of an option file."""
-    return [f"{key.replace('_', '-')}={value}" for key, value in {**SETTINGS, "datadir": directory, "server_id": server_id, **settings}.items()]
+    # A server that starts deletes the temporary tables in its tmpdir, including those of other servers.
+    everything = {**SETTINGS, "datadir": directory, "tmpdir": directory, "server_id": server_id, **settings}
+    return [f"{key.replace('_', '-')}={value}" for key, value in everything.items()]
 
 
 def replicate_from(address: str, port: int, user: str = "lab", password: str = "lab") -> list[str]:
