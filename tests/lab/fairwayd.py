@@ -108,12 +108,12 @@ class Fairwayd:
     # ---- looking
 
     def get(self, path):
-        with urllib.request.urlopen(f"http://{self.http[0]}:{self.http[1]}{path}", timeout=5) as reply:
+        with urllib.request.urlopen(f"http://{self.http[0]}:{self.http[1]}{path}", timeout=5 * PATIENCE) as reply:
             return reply.read().decode()
 
     def http_status(self, path):
         try:
-            with urllib.request.urlopen(f"http://{self.http[0]}:{self.http[1]}{path}", timeout=5) as reply:
+            with urllib.request.urlopen(f"http://{self.http[0]}:{self.http[1]}{path}", timeout=5 * PATIENCE) as reply:
                 return reply.status
         except urllib.error.HTTPError as problem:
             return problem.code
