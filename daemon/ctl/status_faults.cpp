@@ -192,6 +192,8 @@ void show_faults_once(Context& c, const JsonValue& report, std::vector<JsonValue
     // Alarms stay whole, except for the error of a target that they quote.
     const StatedFaults of_targets = stated;
     for (const JsonValue& a : alarms) stated.add(a.text("service"), a.text("text"));
+    for (const JsonValue& a : alarms)
+        if (a.text("id") == "approval") stated.add_approval(a.text("service"));
     StatedFaults outcomes;
     for (const JsonValue& i : shown) {
         const auto belongs = [&](const JsonValue& a) { return a.text("incident") == i.text("id"); };

@@ -19,8 +19,11 @@ class StatedFaults {
 
     void add_target(const daemon::JsonValue& member) { targets_.insert(member.text("id")); }
     bool has_target(const daemon::JsonValue& member) const { return targets_.contains(member.text("id")); }
+    void add_approval(const std::string& service) { approvals_.insert(service); }
+    bool has_approval(const std::string& service) const { return approvals_.contains(service); }
 
   private:
+    std::set<std::string> approvals_;
     std::map<std::string, std::set<std::string>> clauses_; ///< by service
     std::set<std::string> targets_;
 };

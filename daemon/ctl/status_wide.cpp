@@ -185,9 +185,11 @@ void members(Context& c, const JsonValue& report, bool all, const StatedFaults& 
                           !m.flag("held") && !is_incomplete(m);
         if (((well || m.flag("cold") || stated.has_target(m)) && !all) || !touches(c, m)) continue;
         const std::string verdict = m.flag("held") ? "held" : m.text("verdict");
+        const bool unmet = verdict == "ready" && m.text("requirements") == "unready";
         rows.push_back({m.text("target"), m.text("check"), some_of(m.at("services").items()),
                         m.text("datacenter"),
-                        health_cell(verdict, m.at("last").text("outcome") == "degraded"),
+                        unmet ? Cell("requirements not met", Colour::bad)
+                              : health_cell(verdict, m.at("last").text("outcome") == "degraded"),
                         between(m.text("since"), report.text("at")), since_last(m, report)});
     }
     all ? c.terminal.further_table(rows) : short_table(c, std::move(rows), "target");
@@ -222,8 +224,10 @@ void switches(Context& c, const JsonValue& report, const StatedFaults& stated) {
                             between(w.text("step_since"), report.text("at")) +
                             (reason.empty() ? "." : ". " + reason),
                         Colour::warn);
-        for (const char* trouble : {"fence_warning", "failure"})
-            if (!unstated(trouble).empty()) c.terminal.line("  " + unstated(trouble), Colour::bad);
+        // The alarm of a waiting switch has its reason, and its failure with the current figures.
+        const bool has_alarm = w.text("step") == "awaiting approval" && stated.has_approval(s.text("name"));
+        for (const std::string& trouble : {unstated("fence_warning"), has_alarm ? "" : unstated("failure")})
+            if (!trouble.empty()) c.terminal.line("  " + trouble, Colour::bad);
         if (w.text("step") == "awaiting approval")
             c.terminal.message("To preview it: fairwayctl approve " + w.text("id") + " --dry-run");
     }

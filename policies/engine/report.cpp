@@ -367,7 +367,7 @@ double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) {
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
     Stake stake{.loss = danger.text(), .first = danger.act()};
-    for (const std::string& why : {w.reason, w.wait_text()})
+    for (const std::string& why : {w.reason, current_wait_text(w, danger)})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
     if (w.rollback) add_sentence(stake.known, "the switch is rolled back: " + w.rollback->why);

@@ -88,8 +88,8 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     for (const std::string& line : danger.unknown()) add_line(lines, line);
     add_line(lines, danger.read_only);
     if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));
-    if (w.stepped && std::ranges::count(lines, as_sentence(w.wait_text())) == 0)
-        add_line(lines, w.wait_text());
+    const std::string why = current_wait_text(w, danger);
+    if (w.stepped && std::ranges::count(lines, as_sentence(why)) == 0) add_line(lines, why);
     std::ranges::move(steps_ahead(w, c.service), std::back_inserter(lines));
     if (!danger.act().empty()) add_line(lines, "first " + danger.act());
     for (const Offer& offer : ways_on(w, danger)) lines.push_back(fairway::to_string(std::vector{offer}));

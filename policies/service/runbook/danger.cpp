@@ -84,11 +84,27 @@ std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
 
 std::string to_go_on(const Switch& s, const Danger& danger) { return fairway::to_string(ways_on(s, danger)); }
 
+static std::string without_figures(const std::string& text) {
+    std::string rest;
+    for (std::size_t at = 0; at < text.size();) {
+        const std::size_t figure = text.find_first_of("0123456789", at);
+        rest.append(text, at, figure - at);
+        at = text.find(' ', figure);
+    }
+    return rest;
+}
+
+std::string current_wait_text(const Switch& s, const Danger& danger) {
+    for (const std::string& risk : danger.data())
+        if (without_figures(risk) == without_figures(s.wait_text())) return risk;
+    return s.wait_text();
+}
+
 OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
     std::string text;
     if (s.waits_behind_fence()) add_sentence(text, fence_text(s));
     add_sentence(text, danger.text());
-    for (const std::string& why : {s.reason, s.wait_text()})
+    for (const std::string& why : {s.reason, current_wait_text(s, danger)})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
     return {text, ways_on(s, danger)};

@@ -32,6 +32,9 @@ std::vector<Offer> ways_on(const Switch& s, const Danger& danger);
 /// The same in sentences.
 std::string to_go_on(const Switch& s, const Danger& danger);
 
+/// The reason for waiting. A lag in it is the current one, not the one with which the wait began.
+std::string current_wait_text(const Switch& s, const Danger& danger);
+
 /// Why a waiting switch waits, with its danger in front and the command that goes on at the end.
 OperatorMessage waiting_text(const Switch& s, const Danger& danger);
 

@@ -224,6 +224,7 @@ TEST_CASE("status NAME states a lag once, and an outcome once for the same servi
     INFO(said);
     for (const char* text : {"No commits. 1 service is down", "No power. 1 service is down", "lag=47s"})
         CHECK(said.find(text) != said.npos);
+    CHECK(said.find("requirements not met") != said.npos);
     CHECK(said.find("lags. 1 service") == said.npos);
     CHECK(said.find("endpoint_unfit") == said.npos);
 }
