@@ -43,6 +43,20 @@ std::string uid_stamp(WallTime t) {
     return stamp;
 }
 
+/// The incident ids of the targets that fail in a datacenter with an unplanned failure. An endpoint has only
+/// one cause at a time, so these may be missing from the report.
+std::set<std::string> failing_targets(const Report& r) {
+    std::set<std::string> sites, ids;
+    for (const Incident& cause : r.incidents)
+        if (cause.kind == IncidentKind::check && !cause.planned) sites.insert(cause.datacenter);
+    for (const MemberReport& m : r.members) {
+        const bool fails = m.verdict == Readiness::unready || m.requirements == Readiness::unready;
+        if (fails && !m.recovers && !m.cold && sites.contains(m.datacenter))
+            ids.insert(incident_id(IncidentKind::check, m.check + "-" + m.target));
+    }
+    return ids;
+}
+
 } // namespace
 
 /// The switches of one report that no operator asked for, by service.
@@ -419,12 +433,14 @@ IncidentTracker::Changes IncidentTracker::update(Report& report) {
     std::set<std::string> dead_sites;
     for (const Incident& cause : report.incidents)
         if (is_whole_site(cause)) dead_sites.insert(cause.group);
+    const std::set<std::string> targets = open_.empty() ? std::set<std::string>() : failing_targets(report);
     for (auto& [uid, e] : open_) {
         const auto found = views.find(uid);
         View* view = found == views.end() ? nullptr : &found->second;
         out.store = note_switches(e, view, switches, now) || out.store;
-        // An earlier failure in a site is only hidden while the whole site is down.
-        const bool hidden = e.is.announced && dead_sites.contains(e.is.group) && !is_whole_site(e.is);
+        // An earlier failure in a site is only hidden while the whole site, or another target there, is down.
+        const bool is_in_dead_site = dead_sites.contains(e.is.group) && !is_whole_site(e.is);
+        const bool hidden = e.is.announced && (is_in_dead_site || targets.contains(e.is.id));
         // The other nodes have to wait for what only this node can detect again.
         const bool awaited = restored_ && now.mono - *restored_ < first_verdicts;
         e.own =

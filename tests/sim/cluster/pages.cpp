@@ -286,3 +286,35 @@ TEST_CASE("pages: the loss of a site that a switchover has just left is not plan
         CHECK_MESSAGE(c.pages() == "page site-east, resolved site-east", c.pager.log());
     }
 }
+
+TEST_CASE("pages: a second failure neither resolves the lag of a standby nor repeats an outdated one") {
+    OnCallCluster c(shop_alone());
+    auto& world = c.story.world();
+    const auto stall = [&](bool stalls) {
+        world.database("west").stream_stalls = stalls;
+        for (auto& database : world.clusters()) database.settle();
+    };
+    INFO(c.pager.log());
+    stall(true);
+    c.pager.runs(3min);
+    REQUIRE(c.pages() == "page site-west");
+    SUBCASE("of the standby's application") {
+        world.target("10.2.0.1:8080").says = saying::status(503);
+        c.pager.runs(3min);
+        for (const char* node : {"ns1", "ns2", "ns3"}) CHECK(c.pager.history(node) == "");
+        world.target("10.2.0.1:8080").says.reset();
+        stall(false);
+        c.pager.runs(3min);
+        CHECK(c.pages().ends_with("resolved site-west"));
+    }
+    SUBCASE("of the primary's application") {
+        world.target("10.1.0.1:8080").says = saying::status(503);
+        c.pager.runs(3min);
+        const auto alarms = c.story.report("ns1").alarms;
+        const auto approval = std::ranges::find(alarms, "approval", &fairway::policies::Alarm::id);
+        REQUIRE(approval != alarms.end());
+        INFO(approval->text);
+        CHECK(mentions(approval->text, "behind"));
+        CHECK(approval->text.find("behind") == approval->text.rfind("behind"));
+    }
+}
