@@ -279,6 +279,15 @@ void warn_of_drawn_denials(const Model& model, Diagnostics& problems) {
     }
 }
 
+/// The reload warns too, but only when it has unlinked the node.
+void warn_of_unlinking(const Model& model, const Json& running, Diagnostics& problems) {
+    if (model.cluster || !running.contains("keys")) return;
+    for (const Json& k : running.at("keys"))
+        if (k.at("key") == "cluster" && k.at("change") == "removed")
+            problems.warning({model.file}, "this configuration has no `cluster`, so a reload unlinks this name "
+                                           "server from the others. If that is not intended, restore `cluster`");
+}
+
 /// The daemon knows which keys it has served. Without its answer the state directory does, if it is readable.
 void warn_of_key_losses(const Context& c, const Model& model, const Json& running, Diagnostics& problems) {
     if (running.contains("key_losses")) {
@@ -389,6 +398,7 @@ int run_check_config(Context& c) {
     if (model) warn_of_drawn_denials(*model, problems);
     if (model) warn_of_single_primary(*model, problems);
     if (model) warn_of_key_losses(c, *model, running, problems);
+    if (model) warn_of_unlinking(*model, running, problems);
     return c.json ? print_check_json(c, model, problems, running) : print_check(c, file, model, problems, running);
 }
 

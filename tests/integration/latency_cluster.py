@@ -42,8 +42,11 @@ def _(world: World) -> None:
 @story("a reload that removes the cluster warns once, also in the log")
 def _(world: World) -> None:
     node, warning = world.cluster.nodes["ns3"], "has no `cluster`"
+    check(warning not in node.try_ctl("check-config", str(node.config)).stderr, "check-config warns although the cluster stays")
     check(warning not in node.reload(), "a warning although the cluster stays")
     node.config.write_text(re.sub(r"^cluster:\n(?: .*\n)+", "", node.config.read_text(), flags=re.M))
+    checked = node.try_ctl("check-config", str(node.config))
+    check(warning in checked.stderr and checked.returncode == 0, f"check-config does not warn: {checked}")
     check(warning in node.reload(), "no warning")
     wait_until("the warning is logged", lambda: warning in node.log(), 10)
     check(warning not in node.reload(), "a second warning")
