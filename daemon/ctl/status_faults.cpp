@@ -66,6 +66,62 @@ bool restates_alarm(const JsonValue& incident, const JsonValue& alarm) {
     return comparable_clause(incident.text("text")).ends_with(prose.substr(colon));
 }
 
+/// The alarm that reports the reason of a switch with this cause.
+std::string outage_alarm(const std::string& cause) {
+    if (cause == "application down") return "partial_failure";
+    return cause == "primary gone" || cause == "site down" ? "no_primary" : "";
+}
+
+/// The alarms of an outage and of its approval mention each other. Returns the sentence of this alarm that
+/// the other one is about, or nothing.
+std::string cross_reference(const JsonValue& alarm, const JsonValue& report) {
+    const std::string service = alarm.text("service");
+    const auto is_raised = [&](const std::string& id) {
+        return std::ranges::any_of(report.at("alarms").items(), [&](const JsonValue& a) {
+            return a.text("id") == id && a.text("service") == service;
+        });
+    };
+    for (const JsonValue& s : report.at("services").items()) {
+        if (s.text("name") != service) continue;
+        const JsonValue open = s.at("switch");
+        if (alarm.text("id") == "approval" && is_raised(outage_alarm(open.text("cause"))))
+            return open.text("reason");
+        if (alarm.text("id") == "no_primary" && is_raised("approval"))
+            return "a switch to " + open.text("to") + " needs approval";
+    }
+    return {};
+}
+
+void show_alarm_once(Context& c, const JsonValue& alarm, const JsonValue& report, StatedFaults stated) {
+    stated.add(alarm.text("service"), cross_reference(alarm, report));
+    show_alarm(c, alarm, report, stated);
+}
+
+/// Reduces the outcomes of several incidents to what is new in each.
+class Outcomes {
+  public:
+    std::string rest_of(const JsonValue& incident) {
+        std::vector<std::string> sentences = split_sentences(incident.text("outcome"));
+        // The first one may count the services by their state, whichever incident has caused that.
+        const bool counts = !sentences.empty() && sentences.front().find_first_of("0123456789") == 0;
+        if (counts && !adds_service(incident)) sentences.erase(sentences.begin());
+        else if (counts) said_.erase(sentences.front());
+        std::string rest;
+        for (const std::string& sentence : sentences)
+            if (said_.insert(sentence).second) rest += (rest.empty() ? "" : " ") + sentence;
+        return rest;
+    }
+
+  private:
+    bool adds_service(const JsonValue& incident) {
+        const std::size_t before = counted_.size();
+        for (const JsonValue& service : incident.at("services").items()) counted_.insert(service.text());
+        return counted_.size() > before;
+    }
+
+    std::set<std::string> counted_, said_;
+};
+
 void show_with_alarms(Context& c, const JsonValue& incident, const std::string& new_outcome,
                       const std::vector<JsonValue>& alarms, const JsonValue& report,
                       const StatedFaults& stated) {
@@ -79,12 +135,12 @@ void show_with_alarms(Context& c, const JsonValue& incident, const std::string& 
     // The commands follow the text of their incident, and not an alarm that they have nothing to do with.
     const auto is_cause = [&](const JsonValue& a) { return restates_alarm(incident, a); };
     for (const JsonValue& a : alarms)
-        if (is_cause(a)) show_alarm(c, a, report, stated);
+        if (is_cause(a)) show_alarm_once(c, a, report, stated);
     if (std::ranges::none_of(alarms, is_cause)) show_incident_text(c, incident, outcome, report);
     else if (!outcome.empty()) c.terminal.paragraph(outcome);
     show_commands(c, incident, commands);
     for (const JsonValue& a : alarms)
-        if (!is_cause(a)) show_alarm(c, a, report, stated);
+        if (!is_cause(a)) show_alarm_once(c, a, report, stated);
 }
 
 /// Notes the targets whose latest result is in the text of an incident or an alarm.
@@ -175,7 +231,8 @@ void show_alarm(Context& c, const JsonValue& alarm, const JsonValue& report, con
     const auto parts = split_hook_command(alarm.text("id"), alarm_prose(alarm));
     if (offers.size() < 2 && parts.command.empty())
         return c.terminal.message(head + stated.rest_of(alarm.text("service"), alarm.text("text")), colour);
-    c.terminal.line(head + parts.prose, colour);
+    const std::string prose = stated.rest_of(alarm.text("service"), parts.prose);
+    c.terminal.line(head + prose, colour);
     if (!parts.command.empty()) c.terminal.command(parts.command);
     for (const JsonValue& offer : offers) {
         c.terminal.line(offer.text("condition") + ":", colour);
@@ -189,24 +246,28 @@ void show_faults_once(Context& c, const JsonValue& report, std::vector<JsonValue
     std::erase_if(incidents, [&](const JsonValue& i) { return !touches(c, i); });
     const auto shown = std::span(incidents).first(std::min(incidents.size(), most_status_incidents));
     note_named_targets(report, shown, alarms, stated);
-    // Alarms stay whole, except for the error of a target that they quote.
+    // Alarms stay whole, except for the error of a target that they quote and for cross references.
     const StatedFaults of_targets = stated;
     for (const JsonValue& a : alarms) stated.add(a.text("service"), a.text("text"));
     for (const JsonValue& a : alarms)
         if (a.text("id") == "approval") stated.add_approval(a.text("service"));
-    StatedFaults outcomes;
+    for (const JsonValue& i : shown) stated.add_incident(i);
+    // The incident of a freeze has the same text. A critical alarm also reports an outage.
+    std::erase_if(alarms, [&](const JsonValue& a) {
+        return a.text("id") == "frozen" && a.text("severity") != "critical" &&
+               stated.has_incident(a.text("incident"));
+    });
+    Outcomes outcomes;
     for (const JsonValue& i : shown) {
         const auto belongs = [&](const JsonValue& a) { return a.text("incident") == i.text("id"); };
         std::vector<JsonValue> own;
         std::ranges::copy_if(alarms, std::back_inserter(own), belongs);
         std::erase_if(alarms, belongs);
-        const std::string services = items_of(i.at("services"), " ");
-        show_with_alarms(c, i, outcomes.rest_of(services, i.text("outcome")), own, report, of_targets);
-        outcomes.add(services, i.text("outcome"));
+        show_with_alarms(c, i, outcomes.rest_of(i), own, report, of_targets);
     }
     if (shown.size() < incidents.size())
         c.terminal.line(and_more(incidents.size() - shown.size(), "incident"));
-    for (const JsonValue& a : alarms) show_alarm(c, a, report, of_targets);
+    for (const JsonValue& a : alarms) show_alarm_once(c, a, report, of_targets);
 }
 
 } // namespace fairway::ctl

@@ -21,9 +21,11 @@ class StatedFaults {
     bool has_target(const daemon::JsonValue& member) const { return targets_.contains(member.text("id")); }
     void add_approval(const std::string& service) { approvals_.insert(service); }
     bool has_approval(const std::string& service) const { return approvals_.contains(service); }
+    void add_incident(const daemon::JsonValue& incident) { incidents_.insert(incident.text("id")); }
+    bool has_incident(const std::string& id) const { return incidents_.contains(id); }
 
   private:
-    std::set<std::string> approvals_;
+    std::set<std::string> approvals_, incidents_;
     std::map<std::string, std::set<std::string>> clauses_; ///< by service
     std::set<std::string> targets_;
 };

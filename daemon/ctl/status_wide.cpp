@@ -244,7 +244,8 @@ void faults(Context& c, const JsonValue& report) {
     const std::size_t omitted = shorten(c, all, most_notes);
     for (const auto& s : all) {
         const auto f = s.at("last_fault");
-        c.terminal.line(s.text("name") + ": The last failure began in " + f.text("datacenter") + " " +
+        const std::string what = s.at("followed").is_null() ? "failure" : "loss of the primary";
+        c.terminal.line(s.text("name") + ": The last " + what + " began in " + f.text("datacenter") + " " +
                         between(f.text("at"), report.text("at")) + " ago. " +
                         (f.text("lag_ms").empty() ? "The replication lag at that time is unknown."
                                                   : "The replication lag at that time was " + lag(f) + "."));
@@ -268,10 +269,10 @@ bool concerns(const Context& c, const JsonValue& o, const JsonValue& report) {
            });
 }
 
-void overrides(Context& c, const JsonValue& report) {
+void overrides(Context& c, const JsonValue& report, const StatedFaults& stated) {
     Rows rows{{"OVERRIDE", "SERVICE", "DATACENTER", "OPERATOR", "EXPIRES IN", "REASON"}};
     for (const auto& o : report.at("overrides").items())
-        if (concerns(c, o, report))
+        if (concerns(c, o, report) && !stated.has_incident("override-" + o.text("id")))
             rows.push_back({{o.text("kind") + (o.text("detail").empty() ? "" : " " + o.text("detail")) +
                                  (o.flag("this_node") ? " (this node)" : ""),
                              Colour::warn},
@@ -395,7 +396,7 @@ void show_wide(Context& c, const JsonValue& report) {
     disputes(c, report);
     switches(c, report, stated);
     faults(c, report);
-    overrides(c, report);
+    overrides(c, report, stated);
     show_ignored(c, report);
     show_locating(c, report);
 }

@@ -229,6 +229,40 @@ TEST_CASE("status NAME states a lag once, and an outcome once for the same servi
     CHECK(said.find("endpoint_unfit") == said.npos);
 }
 
+TEST_CASE("status NAME states a freeze, an outage and its approval once") {
+    Scratch scratch;
+    const std::string path = (scratch.path / "s").string();
+    HttpServer server(listen_unix(path), [](const HttpRequest&) {
+        return HttpResponse{200, R"({"headline":"Trouble.",
+            "services":[{"name":"shop.test","switch":{"id":"x","step":"awaiting approval","to":"west",
+                         "cause":"primary gone","reason":"east has lost its primary"}}],
+            "overrides":[{"id":"freeze:everything","kind":"freeze","reason":"audit"}],
+            "incidents":[
+            {"id":"a","services":["shop.test","www.test"],"text":"No power.",
+             "outcome":"1 service needs approval, 1 failed over."},
+            {"id":"override-freeze:everything","services":["shop.test"],
+             "text":"ana has frozen everything (audit).","outcome":"1 service needs approval."}],
+            "alarms":[
+            {"id":"no_primary","service":"shop.test","incident":"a",
+             "text":"No database accepts writes. A switch to west needs approval."},
+            {"id":"approval","service":"shop.test","incident":"a",
+             "text":"East has lost its primary. west can take over."},
+            {"id":"frozen","service":"shop.test","incident":"override-freeze:everything",
+             "text":"ana has frozen it (audit)."}]})"};
+    });
+    const std::string said = ctl("--socket " + path + " status shop.test").said;
+    const std::string wide = ctl("--socket " + path + " status shop.test --wide").said;
+    INFO(said, wide);
+    for (const char* text : {"audit", "1 service needs", "No database accepts", "west can take over"}) {
+        CHECK(said.find(text) != said.npos);
+        CHECK(said.find(text) == said.rfind(text));
+    }
+    for (const char* text : {"A switch to west", "has lost its primary", "(frozen", "OVERRIDE"}) {
+        CHECK(said.find(text) == said.npos);
+        CHECK(wide.find(text) != wide.npos);
+    }
+}
+
 namespace {
 
 /// A daemon with some names, which notes what it is told to drain.
