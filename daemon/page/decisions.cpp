@@ -2,7 +2,6 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "daemon/page/status.hpp"
-#include "daemon/page/usable_commands.hpp"
 #include "policies/incidents/incidents.hpp"
 
 #include <algorithm>
@@ -39,15 +38,13 @@ std::string decision(const Facts& f, const ServiceReport& s) {
     if (!waits_for_approval(s) || !s.stake) return "";
     const Switch& w = *s.running;
     const Stake& stake = *s.stake;
-    std::vector<Offer> choices = stake.choices;
-    for (Offer& choice : choices) choice.command = despite_freeze(s, choice.command);
     return "<article class=\"decision\"><h3>" + link("service", s.name) + ": switch to " + escape(w.to) +
            "?</h3><dl>" + part("Situation", escape(stake.known)) +
            part("Possible data loss", escape(stake.loss)) +
            part("Steps after approval", effect(f, w, stake)) +
            part("Do this first", stake.first.empty() ? "" : escape(as_sentence(stake.first))) +
            part(stake.first.empty() ? "To approve" : "Then approve",
-                choices.empty() ? command(despite_freeze(s, stake.command)) : offers(choices)) +
+                stake.choices.empty() ? command(stake.command) : offers(stake.choices)) +
            "</dl><p class=\"note\">Pending " + since(w.step_since, f.report.at.wall) + ".</p></article>";
 }
 

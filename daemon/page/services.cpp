@@ -162,12 +162,13 @@ static std::string cause_of_state(const Facts& f, const ServiceReport& s) {
     if (s.state == ServiceStatus::no_primary || cause == f.report.incidents.end())
         return escape(as_sentence(s.reason));
     std::string more;
+    const auto eligible = std::ranges::count_if(s.endpoints, &EndpointReport::fit);
     if (s.state == ServiceStatus::all_down) more = " No datacenter is healthy.";
     else if (s.state == ServiceStatus::partial_failure) more = " Traffic stays with the primary database.";
+    else if (lacks_redundancy(s) && eligible == 0) more = " No datacenter is healthy.";
     else if (lacks_redundancy(s))
-        more = s.followed && std::ranges::count_if(s.endpoints, &EndpointReport::fit) > 1
-                   ? " No standby is eligible for failover."
-                   : " Only one datacenter is left.";
+        more = s.followed && eligible > 1 ? " No standby is eligible for failover."
+                                          : " Only one datacenter is left.";
     return escape(as_sentence(cause->text)) + more;
 }
 

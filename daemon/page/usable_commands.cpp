@@ -11,13 +11,6 @@ using namespace policies;
 
 namespace {
 
-/// The commands of other alarms end the freeze, change nothing, or have the option already.
-bool freeze_refuses_command(const policies::Alarm& a) {
-    return a.id == AlarmId::approval || a.id == AlarmId::awaiting_failback ||
-           a.id == AlarmId::promote_failed ||
-           is_of_class(a, alarm_class::database | alarm_class::unconfirmed);
-}
-
 /// The conditions of Gate::check_rejoin that also apply if another node would run the hook.
 bool rejoin_is_blocked(const Report& r, const ServiceReport& s) {
     const auto doubts_primary = [&](const policies::Alarm& a) {
@@ -42,17 +35,9 @@ bool command_would_fail(const Report& r, const policies::Alarm& a, const Service
 
 } // namespace
 
-std::string despite_freeze(const ServiceReport& s, const std::string& command) {
-    const std::string option = " --while-frozen";
-    const bool lacks_option = s.state == ServiceStatus::frozen && command.find(option) == std::string::npos;
-    return lacks_option ? command + option : command;
-}
-
 std::string usable_command(const Report& r, const policies::Alarm& a, const std::string& command) {
     const auto s = std::ranges::find(r.services, a.service, &ServiceReport::name);
-    if (s == r.services.end()) return command;
-    if (command_would_fail(r, a, *s)) return {};
-    return freeze_refuses_command(a) ? despite_freeze(*s, command) : command;
+    return s != r.services.end() && command_would_fail(r, a, *s) ? "" : command;
 }
 
 std::vector<Offer> usable_offers(const Report& r, const policies::Alarm& a) {

@@ -1,4 +1,4 @@
-// Adapts the commands that alarms suggest to the present state, so that the daemon would accept them.
+// Omits the commands of alarms that the daemon would refuse in the present state.
 #pragma once
 
 #include "policies/report/report.hpp"
@@ -8,8 +8,6 @@
 
 namespace fairway::daemon::page {
 
-/// A command that acts on the service, with --while-frozen if it needs that.
-std::string despite_freeze(const policies::ServiceReport& s, const std::string& command);
 /// A command of this alarm. The result is empty if it cannot succeed now.
 std::string usable_command(const policies::Report& r, const policies::Alarm& a, const std::string& command);
 std::vector<Offer> usable_offers(const policies::Report& r, const policies::Alarm& a);

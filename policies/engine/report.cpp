@@ -4,6 +4,7 @@
 #include "policies/engine/report_parts.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/endpoints.hpp"
 #include "policies/service/load.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
@@ -381,7 +382,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (silence != danger.blockers.end()) stake.unobserved = silence->text;
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
-    stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : "");
+    stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : freeze_option(c));
     return stake;
 }
 

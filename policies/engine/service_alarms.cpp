@@ -6,6 +6,7 @@
 #include "policies/report/alarms.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/frozen_addresses.hpp"
+#include "policies/service/latch.hpp"
 #include "policies/service/load.hpp"
 #include "policies/service/opening.hpp"
 #include "policies/service/overrides.hpp"
@@ -141,7 +142,7 @@ class Alarms {
                     (rejoin->failure.empty() ? "no name server is going to run its rejoin hook"
                                              : "the rejoin hook failed: " + rejoin->failure),
                 c_.now.at(rejoin->since), rejoin->datacenter)
-                .next = "fairwayctl rejoin " + c_.service.title();
+                .next = "fairwayctl rejoin " + c_.service.title() + freeze_option(c_);
     }
 
     void writes() {
@@ -169,9 +170,11 @@ class Alarms {
     }
 
     void resilience() {
-        if (s_.latch.awaiting_failback) add(AlarmId::awaiting_failback, return_text(s_, c_), s_.latch.since);
-        if (s_.latch.awaiting_failback && c_.service.failback == Service::Failback::manual)
-            out_.back().next = "fairwayctl failback " + c_.service.title();
+        if (awaits_failback(s_, c_)) {
+            Alarm& a = add(AlarmId::awaiting_failback, return_text(s_, c_), s_.latch.since);
+            if (c_.service.failback == Service::Failback::manual)
+                a.next = "fairwayctl failback " + c_.service.title() + freeze_option(c_);
+        }
         if (const Redundancy r = s_.resilience.redundancy.value_or(Redundancy{}); r.lost())
             add(AlarmId::redundancy_lost, redundancy_text(r, s_, c_), s_.resilience.since).quiet =
                 only_routine_work_took();
@@ -341,6 +344,8 @@ class Alarms {
             return other.readiness == Readiness::ready && !other.excluded;
         };
         if (!freeze || share_of(s_.plan, e) == 0 || std::ranges::none_of(s_.endpoints, is_well)) return;
+        // The primary keeps them there too, and the alarm of its outage names the freeze.
+        if (c_.service.follows_primary() && s_.followed && frozen_outage(s_, c_).empty()) return;
         add_sentence(a.text, "a freeze keeps the traffic there");
         a.next = end_command(*freeze);
     }

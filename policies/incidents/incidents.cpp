@@ -174,7 +174,11 @@ void Grouping::weigh(Standing& s, const Alarm& a) const {
     ServiceReport& r = *s.report;
     const Severity severity = clients_fail(r_, a, r) ? Severity::critical : a.severity;
     const std::pair is(a.planned ? 1 : 2 + static_cast<int>(severity), r_.at.mono - a.since);
-    const bool of_state = is_of_state(a, r.state), had = s.state_known;
+    // An outage keeps its own age during a freeze.
+    const bool outlasts_freeze =
+        r.state == ServiceStatus::frozen && std::max(r.trouble, severity) == Severity::critical;
+    const bool of_state = is_of_state(a, r.state) && !outlasts_freeze;
+    const bool had = s.state_known && !outlasts_freeze;
     s.state_known |= of_state;
     if (of_state || (!had && !a.planned && is > s.worst)) r.state_since = a.since;
     if (is <= s.worst) return;

@@ -360,6 +360,8 @@ const Override* freezing_override(const ServiceContext& c) {
     return freezing(c.overrides, place_of(c.model, c.service, title_for_overrides(c)), c.now.wall);
 }
 
+std::string freeze_option(const ServiceContext& c) { return freezing_override(c) ? " --while-frozen" : ""; }
+
 static bool looks_at_something(std::span<const BoundCheck> tier) {
     return std::ranges::any_of(tier, [](const BoundCheck& b) { return !b.members.empty(); });
 }

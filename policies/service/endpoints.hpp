@@ -47,6 +47,8 @@ bool could_serve(const ServiceState& s, const ServiceContext& c, EndpointIndex e
 bool are_last_addresses(std::span<const IpAddress> gone, const Endpoint& endpoint, const Assessment* healthy);
 const Override* ruling_override(const ServiceContext& c, EndpointIndex e); ///< null: its health rules it
 const Override* freezing_override(const ServiceContext& c);                ///< null: none
+/// What a command that acts on the service has to end with: " --while-frozen", or nothing.
+std::string freeze_option(const ServiceContext& c);
 std::string unfit_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// Why one tier of an endpoint, its application or its database, has this verdict.
 std::string tier_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e,

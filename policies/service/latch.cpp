@@ -5,6 +5,7 @@
 #include "config/sentence.hpp"
 #include "policies/service/decided.hpp"
 #include "policies/service/delays.hpp"
+#include "policies/service/endpoints.hpp"
 #include "policies/service/lone_move.hpp"
 #include "policies/service/opening.hpp"
 #include "policies/service/order_change.hpp"
@@ -189,9 +190,17 @@ bool awaits_recovery(const ServiceContext& c, EndpointIndex from, EndpointIndex 
     return waits;
 }
 
+bool awaits_failback(const ServiceState& s, const ServiceContext& c) {
+    if (!s.latch.awaiting_failback || !s.frozen) return s.latch.awaiting_failback;
+    // The latch is not judged during a freeze, and the better site may have failed again.
+    const auto* policy = std::get_if<ActivePassive>(&c.service.policy);
+    return policy && s.latch.active && better_than_active(s, c, *policy);
+}
+
 std::string how_to_return(const ServiceContext& c) {
     switch (c.service.failback) {
-    case Service::Failback::manual: return "To fail back: fairwayctl failback " + c.service.title();
+    case Service::Failback::manual:
+        return "To fail back: fairwayctl failback " + c.service.title() + freeze_option(c);
     case Service::Failback::delayed:
         return "The service fails back automatically after " + brief(c.service.failback_after) +
                " without a failure";

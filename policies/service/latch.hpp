@@ -35,6 +35,8 @@ struct Latch {
 
 /// The best place in the order of an active/passive service, for it and for those it moves with.
 std::optional<EndpointIndex> best_place(const ServiceState& s, const ServiceContext& c);
+/// Whether a better site than the active one is healthy, and the service has not returned to it.
+bool awaits_failback(const ServiceState& s, const ServiceContext& c);
 /// How an active/passive service comes back to a better site that is well again: the command, or by itself.
 std::string how_to_return(const ServiceContext& c);
 

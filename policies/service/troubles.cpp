@@ -2,6 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
+#include "policies/service/endpoints.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/ranking.hpp"
 #include "policies/service/runbook/followers.hpp"
@@ -84,7 +85,8 @@ Offer end_abstention_offer(std::string condition, const ServiceState& s, const S
 
 Offer accept_claim_offer(std::string condition, const ServiceContext& c, EndpointIndex e) {
     return {std::move(condition),
-            "fairwayctl failover " + c.service.title() + " --to " + c.datacenter(e) + " --accept-claim",
+            "fairwayctl failover " + c.service.title() + " --to " + c.datacenter(e) + " --accept-claim" +
+                freeze_option(c),
             true};
 }
 
@@ -157,7 +159,7 @@ static const Override* avoidable_drain(const ServiceState& s, const ServiceConte
 }
 
 static std::string outage_command(const ServiceState& s, const ServiceContext& c) {
-    const std::string passing = s.frozen ? " --while-frozen" : "";
+    const std::string passing = freeze_option(c);
     if (const Override* o = avoidable_drain(s, c)) return end_command(*o) + passing;
     Override::Weights weights;
     for (const std::string& site : idle_sites(s, c)) weights[site] = 100;

@@ -67,7 +67,7 @@ std::string Danger::flags() const {
            (needs(accept_unknown) ? " --accept-unknown" : "") +
            (needs(accept_unhealthy) ? " --accept-unhealthy" : "") +
            (needs(without_cluster) ? " --without-cluster" : "") +
-           (needs(while_frozen) ? " --while-frozen" : "");
+           (frozen || needs(while_frozen) ? " --while-frozen" : "");
 }
 
 std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {

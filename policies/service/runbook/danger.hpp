@@ -13,6 +13,7 @@ struct Danger {
     std::string loss{};       ///< what would be lost although no blocker says so; empty: nothing worth a word
     std::string read_only{};  ///< why clients could not write after the switch; empty: they could
     bool fence_again = false; ///< a required fence has failed, and an approval runs it again
+    bool frozen = false;      ///< a freeze holds the service
 
     std::vector<std::string> two_primaries() const; ///< why promoting would make two
     std::vector<std::string> data() const;          ///< what would be lost, or is not known about it

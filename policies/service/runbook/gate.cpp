@@ -1,5 +1,6 @@
 #include "policies/service/runbook/gate.hpp"
 
+#include "policies/service/endpoints.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
@@ -112,6 +113,7 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
                  std::span<const SiteClaim> claims) {
     const Evidence e{s, c, claims};
     Danger danger{Gate(w, e).ahead()};
+    danger.frozen = freezing_override(c) != nullptr;
     if (!w.has_to_move()) return danger;
     const auto to = c.endpoint_in(w.to);
     if (to && c.service.follows_primary() && !w.by_positions()) danger.loss = loss_of(s, c, *to);

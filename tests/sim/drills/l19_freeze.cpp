@@ -239,3 +239,51 @@ TEST_CASE("G7: a frozen address that fails is critical, also if the service no l
     CHECK_FALSE(s.report("www").failing);
     CHECK(s.members() == members);
 }
+
+TEST_CASE("L19: the commands that are offered during a freeze include --while-frozen") {
+    Drill s{sites(2, {{"shop", by_approval}, {"batch", ordered("east, west") + "failback: manual\n"}})};
+    s.runs(1min);
+    s.application("east", saying::refused());
+    s.database("east").crash();
+    s.runs(1min);
+    s.application_works("east");
+    s.runs(5min);
+    const std::string approval = "fairwayctl approve " + s.waiting_switch("shop");
+    REQUIRE(alarm_text(s, "approval").find(approval) != std::string::npos);
+    for (const char* id : {"approval", "awaiting_failback"})
+        REQUIRE_FALSE(alarm_text(s, id).ends_with(" --while-frozen"));
+    REQUIRE(s.sets(Kind::freeze, "", "").accepted);
+    s.runs(1s);
+    for (const char* id : {"approval", "awaiting_failback"})
+        CHECK(alarm_text(s, id).ends_with(" --while-frozen"));
+    CHECK(s.report("shop").stake.value().command.ends_with(" --while-frozen"));
+}
+
+TEST_CASE("L19: a site that fails again during a freeze is not offered for a failback") {
+    Drill s{sites(2, {{"batch", ordered("east, west") + "failback: manual\n"}})};
+    s.runs(1min);
+    s.application("east", saying::refused());
+    s.runs(1min);
+    s.application_works("east");
+    s.runs(5min);
+    REQUIRE(s.sets(Kind::freeze, "", "").accepted);
+    s.runs(1s);
+    REQUIRE(s.alarm("awaiting_failback"));
+    s.application("east", saying::refused());
+    s.runs(1min);
+    CHECK_FALSE(s.alarm("awaiting_failback"));
+    s.application_works("east");
+    s.runs(15min);
+    CHECK(s.alarm("awaiting_failback"));
+}
+
+TEST_CASE("L19: a freeze does not restart the age of an outage") {
+    Drill s{sites(2, {{"shop", by_approval}})};
+    s.runs(1min);
+    s.kill("east");
+    s.runs(10min);
+    REQUIRE(s.sets(Kind::freeze, "", "").accepted);
+    s.runs(1s);
+    const auto report = s.report();
+    CHECK(report.at.mono - report.services.front().state_since.value() > 5min);
+}

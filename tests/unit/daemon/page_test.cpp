@@ -335,8 +335,6 @@ TEST_CASE("the headline offers no command that would be refused") {
     r.services[0].refuses_rejoin = true;
     CHECK(shown("fairwayctl") == 0);
     r.services[0].refuses_rejoin = false;
-    r.services[0].state = ServiceStatus::frozen;
-    CHECK(shown("<code>fairwayctl rejoin shop.test --while-frozen</code>") == 1);
     r.alarms.push_back(make_alarm(AlarmId::no_primary, "No database accepts writes.", {}, "shop.test"));
     CHECK(shown("fairwayctl") == 0);
 }
