@@ -1,5 +1,6 @@
 #include "daemon/ctl/status_faults.hpp"
 
+#include "config/sentence.hpp"
 #include "config/text.hpp"
 #include "daemon/ctl/status_views.hpp"
 
@@ -61,6 +62,7 @@ std::string alarm_prose(const JsonValue& alarm) {
 
 /// An incident without another cause has the text of its alarm, and may name the service before a colon.
 bool restates_alarm(const JsonValue& incident, const JsonValue& alarm) {
+    if (alarm.text("id") == "awaiting_failback") return true; // It has an incident of its own.
     const std::string prose = comparable_clause(alarm_prose(alarm));
     const std::size_t colon = prose.starts_with("split brain:") ? prose.find(':') : 0;
     return comparable_clause(incident.text("text")).ends_with(prose.substr(colon));
@@ -100,11 +102,13 @@ void show_alarm_once(Context& c, const JsonValue& alarm, const JsonValue& report
 /// Reduces the outcomes of several incidents to what is new in each.
 class Outcomes {
   public:
-    std::string rest_of(const JsonValue& incident) {
+    void omit(const std::string& sentence) { said_.insert(sentence); }
+
+    std::string rest_of(const JsonValue& incident, const std::vector<JsonValue>& alarms) {
         std::vector<std::string> sentences = split_sentences(incident.text("outcome"));
         // The first one may count the services by their state, whichever incident has caused that.
         const bool counts = !sentences.empty() && sentences.front().find_first_of("0123456789") == 0;
-        if (counts && !adds_service(incident)) sentences.erase(sentences.begin());
+        if (counts && !needs_count(incident, alarms)) sentences.erase(sentences.begin());
         else if (counts) said_.erase(sentences.front());
         std::string rest;
         for (const std::string& sentence : sentences)
@@ -113,14 +117,28 @@ class Outcomes {
     }
 
   private:
-    bool adds_service(const JsonValue& incident) {
+    bool needs_count(const JsonValue& incident, const std::vector<JsonValue>& alarms) {
+        const auto services = incident.at("services").items();
         const std::size_t before = counted_.size();
-        for (const JsonValue& service : incident.at("services").items()) counted_.insert(service.text());
-        return counted_.size() > before;
+        for (const JsonValue& service : services) counted_.insert(service.text());
+        const auto replaces_it = [&](const JsonValue& a) { return restates_alarm(incident, a); };
+        if (services.size() == 1 && std::ranges::any_of(alarms, replaces_it)) return false;
+        return incident.flag("planned") ? before == 0 : counted_.size() > before;
     }
 
     std::set<std::string> counted_, said_;
 };
+
+/// The warning about the fence of this service's switch, if the alarm of its approval has it. The alarm may
+/// name the database in another way.
+std::string fence_warning_in_alarm(const JsonValue& service, const std::vector<JsonValue>& alarms) {
+    const std::string warning = as_sentence(service.at("switch").text("fence_warning"));
+    const auto has_it = [&](const JsonValue& a) {
+        return a.text("id") == "approval" && a.text("service") == service.text("name") &&
+               a.text("text").find(warning.substr(0, warning.find(','))) != std::string::npos;
+    };
+    return std::ranges::any_of(alarms, has_it) ? warning : "";
+}
 
 void show_with_alarms(Context& c, const JsonValue& incident, const std::string& new_outcome,
                       const std::vector<JsonValue>& alarms, const JsonValue& report,
@@ -130,6 +148,8 @@ void show_with_alarms(Context& c, const JsonValue& incident, const std::string& 
     for (const JsonValue& a : alarms) {
         in_alarms.add("", alarm_prose(a));
         for (const JsonValue& offer : a.at("offers").items()) commands.insert(offer.text("command"));
+        for (const JsonValue& next : incident.at("next").items())
+            if (a.text("text").ends_with(next.text())) commands.insert(next.text());
     }
     const std::string outcome = in_alarms.rest_of("", new_outcome);
     // The commands follow the text of their incident, and not an alarm that they have nothing to do with.
@@ -258,12 +278,17 @@ void show_faults_once(Context& c, const JsonValue& report, std::vector<JsonValue
                stated.has_incident(a.text("incident"));
     });
     Outcomes outcomes;
+    for (const JsonValue& service : report.at("services").items()) {
+        const std::string warning = fence_warning_in_alarm(service, alarms);
+        outcomes.omit(warning);
+        stated.add(service.text("name"), warning);
+    }
     for (const JsonValue& i : shown) {
         const auto belongs = [&](const JsonValue& a) { return a.text("incident") == i.text("id"); };
         std::vector<JsonValue> own;
         std::ranges::copy_if(alarms, std::back_inserter(own), belongs);
         std::erase_if(alarms, belongs);
-        show_with_alarms(c, i, outcomes.rest_of(i), own, report, of_targets);
+        show_with_alarms(c, i, outcomes.rest_of(i, own), own, report, of_targets);
     }
     if (shown.size() < incidents.size())
         c.terminal.line(and_more(incidents.size() - shown.size(), "incident"));

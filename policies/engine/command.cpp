@@ -245,7 +245,7 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
     const bool shows = approval && approval->dry_run;
     const auto stake = !approval ? std::vector<std::string>{}
                        : shows   ? if_approved(approval->switch_id, report(now), now, approval->accept_two_primaries)
-                                 : at_stake(approval->switch_id, now);
+                                 : at_stake(approval->switch_id, now, approval->accept_two_primaries);
     CommandResult result =
         std::visit([&](auto& what) { return st.run(what, command.operator_name, out, now); }, command.what);
     if (!result.accepted && in_drill) {

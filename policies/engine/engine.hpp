@@ -90,7 +90,7 @@ class Engine {
     Commanded command(const Command& command, Now now);
 
     /// What approving the switch puts at stake: the data, and the load that its target would bear; a sentence each.
-    std::vector<std::string> at_stake(const std::string& switch_id, Now now) const;
+    std::vector<std::string> at_stake(const std::string& switch_id, Now now, bool skips_fence = false) const;
     /// All that approving it would do: what could be lost, each step, and the command that goes on at the end.
     /// Empty: no such switch waits. `report` is a recent one.
     std::vector<std::string> if_approved(const std::string& switch_id, const Report& report, Now now, bool skips_fence = false) const;

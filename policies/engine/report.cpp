@@ -360,7 +360,10 @@ std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     if (!held.empty()) return held;
     if (answers_unreached_stores(s, c)) return outage_text(s, c).text();
     // Why it left may be over.
-    return status_of(s, c) == ServiceStatus::awaiting_failback ? return_text(s, c) : current_reason(s, c);
+    const ServiceStatus status = status_of(s, c);
+    const bool could_return = status == ServiceStatus::awaiting_failback ||
+                              (status == ServiceStatus::frozen && awaits_failback(s, c));
+    return could_return ? return_text(s, c) : current_reason(s, c);
 }
 
 double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share(plan, shares(plan), e); }

@@ -54,15 +54,33 @@ void add_line(std::vector<std::string>& lines, const std::string& clause) {
     if (!clause.empty()) lines.push_back(as_sentence(clause));
 }
 
+Switch as_approved(Switch w, bool skips_fence) {
+    if (skips_fence && w.step == SwitchStep::fence && w.fence.failed()) {
+        w.fence.skip();
+        w.step = SwitchStep::promote;
+    }
+    return w;
+}
+
+/// The old primary would keep running, so the lag of the standby is no measure of the loss.
+bool risks_split_brain(const Danger& danger) {
+    return std::ranges::any_of(danger.blockers, [](const Blocker& b) {
+        return b.id == BlockerId::old_primary && b.flag == Blocker::Flag::accept_two_primaries;
+    });
+}
+
 } // namespace
 
-std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now) const {
+std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now, bool skips_fence) const {
     const ServiceState* s = whose(state_->services, switch_id);
     if (!s || !s->running->has_to_move()) return {};
     const ServiceContext c = state_->context(s->index, now);
     std::vector<std::string> lines;
     if (const auto to = c.endpoint_in(s->running->to)) {
-        add_line(lines, data_text(*s, c, *to));
+        const Danger danger = danger_of(*s, c, as_approved(*s->running, skips_fence), claims_of(*s, c));
+        if (risks_split_brain(danger))
+            for (const std::string& line : danger.two_primaries()) add_line(lines, line);
+        if (!risks_split_brain(danger) || !danger.data().empty()) add_line(lines, data_text(*s, c, *to));
         add_line(lines, nothing_is_promoted(c, *to));
     }
     add_line(lines, load_then(report(now), model(), c.service.title(), s->running->to));
@@ -74,17 +92,13 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     const ServiceState* s = whose(state_->services, switch_id);
     if (!s || !s->running->waits()) return {};
     const ServiceContext c = state_->context(s->index, now);
-    Switch w = *s->running;
-    if (skips_fence && w.step == SwitchStep::fence && w.fence.failed()) {
-        w.fence.skip();
-        w.step = SwitchStep::promote;
-    }
+    const Switch w = as_approved(*s->running, skips_fence);
     const Danger danger = danger_of(*s, c, w, claims_of(*s, c));
     std::vector<std::string> lines;
     for (const std::string& line : danger.two_primaries()) add_line(lines, line);
     const auto to = s->running->has_to_move() ? c.endpoint_in(s->running->to) : std::nullopt;
     for (const std::string& line : danger.data()) add_line(lines, line);
-    if (to && danger.data().empty()) add_line(lines, data_text(*s, c, *to));
+    if (to && danger.data().empty() && !risks_split_brain(danger)) add_line(lines, data_text(*s, c, *to));
     for (const std::string& line : danger.unknown()) add_line(lines, line);
     add_line(lines, danger.read_only);
     if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));

@@ -73,7 +73,8 @@ std::string who_could_take_over(const ServiceState& s, const ServiceContext& c) 
         return switch_progress(elsewhere->is, " on " + c.votes->cluster.nodes[elsewhere->node].name);
     if (const auto held = best ? std::nullopt : excluded_standby(s, c))
         return c.datacenter(*held) + " could take over, but " +
-               deed(*ruling_override(c, *held), "it", c.now.wall);
+               deed(*ruling_override(c, *held), "it", c.now.wall) +
+               (s.frozen ? " The service is also frozen." : "");
     if (!promotes)
         return "promote " + (best ? "the standby in " + who : "a standby") + ", and traffic follows it";
     if (!best) return "no standby can take over";

@@ -164,3 +164,23 @@ TEST_CASE("L13: where a person has accepted two primaries, the new one is follow
     CHECK(alarm_text(s, "stale_claim")
               .starts_with("Split brain: the old primary 10.1.0.1:5432 (east) accepts writes"));
 }
+
+TEST_CASE("L18a: an approval that leaves the old primary running does not rule out a loss of data") {
+    Drill s{sites(2, {{"shop", by_approval}})};
+    s.runs(1min);
+    s.program(Hook::Step::fence).failure = "no route";
+    s.application("east", saying::refused());
+    s.runs(2min);
+    const std::string id = s.waiting_switch("shop");
+    REQUIRE(s.approve(id).accepted);
+    s.runs(1min);
+    for (const bool dry_run : {true, false}) {
+        const auto result =
+            s.command(policies::Approve{.switch_id = id, .dry_run = dry_run, .accept_two_primaries = true});
+        REQUIRE(result.accepted);
+        const std::string told = joined(result.details);
+        CAPTURE(told);
+        CHECK(told.find("split brain") != std::string::npos);
+        CHECK(told.find("No data loss") == std::string::npos);
+    }
+}

@@ -269,6 +269,7 @@ TEST_CASE("L19: a site that fails again during a freeze is not offered for a fai
     REQUIRE(s.sets(Kind::freeze, "", "").accepted);
     s.runs(1s);
     REQUIRE(s.alarm("awaiting_failback"));
+    CHECK(s.report("batch").reason.starts_with("east is healthy again"));
     s.application("east", saying::refused());
     s.runs(1min);
     CHECK_FALSE(s.alarm("awaiting_failback"));
@@ -286,4 +287,14 @@ TEST_CASE("L19: a freeze does not restart the age of an outage") {
     s.runs(1s);
     const auto report = s.report();
     CHECK(report.at.mono - report.services.front().state_since.value() > 5min);
+}
+
+TEST_CASE("L19: an outage names the freeze that its command ends, beside a drain of the standby") {
+    Drill s{sites(2, {{"shop", by_approval}})};
+    s.runs(1min);
+    REQUIRE(s.drain("shop", "west").accepted);
+    REQUIRE(s.sets(Kind::freeze, "", "").accepted);
+    s.database("east").crash();
+    s.runs(2min);
+    CHECK(alarm_text(s, "no_primary").ends_with("also frozen. To allow the failover: fairwayctl unfreeze"));
 }

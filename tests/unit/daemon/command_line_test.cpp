@@ -263,6 +263,36 @@ TEST_CASE("status NAME states a freeze, an outage and its approval once") {
     }
 }
 
+TEST_CASE("status NAME states a failed fence and a pending failback once") {
+    Scratch scratch;
+    const std::string path = (scratch.path / "s").string();
+    HttpServer server(listen_unix(path), [](const HttpRequest&) {
+        return HttpResponse{200, R"({"headline":"Trouble.",
+            "services":[{"name":"www.test"},{"name":"shop.test","switch":{"id":"x","step":"awaiting approval",
+                         "fence_warning":"the fence of east failed, so the database there may run"}}],
+            "incidents":[
+            {"id":"a","services":["shop.test"],"text":"No power.",
+             "outcome":"1 service is down. The fence of east failed, so the database there may run."},
+            {"id":"b","services":["shop.test","www.test"],"planned":true,"text":"Frozen.",
+             "outcome":"1 service is down."},
+            {"id":"c","services":["www.test"],"text":"east can serve again.",
+             "next":["fairwayctl failback www.test"]}],
+            "alarms":[
+            {"id":"approval","service":"shop.test","incident":"a",
+             "text":"The fence of east failed, so the database 192.0.2.1:1 may run."},
+            {"id":"awaiting_failback","service":"www.test","incident":"c",
+             "text":"east is healthy again. To fail back: fairwayctl failback www.test"}]})"};
+    });
+    const auto states_once = [&](const std::string& name, const std::string& text) {
+        const std::string said = ctl("--socket " + path + " status " + name).said;
+        INFO(text, " in ", said);
+        CHECK(said.find(text) != said.npos);
+        CHECK(said.find(text) == said.rfind(text));
+    };
+    for (const char* text : {"fence of east", "1 service is down"}) states_once("shop.test", text);
+    for (const char* text : {" again", "fairwayctl failback"}) states_once("www.test", text);
+}
+
 namespace {
 
 /// A daemon with some names, which notes what it is told to drain.
