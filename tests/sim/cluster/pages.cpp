@@ -314,7 +314,7 @@ TEST_CASE("pages: a second failure neither resolves the lag of a standby nor rep
         const auto approval = std::ranges::find(alarms, "approval", &fairway::policies::Alarm::id);
         REQUIRE(approval != alarms.end());
         INFO(approval->text);
-        CHECK(mentions(approval->text, "behind"));
+        CHECK(approval->text.find("behind") != std::string::npos);
         CHECK(approval->text.find("behind") == approval->text.rfind("behind"));
     }
 }
