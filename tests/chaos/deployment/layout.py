@@ -10,6 +10,7 @@ from lab import Failure
 
 OUTSIDE = "outside"  # a location that is never lost
 CONFIGURATION = "files/name-servers/etc/fairway/fairway.yaml"
+AUTOMATIC = "optional/automatic"  # the addition that enables automatic failover
 RUN_ON = "# Run as root on: "
 
 
@@ -41,11 +42,12 @@ def _addresses(value: object) -> list[str]:
 
 class Layout:
     def __init__(self, folder: pathlib.Path, optional: bool = False) -> None:
-        """`optional` includes the additions in the folder of that name."""
+        """`optional` includes the additions in the folder of that name, except automatic failover."""
         self.folder = folder
-        parts = [folder, *(sorted(folder.glob("optional/*")) if optional else ())]
+        parts = [folder, *(sorted(set(folder.glob("optional/*")) - {folder / AUTOMATIC}) if optional else ())]
         self.hosts = {name: Host(name, location, tuple(addresses)) for name, location, *addresses in _rows(folder / "machines", "#")}
         self.steps = [self._step(file) for part in parts for file in sorted(part.glob("steps/*.sh"))]
+        self.automatic_steps = [self._step(file) for file in sorted(folder.glob(f"{AUTOMATIC}/steps/*.sh"))]
         self.configuration: dict[str, Any] = yaml.safe_load((folder / CONFIGURATION).read_text())
         self.nodes: list[str] = list(self.configuration["cluster"]["nodes"])
         self.service, self.settings = next(iter(self.configuration["services"].items()))

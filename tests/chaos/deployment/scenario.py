@@ -48,7 +48,7 @@ class Job:
     group: pathlib.Path  # the control group of the machines
     logs: pathlib.Path
     limit: int = 2700
-    automatic: bool = False  # replaces `failover: approval`
+    automatic: bool = False  # takes the steps for automatic failover, or without any replaces `failover: approval`
     optional: bool = False   # also installs the optional additions
     short: bool = False      # the fence test ends at its confirmation
 
@@ -70,7 +70,7 @@ class Scenario:
     def __init__(self, job: Job) -> None:
         self.variant, self.layout = VARIANTS[job.name], job.layout()
         layout = self.layout
-        self.automatic = job.automatic or layout.settings.get("failover") == "automatic"
+        self.automatic = job.automatic
         self.short = job.short
         self.checks = self.variant.checks + (self.variant.optional_checks if job.optional else ())
         self.services = [layout.service, *filter(None, [self._second_service])]
@@ -135,7 +135,7 @@ class Scenario:
             check = json.dumps(self.layout.health_check | {"host": self.layout.service})  # the application's certificate has only that name
             copy = text.partition(f"  {self.layout.service}:\n")[2].replace(f"application: {self.layout.settings['application']}", "application: second")
             text = text.replace("\nchecks:\n", f"\nchecks:\n  second: {check}\n") + f"  {self._second_service}:\n{copy}"
-        return text.replace("failover: approval", "failover: automatic") if self.automatic else text
+        return text.replace("failover: approval", "failover: automatic") if self.automatic and not self.layout.automatic_steps else text
 
     def _install(self) -> None:
         self.world.install()
@@ -143,6 +143,8 @@ class Scenario:
             self.expect("START", "the application starts", lambda: self.applications.ask(self.serving, "SELECT 1"), RECOVERY)
         if self.variant.login and self.applications.ask(self.serving, TABLE) is None:
             raise Failure(f"the application in {self.serving} cannot create its table")
+        if self.automatic:
+            self.world.run_steps(self.layout.automatic_steps)
         if self.reboots:
             self.world.stop(list(self.layout.hosts))
             self.world.start(list(self.layout.hosts))

@@ -21,7 +21,7 @@ from lab.world import run
 from ..history import Fault, History, Page
 from ..pager import page_of
 from . import addresses
-from .layout import Host, Layout
+from .layout import Host, Layout, Step
 from .machine import Image, Machine
 from .power_switches import PowerSwitches
 
@@ -80,7 +80,10 @@ class World:
 
     def install(self) -> None:
         self.start(list(self.layout.hosts), stagger=0)
-        for step in self.layout.steps:
+        self.run_steps(self.layout.steps)
+
+    def run_steps(self, steps: list[Step]) -> None:
+        for step in steps:
             for name in self.rng.sample(step.hosts, len(step.hosts)):
                 result = self.machines[name].run("sh", "-e", step.path)
                 if result.returncode:

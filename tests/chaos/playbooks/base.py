@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from lab import equal
+from lab import check, equal
 
 from ..deployment.scenario import Job, Scenario
 from ..history import History
@@ -148,6 +148,11 @@ class AnsibleScenario(Scenario):
 
     def ttls(self) -> list[int]:
         return [node.service_status()["ttl"] for node in self.nodes.values()]
+
+    def enable_automatic_failover(self) -> None:
+        """The last step of the guide."""
+        self.control.edit(CONFIGURATION, "failover: approval", "failover: automatic")
+        check(f"Automatic failover is ready for: {self.layout.service}" in self.control.succeeds().text, "the playbook does not report the readiness")
 
     def wait_until_ready(self) -> None:
         wait_for("automatic failover is ready", lambda: all(node.readiness().get("ready") for node in self.nodes.values()))

@@ -60,8 +60,7 @@ class Example(AnsibleScenario):
 
     def _automate(self) -> None:
         with self.stage("with `failover: automatic` the playbook waits until that is ready"):
-            self.control.edit(CONFIGURATION, "failover: approval", "failover: automatic")
-            check(f"Automatic failover is ready for: {self.layout.service}" in self.control.succeeds().text, "the playbook does not report the readiness")
+            self.enable_automatic_failover()
             equal([node.readiness().get("ready") for node in self.nodes.values()], [True, True], "readiness")
             self.automatic = True
         with self.stage("the next failover needs no operator"), self.without("ns2"):

@@ -60,7 +60,7 @@ class Growth(AnsibleScenario):
         self.watch = Watch(self.layout, PAIR)
         shell(self.machines["ns1"], "fairwayctl drain west --reason kept")
         for name, text in self.originals.items():
-            control.write(name, text.replace("failover: automatic", "failover: approval"))
+            control.write(name, text)
         with self.stage("the role does not turn a pair into a cluster, not even with fairway_force"), self.untouched(*PAIR):
             control.fails([REFUSAL], "-e", "fairway_force=true")
         self._convert("ns1")
@@ -73,8 +73,7 @@ class Growth(AnsibleScenario):
             equal([[override["reason"] for override in node.status()["overrides"]] for node in self.nodes.values()], [["kept"]] * 3, "the overrides")
         with self.stage("automatic failover becomes ready, no answer has changed, and only preflight has run"):
             shell(self.machines["ns3"], "fairwayctl undrain west")
-            control.write(CONFIGURATION, self.originals[CONFIGURATION])
-            check(f"Automatic failover is ready for: {self.layout.service}" in control.succeeds().text, "the playbook does not report the readiness")
+            self.enable_automatic_failover()
             for node in self.nodes.values():
                 node.record_hooks()
             equal((self.watch.addresses, {hook.step for hook in self.history.hooks} - {"preflight"}), ({"192.0.2.20"}, set()), "the answers and the hooks")

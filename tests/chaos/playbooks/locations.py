@@ -71,13 +71,15 @@ class Locations(AnsibleScenario):
             check(not (control.folder / "ca").exists() and not machine.path("/etc/etcd").exists(), "--check has created files")
 
     def _first_run(self) -> None:
-        with self.stage("one command leads to automatic failover in three locations, and ends with the test page"):
+        with self.stage("one command leads to failover with approval in three locations, and ends with the test page"):
             result = self.control.succeeds("-vvv")
-            check(f"Automatic failover is ready for: {self.layout.service}" in result.text, "the playbook does not report the readiness")
+            check(f"Failover needs approval, as configured, for: {self.layout.service}" in result.text, "the playbook does not report the mode")
             check("Sent 3 test pages" in result.text, "the playbook does not report the test page")
             check("http://10.1.0.9:9553" in (self.world.logs / "pages.jsonl").read_text(), "no page links to the private address")
             cluster_is_complete(self)
         self.begin_watch()
+        with self.stage("the last step of the guide makes automatic failover ready"):
+            self.enable_automatic_failover()
 
     def _second_run(self) -> None:
         folder = self.control.folder
