@@ -3,8 +3,7 @@
 // A broken one is thrown, and the turn of the service ends there: the service keeps its last answer, and an
 // alarm names the place. Outside of a turn it ends the engine's step, with the same alarm.
 //
-// Under test it aborts the process instead. The tests define FAIRWAY_ABORT_ON_MISTAKE in their own builds,
-// and set it in the environment for any other build.
+// Under test it aborts the process instead. The tests set FAIRWAY_ABORT_ON_MISTAKE in the environment.
 #pragma once
 
 #include <cstdio>
@@ -26,11 +25,7 @@ inline std::string to_string(const Mistake& mistake) {
            ", expected: " + mistake.expected;
 }
 
-#ifdef FAIRWAY_ABORT_ON_MISTAKE
-inline bool mistakes_end_the_process = true;
-#else
 inline bool mistakes_end_the_process = std::getenv("FAIRWAY_ABORT_ON_MISTAKE") != nullptr;
-#endif
 
 inline void expect(bool holds, const char* expected,
                    std::source_location at = std::source_location::current()) {

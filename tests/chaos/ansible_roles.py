@@ -25,6 +25,7 @@ from chaos.playbooks.guards import Faults, Outages  # noqa: E402
 from chaos.playbooks.locations import Locations  # noqa: E402
 from chaos.playbooks.upgrade import Upgrade  # noqa: E402
 from chaos.release import UNLINKED, obtain  # noqa: E402
+from chaos.report import stalls_line  # noqa: E402
 from lab import Lab, Skip, check, needs_namespaces, needs_root, story, tell  # noqa: E402
 
 SCENARIOS: dict[str, type[AnsibleScenario]] = {"example": Example, "faults": Faults, "outages": Outages, "upgrade": Upgrade, "cluster": Cluster,
@@ -40,11 +41,10 @@ class Packages:
                 raise Skip(f"needs {program}")
         os.umask(0o022)
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the control group is removed
-        self.tree, repository = options.package or lab.directory / "package", lab.directory / "repository"
-        if not options.package:
-            packages.stage(options.build.resolve(), self.tree)
-        self.new = debs.build(self.tree, repository)
-        self.old = debs.build(options.old_package or old_tree(lab), repository) if "upgrade" in options.scenarios else None
+        self.tree, repository = lab.directory / "package", lab.directory / "repository"
+        packages.provide(options.package, options.build.resolve(), self.tree)
+        self.new = debs.publish(self.tree, repository)
+        self.old = debs.publish(options.old_package or old_tree(lab), repository) if "upgrade" in options.scenarios else None
 
 
 def old_tree(lab: Lab) -> pathlib.Path:
@@ -64,6 +64,7 @@ def play(name: str, built: Packages) -> None:
     check(result, f"logs: {home}\n" + "\n".join((job.logs / "test.log").read_text().splitlines()[-70:]))
     assert result
     history, unmet = result
+    print(stalls_line([history]))
     check(report(job, history, unmet, f"{time.monotonic() - begin:.0f} s, {cpu:.0f} s CPU") if scenario.is_judged else not unmet, f"{unmet}; logs: {home}")
     if not options.keep:
         shutil.rmtree(home)
@@ -72,8 +73,8 @@ def play(name: str, built: Packages) -> None:
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("scenarios", nargs="+", choices=SCENARIOS)
 parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="a build directory of meson")
-parser.add_argument("--package", type=pathlib.Path, help="a tree with Fairway below usr/, as of `dpkg-deb -x`, instead of --build")
-parser.add_argument("--old-package", type=pathlib.Path, help=f"such a tree of {UNLINKED}; by default it is built from git")
+packages.add_package_option(parser)
+parser.add_argument("--old-package", type=pathlib.Path, help=f"a tree with {UNLINKED} below usr/; by default it is built from git")
 parser.add_argument("--keep", action="store_true", help="keep the logs of scenarios that pass")
 options = parser.parse_args()
 for chosen in options.scenarios:

@@ -18,7 +18,7 @@ from .history import History
 from .isolation import Job, run_isolated
 from .judge import Verdict, judge
 from .node import OLD
-from .report import Outcome, describe, timeline
+from .report import Outcome, describe, stalls_line, timeline
 from .schedule import Schedule
 from .store import Store
 
@@ -56,7 +56,9 @@ def run_campaign(store_name: str, schedules: list[Schedule], build: pathlib.Path
         (common / "template").mkdir()
         shutil.chown(common / "template", store.user, store.user)
         store.make_template(common / "template")
-        return list(pool.map(run_one, schedules))
+        outcomes = list(pool.map(run_one, schedules))
+        print(stalls_line([outcome.history for outcome in outcomes if outcome.history]))
+        return outcomes
     finally:
         pool.shutdown(cancel_futures=True)
         shutil.rmtree(common)

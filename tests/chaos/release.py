@@ -1,10 +1,14 @@
-"""The programs and the hooks of an earlier release. Each is built once, in .cache/releases, also if several tests ask at once."""
+"""The programs and the hooks of an earlier release. Each is built once, in .cache/releases, also if several tests ask at once.
+
+tests/run builds them before the tests, with `python3 -m chaos.release COMMIT`.
+"""
 
 import fcntl
 import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import zlib
 from dataclasses import dataclass
 
@@ -30,6 +34,10 @@ def obtain(built: pathlib.Path | None, commit: str = RELEASE, targets: tuple[str
     """The hooks come from git. So do the programs, unless a build of them is given. An interrupted build continues."""
     needs_root()
     needs_namespaces()
+    return _build(built, commit, targets)
+
+
+def _build(built: pathlib.Path | None, commit: str, targets: tuple[str, ...]) -> Release:
     # The unit size is that of its package. In larger units its private names collide.
     options = ["-Doptimization=0", "-Ddebug=false", "-Dunity=on", f"-Dunity_size={UNITY_SIZE[commit]}"]
     home = CACHE / f"{commit}-{zlib.crc32(str((ROOT, options)).encode()):08x}"  # a build directory cannot be moved
@@ -52,5 +60,9 @@ def obtain(built: pathlib.Path | None, commit: str = RELEASE, targets: tuple[str
         make_once(source, "bash", "-o", "pipefail", "-c", 'git -C "$0" archive "$1" | tar -x -m -C "$2"', ROOT, commit, source)
         if not built:
             make_once(build, "meson", "setup", build, source, *options)
-            run("ninja", "-C", build, *targets)
+            run("ninja", "-C", build, f"-j{len(os.sched_getaffinity(0))}", *targets)
     return Release((built or build).resolve(), source / HOOKS[commit])
+
+
+if __name__ == "__main__":
+    _build(None, sys.argv[1], PROGRAMS)

@@ -106,6 +106,11 @@ def _cluster_summary(outcomes: list[Outcome]) -> Iterator[str]:
                f"a node went down during: {', '.join(f'{count} {step}' for step, count in sorted(struck.items())) or 'no hook'}")
 
 
+def stalls_line(histories: list[History]) -> str:
+    """The judges excuse these seconds, so tests/run adds them up."""
+    return f"[stalls] {sum(end - start for history in histories for start, end in history.stalls):.1f} s"
+
+
 def summary(store: str, outcomes: list[Outcome]) -> str:
     verdicts = [o.verdict for o in outcomes if o.verdict]
     causes = collections.Counter(p.cause for v in verdicts for p in v.promotions)

@@ -17,6 +17,7 @@ from functools import partial
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[0] = str(ROOT / "tests")
 from chaos.deployment.campaign import Plan, run_deployment  # noqa: E402
+from chaos.deployment.packages import add_package_option  # noqa: E402
 from chaos.deployment.scenario import Job  # noqa: E402
 from chaos.deployment.walkthrough import OUTPUT, WalkthroughJob  # noqa: E402
 from chaos.history import History  # noqa: E402
@@ -65,7 +66,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--write", action="store_true", help="replace the blocks in the manual")
     parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("FAIRWAY_BUILD", ROOT / "build"), help="a build directory")
-    parser.add_argument("--package", type=pathlib.Path, help="a tree with Fairway below usr/, instead of --build")
+    add_package_option(parser)
     parser.add_argument("--keep", action="store_true", help="keep the logs")
     options = parser.parse_args()
     plans: dict[str, Plan] = {"walkthrough": partial(WalkthroughJob, name=DEPLOYMENT, seed=1)}

@@ -12,11 +12,14 @@ One that raises Skip is skipped, and a Skip in the setup skips all. The last lin
 
 import atexit
 import os
+import pathlib
+import shutil
 import sys
+import tempfile
 import time
 import traceback
 
-from .world import Failure, Lab, Skip
+from .world import ROOT, Failure, Lab, Skip
 
 _stories = []
 
@@ -103,10 +106,22 @@ def tell(setup=None):
         if problem:
             failed.append("everything ends in order")
             print(f"FAILED  everything ends in order: {problem}", flush=True)
+        if failed:
+            print(f"logs: {_keep_logs(lab)}", flush=True)
     for text in skipped:
         print(f"[skipped] {text}")
     print(f"[stories] {passed} passed, {len(failed)} failed, {len(skipped)} skipped", flush=True)
     _exit(1 if failed else 0)
+
+
+def _keep_logs(lab):
+    """Copies the logs of all its processes, which end with the lab, and returns their new folder."""
+    parent = ROOT / ".cache" / "logs" / "failed"
+    parent.mkdir(parents=True, exist_ok=True)
+    folder = tempfile.mkdtemp(prefix=f"{pathlib.Path(sys.argv[0]).stem}.{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}.", dir=parent)
+    for log in lab.directory.glob("*.log"):
+        shutil.copy(log, folder)
+    return folder
 
 
 def _exit(status):

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """What a packager runs: `meson setup`, `meson compile` and `meson test`, without root and without a network.
 
-FAIRWAY_MESON has options for `meson setup`. The default is Meson's optimized build in units of eight sources, because each source alone
-takes hours. `separate-sources` compiles them one by one.
+FAIRWAY_MESON has options for `meson setup`. The default is an unoptimized build in units of eight sources, because the package's build
+optimizes, and `separate-sources` compiles them one by one.
 """
 
 import json
@@ -18,7 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, check, equal, needs_namespaces, story, tell  # noqa: E402
 from runner.table import ROOT  # noqa: E402
 
-OPTIONS = shlex.split(os.environ.get("FAIRWAY_MESON", "-Dunity=on -Dunity_size=8 -Ddebug=false"))
+OPTIONS = shlex.split(os.environ.get("FAIRWAY_MESON", "-Dunity=on -Dunity_size=8 -Ddebug=false -Doptimization=0"))
 MISTAKE = """#include "policies/mistake.hpp"
 int main() try { fairway::policies::expect(false, "a mistake"); } catch (const fairway::policies::Mistake&) { std::puts("contained"); }
 """

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """docs/install.md: cloned, built and installed into a prefix of its own, it does its work with the checkout deleted.
 
-FAIRWAY_MESON has options for `meson setup` (default: those of the manual).
+FAIRWAY_MESON has options for `meson setup` (default: those of the manual). If FAIRWAY_DEB names a package that `build-deb --work` has
+built, a copy of its objects takes the place of the clone. That needs a mount namespace of its own: `unshare --mount`.
 """
 
 import os
@@ -29,17 +30,36 @@ services:
 WWW = "www.gtm.example.com"
 
 
+def install_from_clone(lab, prefix):
+    checkout = lab.directory / "checkout"
+    run("git", "clone", "-q", "--no-hardlinks", f"file://{ROOT}", checkout)
+    build = checkout / "build"
+    options = shlex.split(os.environ.get("FAIRWAY_MESON", "--buildtype=release -Db_ndebug=true -Dunity=on -Dunity_size=16"))
+    run("meson", "setup", build, checkout, f"--prefix={prefix}", *options)
+    run("ninja", "-C", build, "package", within=3600)
+    run("meson", "install", "-C", build, "--no-rebuild")
+    shutil.rmtree(checkout)
+
+
+def install_from_objects(lab, prefix, source):
+    """A build directory cannot be moved, so the copy is mounted over the original. It is empty afterwards."""
+    check(os.readlink("/proc/self/ns/mnt") != os.readlink(f"/proc/{os.getppid()}/ns/mnt"), "run it with `unshare --mount`")
+    copy, build = lab.directory / "checkout", source / "build"
+    run("cp", "-a", source, copy)
+    run("mount", "--bind", copy, source)
+    run("meson", "configure", build, f"--prefix={prefix}", "--libdir=lib", "--sysconfdir=etc", "--localstatedir=var")
+    run("ninja", "-C", build, "package", within=600)
+    run("meson", "install", "-C", build, "--no-rebuild")
+    run("find", copy, "-mindepth", "1", "-delete")
+
+
 class World:
     def __init__(self, lab):
         self.prefix = lab.directory / "opt" / "fairway"
-        checkout = lab.directory / "checkout"
-        run("git", "clone", "-q", "--no-hardlinks", f"file://{ROOT}", checkout)
-        build = checkout / "build"
-        options = shlex.split(os.environ.get("FAIRWAY_MESON", "--buildtype=release -Db_ndebug=true -Dunity=on -Dunity_size=16"))
-        run("meson", "setup", build, checkout, f"--prefix={self.prefix}", *options)
-        run("ninja", "-C", build, "package", within=3600)
-        run("meson", "install", "-C", build, "--no-rebuild")
-        shutil.rmtree(checkout)
+        if package := os.environ.get("FAIRWAY_DEB"):
+            install_from_objects(lab, self.prefix, pathlib.Path(package).with_name("source"))
+        else:
+            install_from_clone(lab, self.prefix)
         # Debian's multiarch folders and sbin are Meson's choice: what is asked for is that both programs are there.
         self.programs = {name: next(self.prefix.glob(f"*bin/{name}")) for name in ("fairwayd", "fairwayctl")}
         self.fairway = Fairwayd(lab, CONFIG)

@@ -11,7 +11,7 @@ import yaml
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, check, conda, equal, story, tell  # noqa: E402
 from runner.parts import parse_part, part_of  # noqa: E402
-from runner.table import ROOT, read_table  # noqa: E402
+from runner.table import ROOT, for_release, read_table  # noqa: E402
 
 FILES = sorted((ROOT / ".github" / "workflows").glob("*.yml"))
 WORKFLOWS = {file.stem: yaml.safe_load(file.read_text()) for file in FILES}
@@ -42,7 +42,7 @@ def _(lab: Lab) -> None:
 
 @story("the parts of --all run every program once, and each fits the time limit even if its programs run one at a time")
 def _(lab: Lab) -> None:
-    job, programs = WORKFLOWS["all-tests"]["jobs"]["all"], [p.sanitized() for p in read_table()]
+    job, programs = WORKFLOWS["all-tests"]["jobs"]["all"], for_release(read_table())
     minutes, names = job["with"]["minutes"], []
     check(minutes <= GITHUB_LIMIT_MINUTES, f"the limit of {minutes} minutes exceeds that of GitHub")
     for number in job["strategy"]["matrix"]["part"]:
@@ -51,8 +51,8 @@ def _(lab: Lab) -> None:
         part = part_of(programs, *parse_part(options[1]))
         seconds = SLOWDOWN * sum(p.seconds for p in part) + BUILD_SECONDS * len({p.build for p in part if p.build})
         check(0 < seconds < 60 * minutes, f"part {number} may take {seconds // 60} minutes: change the number of parts")
-        names += [p.name for p in part]
-    equal(sorted(names), sorted(p.name for p in programs), "programs of all parts")
+        names += [p.label for p in part]
+    equal(sorted(names), sorted(p.label for p in programs), "programs of all parts")
 
 
 @story("actionlint finds nothing")

@@ -9,41 +9,38 @@ import sys
 from .processes import LOW_PRIORITY
 from .table import ROOT, Program
 
-# Up to 72 sources are compiled as one, which instantiates their templates once; a precompiled header then costs more than it saves.
-# A warning ends these builds and no user's, whose compiler may know more warnings than ours.
+# Those of packaging/setup-build. With such large units a precompiled header costs more than it saves.
 DEBUG = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=true", "-Db_staticpic=false", "-Dunity=on", "-Dunity_size=72"]
-# No calls to std::move, and fewer garbage collections: together a sixth of g++'s time.
 QUICK_GCC = "-ffold-simple-inlines --param=ggc-min-heapsize=524288"
 # -g1 gives stack traces their lines. The checks null and alignment cost a third of the time, and a null pointer crashes without them, too.
 SANITIZED = "-g1 -fno-sanitize=null,alignment"
-# A broken invariant aborts these builds, also under systemd, which passes on no environment (policies/mistake.hpp).
-STRICT = "-DFAIRWAY_ABORT_ON_MISTAKE"
 CLANG = ("clang++-16", ("clang-16", "libclang-rt-16-dev"))
 
 
 @dataclasses.dataclass(frozen=True)
 class Build:
-    options: list[str]
+    options: list[str] = dataclasses.field(default_factory=list)
     compiler: str = "g++"
     packages: tuple[str, ...] = ()
     targets: tuple[str, ...] = ()  # besides those that the programs name
 
 
+PACKAGE = ".cache/package"  # has the .deb, and the copy of the sources that it was built from
 BUILDS = {
-    "plain": Build([*DEBUG, f"-Dcpp_args={STRICT} {QUICK_GCC}"]),
+    "plain": Build(),  # packaging/setup-build configures it
+    "package": Build(packages=("tzdata",), targets=("tests/bench/load",)),  # packaging/build-deb does
     # clang needs two thirds of the time of g++ for this build.
-    "asan": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={STRICT} {SANITIZED}"], *CLANG),
+    "asan": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),
     # Finds objects that g++ 12 destroys twice in a coroutine.
-    "asan-gcc": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={STRICT} {QUICK_GCC} {SANITIZED}"]),
-    "tsan": Build([*DEBUG, "-Db_sanitize=thread", f"-Dcpp_args={STRICT} {QUICK_GCC} -g1"]),
-    "release": Build(["--buildtype=release", "-Dunity=on", "-Dunity_size=16", f"-Dcpp_args={STRICT}"], targets=("bench",)),
-    "fuzz": Build([*DEBUG, "-Doptimization=1", "-Db_sanitize=address,undefined", f"-Dcpp_args={STRICT} {SANITIZED}"], *CLANG),
+    "asan-gcc": Build([*DEBUG, "-Db_sanitize=address,undefined", f"-Dcpp_args={QUICK_GCC} {SANITIZED}"]),
+    "tsan": Build([*DEBUG, "-Db_sanitize=thread", f"-Dcpp_args={QUICK_GCC} -g1"]),
+    "fuzz": Build([*DEBUG, "-Doptimization=1", "-Db_sanitize=address,undefined", f"-Dcpp_args={SANITIZED}"], *CLANG),
     # Compiles each source by itself, so that none lacks an include.
-    "separate": Build(["-Doptimization=0", "-Ddebug=false", "-Dwerror=true"], *CLANG, ("all", "meson-test-prereq")),
+    "separate": Build(["-Doptimization=0", "-Ddebug=false", "-Dwerror=true"], *CLANG, ("all", "meson-test-prereq", "bench")),
 }
 # The step that installs the packages with each prefix, by the module of that name in tests/lab.
 REGISTRIES = {"conda": "conda-forge", "maven": "Maven Central"}
-DEB = ROOT / ".cache" / "deb"
+RELEASE = "release:"  # the prefix of an earlier release of Fairway among a program's packages
 
 
 @dataclasses.dataclass(frozen=True)
@@ -57,7 +54,7 @@ class Step:
 
 
 def directory_of(build: str) -> str:
-    return f"build-{build}"
+    return {"plain": "build", "package": f"{PACKAGE}/source/build"}.get(build, f"build-{build}")
 
 
 def targets_of(program: Program) -> list[str]:
@@ -68,13 +65,15 @@ def runs_product(program: Program) -> bool:
     return not targets_of(program) or "daemon_test" in program.command
 
 
+def releases_of(program: Program) -> list[str]:
+    return [name.removeprefix(RELEASE) for name in program.packages if name.startswith(RELEASE)]
+
+
 def needs_of(program: Program) -> set[str]:
     """The names of the steps that it waits for."""
-    needs = {"packages"}
+    needs = {"packages", *(f"{commit}: product" for commit in releases_of(program))}
     needs |= {step for prefix, step in REGISTRIES.items() if any(p.startswith(f"{prefix}:") for p in program.packages)}
-    if program.build == "deb":
-        needs.add("deb: build")
-    elif program.build:
+    if program.build:
         needs |= {f"{program.build}: product"} if runs_product(program) else set()
         needs |= {f"{program.build}: tests"} if targets_of(program) or BUILDS[program.build].targets else set()
     return needs
@@ -84,7 +83,7 @@ def package_steps(programs: list[Program]) -> list[Step]:
     builds = {p.build for p in programs}
     named = {name for p in programs for name in p.packages} | {name for b in builds & BUILDS.keys() for name in BUILDS[b].packages}
     debian = sorted({name for name in named if ":" not in name} | {"iproute2", "openssl"})
-    steps = [Step("packages", "install", ["packaging/install-packages", *(["package"] if "deb" in builds else []), "--", *debian])]
+    steps = [Step("packages", "install", ["packaging/install-packages", *(["package"] if "package" in builds else []), "--", *debian])]
     for prefix, step in REGISTRIES.items():  # here, because a program in its own network namespace cannot download
         names = sorted(name.removeprefix(f"{prefix}:") for name in named if name.startswith(f"{prefix}:"))
         if names:
@@ -92,28 +91,38 @@ def package_steps(programs: list[Program]) -> list[Step]:
     return steps
 
 
-def compile_steps(name: str, programs: list[Program]) -> list[Step]:
-    """The product comes first, so that integration tests run while the unit tests are compiled."""
+def first_step(name: str) -> Step:
+    """The step after which the directory of a build exists."""
     build, directory = BUILDS[name], directory_of(name)
+    if name == "plain":  # installs its compiler, so it must not run beside another installation
+        return Step("plain: configure", "install", ["packaging/setup-build", directory])
+    if name == "package":
+        return Step("package: product", "build", [*LOW_PRIORITY, "packaging/build-deb", "--work", PACKAGE], needs=frozenset({"packages"}))
     env = {"CXX": ("ccache " if shutil.which("ccache") else "") + build.compiler} | ({"CXX_LD": "gold"} if shutil.which("ld.gold") else {})
     again = ["--reconfigure"] if (ROOT / directory / "build.ninja").exists() else []
-    steps = [Step(f"{name}: configure", "build", ["meson", "setup", directory, *build.options, *again], env,
-                  frozenset({"packages"} if build.packages else ()))]
-    ninja = [*LOW_PRIORITY, "ninja", "-C", directory, f"-j{len(os.sched_getaffinity(0))}"]
-    parts = {"product": ["package"] if any(map(runs_product, programs)) else [],
-             "tests": sorted({*build.targets, *(t for p in programs for t in targets_of(p))})}
+    return Step(f"{name}: configure", "build", ["meson", "setup", directory, *build.options, *again], env,
+                frozenset({"packages"} if build.packages else ()))
+
+
+def compile_steps(name: str, programs: list[Program]) -> list[Step]:
+    """The product comes first, so that integration tests run while the unit tests are compiled."""
+    steps = [first_step(name)]
+    ninja = [*LOW_PRIORITY, "ninja", "-C", directory_of(name), f"-j{len(os.sched_getaffinity(0))}"]
+    parts = {"product": ["package"] if name != "package" and any(map(runs_product, programs)) else [],
+             "tests": sorted({*BUILDS[name].targets, *(t for p in programs for t in targets_of(p))})}
     for part, targets in parts.items():
         if targets:
             steps.append(Step(f"{name}: {part}", "build", [*ninja, *targets], needs=frozenset({steps[-1].name})))
     return steps
 
 
+def release_step(commit: str) -> Step:
+    return Step(f"{commit}: product", "build", [*LOW_PRIORITY, sys.executable, "-B", "-m", "chaos.release", commit], {"PYTHONPATH": "tests"},
+                frozenset({"packages"}))
+
+
 def steps_for(programs: list[Program]) -> list[Step]:
-    steps = package_steps(programs)
-    for name in BUILDS:
-        if users := [p for p in programs if p.build == name]:
-            steps += compile_steps(name, users)
-    if any(p.build == "deb" for p in programs):
-        script = 'rm -rf "$0" && mkdir -p "$0" && packaging/build-deb "$0"'
-        steps.append(Step("deb: build", "build", [*LOW_PRIORITY, "sh", "-c", script, str(DEB)], needs=frozenset({"packages"})))
-    return steps
+    """The packages of the tests come after `plain: configure`, so that they are installed while the product is compiled."""
+    steps = [step for name in BUILDS if (users := [p for p in programs if p.build == name]) for step in compile_steps(name, users)]
+    steps += map(release_step, sorted({commit for program in programs for commit in releases_of(program)}))
+    return steps + package_steps(programs)

@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -61,6 +62,14 @@ class Child:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self._process.pid, signal.SIGKILL)
         self._process.wait()
+
+    def keep_log(self) -> pathlib.Path:
+        """Copies the log to a name that no later run overwrites, and returns that relative to the source tree."""
+        folder = self.log.parent / "failed"
+        folder.mkdir(exist_ok=True)
+        copy = folder / f"{self.log.stem}.{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}.{self._process.pid}.log"
+        shutil.copy(self.log, copy)
+        return copy.relative_to(ROOT)
 
     def output(self) -> str:
         return self.log.read_text(errors="replace")

@@ -1,21 +1,27 @@
-"""What is known about a program at one hash: its line in a file, and how several results combine."""
+"""What is known about a program or a step: its line in a file, and how several results combine."""
 
 import dataclasses
 import re
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 NO_HASH = "-"  # of a result that counts only for --failed
-HEAD = "# Written by ./tests/run --release; see docs/internals/releasing.md.\n# program, hash, outcome, runs, failures, seconds, note\n"
+HEAD = ("# Written by ./tests/run --release and --search; see docs/internals/releasing.md.\n"
+        "# program or step, hash, outcome, runs, failures, seconds, CPU seconds, release, commit, seed, note\n")
+_LINE = re.compile(r"([^\t]+)\t(\S+)\t(passed|skipped|failed|severe)\t(\d+)\t(\d+)\t(\d+)\t(\d+)\t(\S+)\t(\S+)\t(\d+)(?:\t([^\t]*))?")
 
 
 @dataclasses.dataclass(frozen=True)
 class Record:
     label: str
-    hash: str
+    hash: str  # of the tree
     outcome: str = "missing"  # or passed, skipped, failed, severe
-    runs: int = 0  # orders the records of one hash without a clock
+    runs: int = 0  # orders the records of a program without a clock
     failures: int = 0
     seconds: int = 0
+    cpu: int = 0
+    release: str = "-"  # the version in meson.build
+    commit: str = "-"
+    seed: int = 0  # 0: the program takes none
     note: str = ""
 
     @property
@@ -27,19 +33,18 @@ class Record:
 
 
 def parse(line: str) -> Record | None:
-    found = re.fullmatch(r"([^\t]+)\t(\S+)\t(passed|skipped|failed|severe)\t(\d+)\t(\d+)\t(\d+)(?:\t([^\t]*))?", line)
-    return Record(found[1], found[2], found[3], int(found[4]), int(found[5]), int(found[6]), found[7] or "") if found else None
+    if not (found := _LINE.fullmatch(line)):
+        return None
+    label, tree, outcome, runs, failures, seconds, cpu, release, commit, seed, note = found.groups("")
+    return Record(label, tree, outcome, int(runs), int(failures), int(seconds), int(cpu), release, commit, int(seed), note)
 
 
-def combined(records: Iterable[Record]) -> dict[tuple[str, str], Record]:
-    """One record for each label and hash. The latest counts, except that a severe failure stays and a skip replaces no verdict."""
-    known: dict[tuple[str, str], Record] = {}
-    for new in records:
-        old = known.setdefault((new.label, new.hash), new)
-        if old is not new:
-            best = max(old, new, key=lambda r: (r.outcome == "severe", r.outcome != "skipped", r.runs, r.failed))
-            known[new.label, new.hash] = dataclasses.replace(best, failures=max(old.failures, new.failures))
-    return known
+def standing(records: Sequence[Record]) -> Record:
+    """The latest of one program counts, except that only another tree corrects a severe failure, and that a skip replaces no verdict."""
+    severe = {record.hash for record in records if record.outcome == "severe"}
+    counted = [record for record in records if record.outcome == "severe" or record.hash not in severe]
+    best = max(counted, key=lambda record: (record.outcome != "skipped", record.runs, record.failed))
+    return dataclasses.replace(best, runs=max(r.runs for r in records), failures=max(r.failures for r in records))
 
 
 def is_sufficient(record: Record, optional: bool) -> bool:

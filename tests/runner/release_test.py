@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Kept results, --failed and --release, with the real runner in small git repositories."""
+"""Kept results, --failed, --release and --search, with the real runner in small git repositories."""
 
 import os
 import pathlib
@@ -8,9 +8,11 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from lab import Lab, check, equal, story, tell, wait_until  # noqa: E402
+from runner.records import Record, parse  # noqa: E402
 from runner.table import ROOT  # noqa: E402
 
 SKIP = "echo '[skipped] a case: needs root'"
@@ -18,8 +20,17 @@ HANG = "touch .cache/hangs; exec sleep 60"
 FAIL_ONCE = "[ -e .cache/once ] || { touch .cache/once; exit 1; }"
 
 
+def row_of(name: str) -> str:
+    if name.startswith("search"):
+        return f"{name} search - 1 1 alone - sh -c 'echo $SEED >> .cache/seeds; . tests/integration/{name}.py;'\n"
+    return f"{name} quick - 1 1 alone{',optional' * (name == 'optional')} - sh -c '. tests/integration/{name}.py;'\n"
+
+
 class Repository:
-    """Each program runs the commands that `behave` has put outside of its hash. They run one by one, in the order given."""
+    """Each program runs the commands that `behave` has put outside of its hash. They run one by one, in the order given.
+
+    Those whose name begins with `search` belong to the search, and append their seed to .cache/seeds.
+    """
 
     def __init__(self, lab: Lab, *names: str) -> None:
         self.root = pathlib.Path(tempfile.mkdtemp(dir=lab.directory))
@@ -30,7 +41,8 @@ class Repository:
         for file in (".gitignore", "tests/run", "tests/lab/world.py", "tests/lab/crashes.py"):
             self.write(file, (ROOT / file).read_text())
         self.write("packaging/install-packages", "#!/bin/sh\nmkdir -p .cache; touch .cache/installed\n")
-        self.write("tests/programs.table", "".join(f"{n} quick - 1 alone{',optional' * (n == 'optional')} - sh -c '. tests/integration/{n}.py;'\n" for n in names))
+        self.write("meson.build", "  version: '1.0.0',\n")
+        self.write("tests/programs.table", "".join(map(row_of, names)))
         for name in names:
             self.write(f"tests/integration/{name}.py", f"echo {name} >> .cache/started; [ ! -e .cache/{name} ] || . .cache/{name}\n")
         self.git("init")
@@ -45,12 +57,23 @@ class Repository:
         for name, text in commands.items():
             self.write(f".cache/{name}", text)
 
-    def git(self, *words: str) -> None:
-        subprocess.run(["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", *words], cwd=self.root, env=self.env, check=True, capture_output=True)
+    def git(self, *words: str) -> str:
+        return subprocess.check_output(["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", *words], cwd=self.root, env=self.env,
+                                       text=True, stderr=subprocess.PIPE)
+
+    def head(self) -> str:
+        return self.git("log", "-1", "--format=%h").strip()
 
     def commit(self) -> None:
         self.git("add", "--all")
         self.git("commit", "--message=Change")
+
+    def change(self, name: str = "dns/new.cpp", text: str = "") -> None:
+        self.write(name, text or str(time.time_ns()))
+        self.commit()
+
+    def record(self, label: str) -> Record:
+        return next(r for r in map(parse, (self.root / "tests/release.results").read_text().splitlines()) if r and r.label == label)
 
     def clone(self, lab: Lab) -> "Repository":
         self.commit()
@@ -141,26 +164,75 @@ def _(lab: Lab) -> None:
     repository.run("--release --check", 1, "", "missing: a")
 
 
-@story("a run that is out of time makes progress, a change repeats what it concerns, and CI reuses nothing")
+@story("a run that is out of time makes progress, any change repeats the gate, and CI reuses nothing")
 def _(lab: Lab) -> None:
     repository = Repository(lab, "a", "b")
     repository.run("--release --minutes 0", 1, "a", "missing: b")
     repository.run("--release --minutes 0", 0, "b")
     repository.run("--release", 0, "a b", CI="true")
-    for file, started in (("tests/integration/b.py", "b"), ("docs/page.md", ""), ("dns/new.cpp", "a b")):
-        repository.write(file, "echo b >> .cache/started")
-        repository.commit()
-        repository.run("--release", 0, started)
+    repository.commit()
+    repository.run("--release", 0, "")
+    repository.change("docs/page.md")
+    repository.run("--release", 0, "a b")
 
 
-@story("a release builds first, and a failed build makes no program flaky")
+@story("a release builds, computes and then runs the labs, and a failed build makes no program flaky")
+def _(lab: Lab) -> None:
+    repository = Repository(lab, "a", "b", "c")
+    rows = ("a gate - 9 0.1 -", "b gate package 5 0.1 alone", "c gate - 1 1 cpu")
+    repository.write("tests/programs.table", "".join(f"{row} - sh -c '. tests/integration/{row[0]}.py;'\n" for row in rows))
+    repository.write("packaging/build-deb", f"""#!/bin/sh
+sleep 0.3; echo build >> .cache/started; mkdir -p "$2/source/build"; touch "$2/a.deb"
+echo 'build tests/bench/load: phony' > "$2/source/build/build.ninja"
+{FAIL_ONCE}""")
+    repository.behave(c="sleep 0.3; echo computed >> .cache/started")
+    repository.commit()
+    repository.run("--release", 1, "build c computed a", "missing: b")
+    repository.run("--release", 0, "build b", "Fit for release.")
+    equal(repository.record("b (package)").failures, 0, "failures of the program")
+    equal(repository.record("package: product").runs, 2, "runs of the build")
+
+
+@story("a result has its CPU time, and a failure keeps its first line and its log after the repetition")
 def _(lab: Lab) -> None:
     repository = Repository(lab, "a", "b")
-    repository.write("tests/programs.table", "a quick - 1 - - sh -c '. tests/integration/a.py;'\nb all deb 1 - - true\n")
-    repository.write("packaging/build-deb", '#!/bin/sh\nsleep 0.3; echo build >> .cache/started; touch "$1/a.deb"\n' + FAIL_ONCE)
-    repository.commit()
-    repository.run("--release", 1, "build a", "missing: b")
-    repository.run("--release", 0, "build", "before you tag.\nFit for release.")
+    repository.behave(a=f"[ -e .cache/once ] || echo 'FAILED  the first story'; {FAIL_ONCE}",
+                      b=f"{sys.executable} -c 'import time\nwhile time.process_time() < 1: pass'")
+    repository.run("--release", 0, "a b a", "flaky: a: failed 1 of 2 runs: exit status 1: FAILED the first story (.cache/logs/failed/")
+    log = repository.record("a").note.rpartition("(")[2].rstrip(")")
+    equal((repository.root / log).read_text(), "FAILED  the first story\n", "the log")
+    equal([repository.record(name).cpu for name in "ab"], [0, 1], "CPU seconds")
+
+
+@story("the search survives commits, repeats only a failure with its seed, and begins again with the next version")
+def _(lab: Lab) -> None:
+    first = Repository(lab, "a", "search1", "search2")
+    first.behave(search2="exit 1")
+    first.run("--search --seed 5", 1, "search1 search2 search2", f"2 programs ran on commit {first.head()}")
+    first.run("--release", 0, "a", "The search has passed 1 of its 2 programs.")
+    second = first.clone(lab)
+    second.change()
+    second.run("--search --seed 9", 0, "search2", f"1 programs ran on commit {second.head()}")
+    equal((second.root / ".cache/seeds").read_text(), "5\n", "the seed of the repetition")
+    second.run("--search --check", 0, "", "The search is complete.")
+    second.run("--all", 0, "a search1 search2")
+    second.change("meson.build", "  version: '1.1.0',\n")
+    second.run("--search --check", 1, "", "missing: search1")
+
+
+@story("a severe failure of the search blocks the release until another tree passes its seed")
+def _(lab: Lab) -> None:
+    repository = Repository(lab, "a", "search")
+    repository.behave(search="ulimit -c 0; kill -SEGV $$")
+    repository.run("--search", 1, "search", "severe: search")
+    repository.behave(search="")
+    repository.run("--only search", 0, "search")
+    repository.run("--release", 1, "a", "severe: search")
+    repository.change()
+    repository.run("--campaign --seed 3", 0, "search")
+    repository.run("--release", 1, "a", "severe: search")
+    repository.run("--search", 0, "search")
+    repository.clone(lab).run("--release --check", 0, "", "Fit for release.")
 
 
 tell()

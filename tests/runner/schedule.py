@@ -6,20 +6,19 @@ import shlex
 import sys
 import time
 from collections.abc import Callable
-from fractions import Fraction
 
 from lab.world import PATIENCE
 
-from .builds import DEB, Step, directory_of, needs_of, steps_for
+from .builds import PACKAGE, Step, directory_of, needs_of, steps_for
 from .processes import LOW_PRIORITY, OWN_NETWORK, Child, can_isolate
-from .results import Phase, Result, failures_in, judge, minutes
+from .results import Phase, Result, StepResult, failures_in, first_failing_line, judge, minutes
 from .severity import severe_failure
 from .table import ROOT, Program
 
 CORES = len(os.sched_getaffinity(0))
-ISOLATED_AT_ONCE = 8  # programs that mostly wait, each in its own network namespace
-SANITIZED_AT_ONCE = 4  # more of these saturate two cores, and probes time out; the builds use the time that is left
-HEAVY_AT_ONCE = 3  # each takes up to two thirds of a core
+# The labs' cores in the table are averages, and the rest of the machine is for their peaks. Lower this if the stalls that a run prints grow.
+LAB_CORES = 0.75 * CORES
+PHASES = ("computing", "labs", "alone")
 STEP_LIMIT = 7200  # seconds
 SANITIZER_OPTIONS = {
     "ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:allow_addr2line=1",
@@ -35,29 +34,29 @@ def command_of(program: Program) -> list[str]:
 
 def environment_of(program: Program) -> dict[str, str]:
     env = SANITIZER_OPTIONS | {"PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1", "FAIRWAY_ABORT_ON_MISTAKE": "1"}
-    if program.build == "deb":
-        return env | {"FAIRWAY_DEB": str(next(DEB.glob("*.deb")))}
+    if program.build == "package":
+        env["FAIRWAY_DEB"] = str(next((ROOT / PACKAGE).glob("*.deb")))
     return env | ({"FAIRWAY_BUILD": str(ROOT / directory_of(program.build))} if program.build else {})
 
 
-def share_of(program: Program, isolated: bool) -> Fraction:
-    """How much of the machine it takes. Programs that only compute have a low priority, and are counted apart."""
-    if "cpu" in program.flags or not isolated:
-        return Fraction(1, CORES)
-    return Fraction(1, HEAVY_AT_ONCE if "heavy" in program.flags else SANITIZED_AT_ONCE if "san" in program.build else ISOLATED_AT_ONCE)
+def phase_of(program: Program) -> str:
+    return "alone" if "alone" in program.flags else "computing" if "cpu" in program.flags else "labs"
 
 
 def has_room(program: Program, running: list[Program], isolated: bool) -> bool:
-    if any("alone" in other.flags for other in running):
-        return False
-    rivals = [other for other in running if ("cpu" in other.flags) == ("cpu" in program.flags)]
-    return sum(share_of(p, isolated) for p in (program, *rivals)) <= 1
+    """Programs that only compute have a low priority, and are counted apart from the labs."""
+    if "alone" in map(phase_of, (program, *running)):
+        return not running
+    rivals = [other for other in running if phase_of(other) == phase_of(program)]
+    if phase_of(program) == "computing" or not isolated:
+        return len(rivals) < CORES
+    return not rivals or round(sum(p.cores for p in (program, *rivals)), 2) <= LAB_CORES
 
 
 class Schedule:
-    def __init__(self, programs: list[Program], origin: float, keep: Callable[[Result], None]) -> None:
-        """`origin`: when the run began, by time.monotonic(). `keep` gets each result when its program ends."""
-        self._keep = keep
+    def __init__(self, programs: list[Program], origin: float, keep: Callable[[Result], None], keep_step: Callable[[StepResult], None]) -> None:
+        """`origin`: when the run began, by time.monotonic(). `keep` and `keep_step` get each result when its program or step ends."""
+        self._keep, self._keep_step = keep, keep_step
         self.origin = origin
         self.results: list[Result] = []
         self.phases: dict[str, Phase] = {}
@@ -74,15 +73,14 @@ class Schedule:
         self._done, self._steps = {step.name for step in self._steps}, []
         self._isolated = can_isolate()
 
-    def run(self, builds_first: bool = False, has_time: Callable[[], bool] = lambda: True) -> None:
-        """When the time is over, nothing more starts, and what runs may end."""
+    def run(self, in_phases: bool = False, has_time: Callable[[], bool] = lambda: True) -> None:
+        """With `in_phases`, the builds and each of PHASES end before the next begins. When the time is over, nothing more starts."""
         try:
             while self._steps or self._programs or self._running:
                 if not has_time():
                     self._steps, self._programs = [], []
                 self._start_steps()
-                if not (builds_first and self._is_building()):
-                    self._start_programs()
+                self._start_programs(self._current_phase() if in_phases else self._programs)
                 time.sleep(0.1)
                 for child in [child for child in self._running if child.ended()]:
                     job = self._running.pop(child)
@@ -95,6 +93,13 @@ class Schedule:
 
     def _is_building(self) -> bool:
         return bool(self._steps) or any(isinstance(job, Step) for job in self._running.values())
+
+    def _current_phase(self) -> list[Program]:
+        """Its programs that have not started."""
+        if self._is_building():
+            return []
+        left = {phase_of(job) for job in (*self._programs, *self._running.values()) if isinstance(job, Program)}
+        return [program for program in self._programs if phase_of(program) == min(left, key=PHASES.index)]
 
     def _add(self, result: Result) -> None:
         self._keep(result)
@@ -111,8 +116,8 @@ class Schedule:
                 self._running[Child(step.name, step.command, STEP_LIMIT, step.env)] = step
             busy.add(step.lane)
 
-    def _start_programs(self) -> None:
-        for program in list(self._programs):
+    def _start_programs(self, due: list[Program]) -> None:
+        for program in list(due):
             if broken := needs_of(program) & self._broken:
                 self._programs.remove(program)
                 self._add(Result(program, failed=1, ran=False, why=f"not run, because `{min(broken)}` failed"))
@@ -128,14 +133,15 @@ class Schedule:
         return Child(program.label, command, limit, environment_of(program))
 
     def _has_room(self, program: Program) -> bool:
-        if "alone" in program.flags:
-            return not self._running and not self._steps
+        if "alone" in program.flags and self._is_building():
+            return False
         return has_room(program, [job for job in self._running.values() if isinstance(job, Program)], self._isolated)
 
     def _step_ended(self, step: Step, child: Child) -> None:
         self._count(step.name, child)
         (self._broken if child.failure else self._done).add(step.name)
-        self._say(f"{'FAILED' if child.failure else 'done':7} {step.name} ({child.seconds:.0f} s)")
+        self._keep_step(StepResult(step.name, child.seconds, child.cpu, self._keep_failure(child, child.failure) if child.failure else ""))
+        self._say(f"{'FAILED' if child.failure else 'done':7} {step.name} ({child.seconds:.0f} s, CPU {child.cpu:.0f} s)")
         if child.failure:
             self._show(child, [line for line in child.output().splitlines() if re.search("error:|FAILED|ERROR", line)][:20])
         elif step.name == "packages":
@@ -144,10 +150,12 @@ class Schedule:
                 self._say(f"No network namespaces here: {CORES} programs run at a time.")
 
     def _program_ended(self, program: Program, child: Child) -> None:
-        self._count(f"{program.build}: run" if program.build else "run without a build", child)
+        self._count(phase_of(program), child)
         severe = severe_failure(child.output(), child.status)
         result = judge(program, child.output(), severe or child.failure, os.environ.get("CI") == "true")
-        result.severe, result.seconds = bool(severe), child.seconds
+        result.severe, result.seconds, result.cpu = bool(severe), child.seconds, child.cpu
+        if result.failed:
+            result.note = self._keep_failure(child, result.why)
         self._add(result)
         mark = "FAILED" if result.failed else "ok" if result.passed else "skipped"
         self._say(f"{mark:7} {program.label:34} {result.passed:4} passed {result.failed:3} failed {child.seconds:6.0f} s, CPU {child.cpu:4.0f} s")
@@ -156,10 +164,14 @@ class Schedule:
             result.first_failure = tuple(failures[:7])
             self._show(child, [result.why, *failures])
 
+    def _keep_failure(self, child: Child, why: str) -> str:
+        """Keeps the log, and returns the note of the result."""
+        line = first_failing_line(child.output())
+        return f"{why}{f': {line}' if line and why not in line else ''} ({child.keep_log()})"
+
     def _count(self, name: str, child: Child) -> None:
         begin = child.begun - self.origin
-        phase = self.phases.setdefault(name, Phase(begin, begin, 0))
-        phase.begin, phase.end, phase.cpu = min(phase.begin, begin), begin + child.seconds, phase.cpu + child.cpu
+        self.phases.setdefault(name, Phase(begin, begin, 0)).include(Phase(begin, begin + child.seconds, child.cpu))
 
     def _show(self, child: Child, first: list[str]) -> None:
         lines = [*first, f"The end of {child.log.relative_to(ROOT)}:", *child.output().splitlines()[-15:]]

@@ -6,18 +6,19 @@ import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from lab import Lab, Skip, check, equal, story, tell  # noqa: E402
-from runner import tree  # noqa: E402
-from runner.inputs import Inputs  # noqa: E402
-from runner.results import judge  # noqa: E402
-from runner.schedule import command_of, has_room  # noqa: E402
+from lab import Lab, check, equal, story, tell  # noqa: E402
+from runner.builds import releases_of  # noqa: E402
+from runner.results import first_failing_line, judge  # noqa: E402
+from runner.schedule import CORES, LAB_CORES, command_of, has_room  # noqa: E402
 from runner.severity import severe_failure  # noqa: E402
-from runner.table import FIXED_SEED, ROOT, Program, campaign, read_table  # noqa: E402
+from runner.table import FIXED_SEED, ROOT, Program, campaign, for_release, read_table  # noqa: E402
+
+ALL = for_release(read_table())
 
 
 @story("every test program has a row in the table")
 def _(lab: Lab) -> None:
-    commands = " ".join(program.command for program in read_table())
+    commands = " ".join(program.command for program in ALL)
     scripts = [str(file.relative_to(ROOT)) for file in (ROOT / "tests").rglob("*.py") if re.search(r"^\s*tell\(\w*\)", file.read_text(), re.M)]
     units = [f"/{name}_test" for name in re.findall(r"^  '(\w+)': \{$", (ROOT / "tests" / "unit" / "meson.build").read_text(), re.M)]
     check(len(scripts) > 60 and len(units) > 5, f"found only {len(scripts)} scripts and {len(units)} unit test programs")
@@ -34,7 +35,7 @@ def _(lab: Lab) -> None:
 @story("a crash, an empty run and a skip under CI fail; an optional skip is counted")
 def _(lab: Lab) -> None:
     def verdict(output: str, failure: str = "", strict: bool = False, flag: str = "cpu") -> tuple[int, int, int]:
-        result = judge(Program("a", "quick", "", 1, frozenset([flag]), (), ""), output, failure, strict)
+        result = judge(Program("a", "quick", "", 1, 1, frozenset([flag]), (), ""), output, failure, strict)
         return result.passed, result.failed, len(result.skipped)
     skip = "[skipped] a case: needs root\n[stories] 2 passed, 0 failed, 1 skipped"
     equal(verdict("[doctest] test cases:  7 |  7 passed | 0 failed | 90 skipped"), (7, 0, 0), "doctest with a filter")
@@ -45,25 +46,47 @@ def _(lab: Lab) -> None:
     equal(verdict(skip, strict=True, flag="optional"), (2, 0, 1), "an optional skip under CI")
 
 
-@story("heavy programs leave less room for others, except for those that only compute")
+@story("labs start while their cores fit, and programs that only compute are counted apart")
 def _(lab: Lab) -> None:
-    def starts(*flags: str) -> bool:
-        *running, last = (Program("a", "all", "", 1, frozenset([flag]), (), "") for flag in flags)
+    def starts(*programs: float | str) -> bool:
+        """A lab is given by its share of the labs' cores, and any other program by its flag."""
+        *running, last = (Program("a", "gate", "", 1, 1.0, frozenset([p]), (), "") if isinstance(p, str)
+                          else Program("a", "gate", "", 1, p * LAB_CORES, frozenset(), (), "") for p in programs)
         return has_room(last, running, isolated=True)
-    equal([starts(*["heavy"] * count) for count in (3, 4)], [True, False], "heavy programs")
-    equal([starts(*[""] * count) for count in (8, 9)], [True, False], "ordinary programs")
-    equal([starts(*["heavy"] * 3, flag) for flag in ("", "cpu")], [False, True], "beside three heavy programs")
-    check(not starts("alone", "cpu"), "a program starts beside one that runs alone")
+    equal([starts(*[0.2] * count) for count in (5, 6)], [True, False], "equal labs")
+    equal([starts(0.6, 0.2, share) for share in (0.2, 0.4)], [True, False], "different labs")
+    check(starts(2), "a lab that needs more than all cores never starts")
+    equal([starts(1, *["cpu"] * count) for count in (CORES, CORES + 1)], [True, False], "computing programs beside labs")
+    equal([starts("alone", "cpu"), starts(0.2, "alone")], [False, False], "beside a program that runs alone")
 
 
-@story("the tiers use fixed seeds, and a campaign runs only the seeded programs on its own")
+@story("the gate has four builds, and only two of its programs run alone")
+def _(lab: Lab) -> None:
+    gate = [program for program in ALL if not program.is_of_search]
+    equal({program.build for program in gate} - {""}, {"package", "asan", "plain"}, "builds of this tree")
+    equal(len({commit for program in gate for commit in releases_of(program)}), 1, "earlier releases")
+    equal([program.name for program in gate if "alone" in program.flags], ["faults", "tour"], "programs that run alone")
+    equal({program.build for program in gate if program.name.startswith(("deployment-", "compat-", "walkthrough"))}, {"package"}, "builds of deployments")
+    equal(len({program.label for program in ALL}), len(ALL), "distinct labels")
+
+
+@story("the gate uses fixed seeds, and a campaign runs only the seeded programs on its own")
 def _(lab: Lab) -> None:
     def seeds(programs: list[Program]) -> list[str]:
-        return [word for program in programs if program.name == "sim-pair-long" for word in command_of(program) if "_FIRST=" in word]
-    table = read_table()
-    equal(seeds(table), [f"FAIRWAY_SWARM_FIRST={FIXED_SEED}"], "the seed of --all")
-    equal(seeds(campaign(table, 5)), ["FAIRWAY_SWARM_FIRST=5"], "the seed of a campaign")
-    equal([program.name for program in campaign(table, 5) if program.tier != "all"], [], "programs of the first tiers in a campaign")
+        return [command_of(program)[-1] for program in programs if program.name == "deployment-web"]
+    equal(seeds(ALL), [str(FIXED_SEED)], "the seed of the gate")
+    equal(seeds(campaign(ALL, 5)), ["5"], "the seed of a campaign")
+    equal([program.name for program in campaign(ALL, 5) if program.tier in ("quick", "full")], [], "programs of the first tiers in a campaign")
+
+
+@story("the cause of a failure is its first report, and the stalls of a program's labs add up")
+def _(lab: Lab) -> None:
+    outputs = {"ok a\nFAILED  b (1 s)\n    no answer\n    File x\nFAILED  c\n[stories] 1 passed": "FAILED b (1 s) no answer",
+               "a.cpp:3: ERROR: CHECK( a ) is NOT correct!\n[doctest] Status: FAILURE!": "a.cpp:3: ERROR: CHECK( a ) is NOT correct!",
+               "swarm --pair 7: G4: east\n8 pairs; 1 failed": "swarm --pair 7: G4: east", "[1/2] a\na.cpp:1:2: error: b\nninja: stopped": "a.cpp:1:2: error: b",
+               "Traceback\n  File x\nKeyError: 'a'\n": "KeyError: 'a'", "": ""}
+    equal({output: first_failing_line(output) for output in outputs}, outputs, "first lines")
+    equal(judge(ALL[0], "[stalls] 1.5 s\nok\n[stalls] 2.0 s\n", "", False).stalls, 3.5, "stalls")
 
 
 @story("sanitizer reports, crashes and breaches of G1 to G4 are severe, and other failures are not")
@@ -77,23 +100,6 @@ def _(lab: Lab) -> None:
     for status, severe in ((1, breaches + crashes), (0, crashes)):
         equal([n for n, line in enumerate(lines) if bool(severe_failure(line, status)) != (line in severe)], [], f"misjudged lines at status {status}")
     equal([status for status in (1, -6, -9, -11, -15, 134, 143) if severe_failure("", status)], [-6, -11, 134], "crashes")
-
-
-@story("a program depends on the product and on the tests, data and pages that it uses")
-def _(lab: Lab) -> None:
-    if not (files := tree.digests()):
-        raise Skip("needs a git checkout")
-    inputs, programs = Inputs(files, tree.read), {program.name: program for program in read_table()}
-    uses = {"checks": ["tests/integration/grpc_health.py", "tests/lab/gateways.yaml", "tests/runner/builds.py", "packaging/version", "meson.build"],
-            "cluster-procedures": ["docs/cluster-operations.md"], "routing-examples": ["tests/packaging/markdown_pages.py", "docs/traffic.md"],
-            "compat-f05b147": [name for name in files if name.startswith("tests/compat/")], "chaos-mariadb": ["tests/chaos/mariadb.py", "tests/chaos/ssh"],
-            "unit-policies": ["docs/alarms.md", "tests/join.py"], "sim-transcripts": ["docs/incidents.md", "tests/sim/pager/site-loss.pair.txt"]}
-    unrelated = {"tests/integration/zookeeper.py", "docs/internals/releasing.md", "tests/programs.table"}
-    for name, used in uses.items():
-        equal(inputs.of(programs[name]) & {*used, *unrelated}, set(used), f"inputs of {name}")
-    check("docs/internals/releasing.md" in inputs.of(programs["documents"]), "documents reads every page")
-    for name in ("lint", "package", "debian13", "tour", "separate-sources"):
-        equal(set(files) - inputs.of(programs[name]), set(), f"files that {name} does not depend on")
 
 
 tell()

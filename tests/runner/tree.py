@@ -4,6 +4,7 @@ import contextlib
 import functools
 import hashlib
 import os
+import re
 import stat
 import subprocess
 
@@ -42,6 +43,19 @@ def digests() -> dict[str, str]:
             info = os.lstat(f"{ROOT}/{name}")
             found[name] = _digest(name, info.st_mode, (info.st_ctime_ns, info.st_size))
     return found
+
+
+def hash_of(files: dict[str, str]) -> str:
+    """Of a result of digests()."""
+    return hashlib.sha256(ascii(sorted(files.items())).encode()).hexdigest()[:20]
+
+
+def commit() -> str:
+    return (_git("log", "-1", "--format=%h") or ["-"])[0]
+
+
+def release() -> str:
+    return next(iter(re.findall(r"^ *version: '(.*)'", read("meson.build"), re.M)), "-")
 
 
 def read(name: str) -> str:

@@ -13,7 +13,7 @@ from lab import Skip
 
 from ..history import History
 from ..isolation import run_isolated
-from ..report import timeline
+from ..report import stalls_line, timeline
 from ..violation import Violation
 from . import packages
 from .machine import control_group
@@ -52,6 +52,7 @@ def _run_one(plan: Plan, tree: pathlib.Path, logs: pathlib.Path, reporter: Repor
         print(f"FAILED {job.title} could not be run:\n  " + "\n  ".join((logs / "test.log").read_text().splitlines()[-25:]))
         return False
     history, unmet = result
+    print(stalls_line([history]))
     return reporter(job, history, unmet, f"{time.monotonic() - begin:.0f} s, {cpu:.0f} s CPU")
 
 
@@ -64,10 +65,7 @@ def run_deployment(name: str, plans: dict[str, Plan], build: pathlib.Path, packa
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the control group is removed
     home, passed = pathlib.Path(tempfile.mkdtemp(prefix=f"fairway-chaos-{name}.")), []
     try:
-        if package:
-            shutil.copytree(package, home / "package", symlinks=True)
-        else:
-            packages.stage(build, home / "package")
+        packages.provide(package, build, home / "package")
         for label, plan in plans.items():
             passed.append(_run_one(plan, home / "package", home / label, reporter))
             if passed[-1] and not keep:

@@ -1,9 +1,12 @@
 """Stages Fairway's package, and stands in for `apt install` on machines that have no route to a mirror.
 
 Every machine has the programs of the host. Installing a package does what is left: its state is created, and its units are enabled and started.
+Fairway's own .deb, if there is one, is installed by dpkg.
 """
 
+import argparse
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -12,6 +15,7 @@ from lab import Failure
 from lab.world import ROOT, run
 
 STAGED = "/opt/fairway-package"
+DEB = "fairway.deb"  # in a tree that was unpacked from a package, that package
 SCRIPTS = "/opt/first-install"
 POSTGRESQL = """[ -d /etc/postgresql/15/main ] || pg_createcluster --locale C.UTF-8 15 main -- --no-sync
 systemctl daemon-reload
@@ -19,7 +23,8 @@ systemctl enable --now postgresql"""
 # What each package's first installation does. A package without an entry only has to be on the host.
 FIRST_INSTALL = {
     "etcd-server": "systemctl enable --now etcd",
-    "fairway": f"""cp -a {STAGED}/. /
+    "fairway": f"""[ ! -e {STAGED}/{DEB} ] || exec dpkg --install {STAGED}/{DEB}
+cp -a {STAGED}/. /
 mkdir -p /etc/fairway
 sh {SCRIPTS}/fairway.postinst configure""",
     "knot": "systemctl enable --now knot",
@@ -52,6 +57,22 @@ for package; do
     fi
 done
 """
+
+
+def add_package_option(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--package", type=pathlib.Path, default=os.environ.get("FAIRWAY_DEB"),
+                        help="the .deb that the machines of a deployment install instead of --build, or a tree with Fairway below usr/")
+
+
+def provide(package: pathlib.Path | None, build: pathlib.Path, tree: pathlib.Path) -> None:
+    """Fills `tree` from the value of --package, or without one from a build."""
+    if not package:
+        stage(build, tree)
+    elif package.is_dir():
+        shutil.copytree(package, tree, symlinks=True)
+    else:
+        run("dpkg-deb", "--extract", package.resolve(), tree)
+        shutil.copy(package, tree / DEB)
 
 
 def stage(build: pathlib.Path, tree: pathlib.Path) -> None:

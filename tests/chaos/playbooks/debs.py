@@ -6,18 +6,31 @@ import shutil
 
 from lab.world import ROOT, run
 
-from ..deployment.packages import DEBHELPER
+from ..deployment.packages import DEB, DEBHELPER
 
 
 def version_of(package: pathlib.Path) -> str:
     return run("dpkg-deb", "--field", package, "Version").strip()
 
 
-def build(tree: pathlib.Path, repository: pathlib.Path) -> pathlib.Path:
+def publish(tree: pathlib.Path, repository: pathlib.Path) -> pathlib.Path:
+    """Adds the package from which the tree was unpacked, or else one that is made of it."""
+    repository.mkdir(exist_ok=True)
+    source = tree / DEB if (tree / DEB).exists() else _assemble(tree, repository)
+    package = repository / run("dpkg-deb", "--show", "--showformat=${Package}_${Version}_${Architecture}.deb", source)
+    shutil.copy(source, package)
+    (repository / DEB).unlink(missing_ok=True)
+    control, digest = run("dpkg-deb", "--field", package), hashlib.sha256(package.read_bytes()).hexdigest()
+    with open(repository / "Packages", "a") as index:
+        index.write(f"{control}Filename: ./{package.name}\nSize: {package.stat().st_size}\nSHA256: {digest}\n\n")
+    return package
+
+
+def _assemble(tree: pathlib.Path, repository: pathlib.Path) -> pathlib.Path:
     """It declares no dependencies: the machines have the libraries of the host."""
     version, architecture = run(tree / "usr/sbin/fairwayd", "--version").split()[-1], run("dpkg", "--print-architecture").strip()
     control = f"Package: fairway\nVersion: {version}\nArchitecture: {architecture}\nMaintainer: Unknown <root@localhost>\nDescription: Fairway\n"
-    root, package = repository / "root", repository / f"fairway_{version}_{architecture}.deb"
+    root, package = repository / "root", repository / DEB
     shutil.copytree(tree, root, symlinks=True)
     run("strip", root / "usr/sbin/fairwayd", root / "usr/bin/fairwayctl")
     (root / "etc/fairway").mkdir(parents=True, exist_ok=True)
@@ -29,6 +42,4 @@ def build(tree: pathlib.Path, repository: pathlib.Path) -> pathlib.Path:
         script.chmod(0o755)
     run("dpkg-deb", "--root-owner-group", "-Znone", "--build", root, package)
     shutil.rmtree(root)
-    with open(repository / "Packages", "a") as index:
-        index.write(f"{control}Filename: ./{package.name}\nSize: {package.stat().st_size}\nSHA256: {hashlib.sha256(package.read_bytes()).hexdigest()}\n\n")
     return package
