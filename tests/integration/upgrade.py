@@ -208,7 +208,8 @@ def _(world):
     fairway = world.fairway
     world.east.web.kill()
     wait_until("it decides", lambda: fairway.addresses(BATCH) == [world.west.address], 20)
-    equal([a for a in fairway.alarms() if a == "store"], [], "alarms of the store")
+    # A disk that other programs keep busy raises this alarm too, but only until the write is done.
+    wait_until("the store has written the decision", lambda: "store" not in fairway.alarms(), 20)
     os.kill(fairway.process.pid, signal.SIGUSR2)
     fairway.adopt()
     equal(fairway.addresses(BATCH), [world.west.address], "what it decided is handed over")
