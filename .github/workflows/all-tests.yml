@@ -1,4 +1,4 @@
-# The last test tier, weekly and before a release. tests/run divides the programs among the parts.
+# The gate and the search, weekly and on request. tests/run divides the programs among the parts.
 name: All tests
 
 on:
