@@ -1,6 +1,9 @@
 # shellcheck shell=bash disable=SC2004,SC2034,SC2154
 # The fence agents of the settings: their options, and single calls of them. An agent is known by its number.
 
+# A cloud's API may need this long to report the power's state.
+QUERY_SECONDS=20
+
 unset agent_site agent_machine agent_program agent_options agent_is_outside agent_reply agent_twin
 agent_site=() agent_machine=() agent_program=() agent_options=() agent_is_outside=() agent_reply=() agent_twin=()
 
@@ -88,7 +91,7 @@ run_agent() { # NUMBER ACTION SECONDS
     local program options
     program=$(agent_path "$1") || { agent_output="it is not installed"; return 1; }
     options=$(read_options "$1") || { agent_output="$(id -un) cannot read ${agent_options[$1]}"; return 1; }
-    agent_output=$(PYTHONWARNINGS=ignore run_guarded "$3" 0 "$program" < <(printf '%s\naction=%s\n' "$options" "$2" 2>/dev/null))
+    agent_output=$(PYTHONWARNINGS=ignore run_guarded "$3" 0 fairway_exec "$program" < <(printf '%s\naction=%s\n' "$options" "$2" 2>/dev/null))
 }
 
 # Prints $agent_output as one line, without the secrets of the options. The trace of a verbose agent has session keys, and hides the error.
@@ -128,7 +131,7 @@ switch_power() { # NUMBER on|off SECONDS
     run_agent "$1" "$2" "$3" || status=$?
     ! job_is_stopped || return 0
     ((status == 0)) || send_event failed "$1" "$(agent_error "$1" "$status")"
-    state=$(agent_state "$1" 20)
+    state=$(agent_state "$1" "$QUERY_SECONDS")
     [[ $state != "$2" ]] || { send_event switched "$1"; return 0; }
     ((status != 0)) || send_event failed "$1" "the power is not reported as $2 ($state)"
     send_event unconfirmed "$1"

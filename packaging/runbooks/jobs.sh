@@ -31,10 +31,11 @@ stop_jobs() {
 }
 
 # Keeps a trap of the settings.
-stop_jobs_at_exit() {
+at_exit() { # COMMAND
+    local command=$1
     eval "set -- $(trap -p EXIT)"
-    # shellcheck disable=SC2064 # the earlier command is known now
-    trap "stop_jobs; ${3:-}" EXIT
+    # shellcheck disable=SC2064 # both commands are known now
+    trap "$command; ${3:-}" EXIT
 }
 
 job_is_stopped() { read -r -t 0 -u "$lifeline_reader"; }
@@ -53,7 +54,7 @@ guard_group() { # GROUP SECONDS GRACE
     kill -KILL -- "-$1"
 }
 
-# For a job: runs a command of the settings until it ends, the time is up or the job is stopped. With a grace period it gets SIGTERM
+# For a job: runs a command until it ends, the time is up or the job is stopped. With a grace period it gets SIGTERM
 # first, and may leave processes behind if it ends in time.
 run_guarded() ( # SECONDS GRACE COMMAND...
     exec 2>/dev/null
@@ -63,7 +64,7 @@ run_guarded() ( # SECONDS GRACE COMMAND...
         set +m
         local group=$BASHPID
         guard_group "$group" "$1" "$2" >/dev/null &
-        (fairway_exec "${@:3}") <&0 2>&1 || status=$?
+        ("${@:3}") <&0 2>&1 || status=$?
         kill -KILL $!
         exit "$status"
     ) <&0 &

@@ -9,6 +9,9 @@ if [[ /${remote[0]:-} == */ssh ]] && path=$(type -P "${remote[0]}") && LC_ALL=C 
     remote=("${words[@]}")
 fi
 
+# The command that gets the name of each fact as soon as it arrives.
+on_fact=:
+
 # Runs a command on a machine, and passes standard input on. The command must enforce the time limit, too, so that nothing is still
 # running when the next hook starts on another name server. It must first print "@reached 1": what precedes that is from ssh.
 # Lines "@NAME VALUE" go to the associative array `fact`. The others are printed, and kept in $said.
@@ -30,6 +33,7 @@ remote_call() { # NAME HOST SECONDS COMMAND
         [[ $line == @* || ! ${line,,} =~ password|pwd=|:// ]] || line=$(without_passwords "$line")
         if [[ $line =~ ^@([a-z_]+)\ (.*) ]]; then
             fact[${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
+            "$on_fact" "${BASH_REMATCH[1]}"
         elif [[ $line && ${fact[reached]:-} ]]; then
             said+=${said:+$'\n'}$line
             echo "$line"

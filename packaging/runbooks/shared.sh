@@ -62,3 +62,5 @@ unmark_warnings() { sed 's/^FAIRWAY_WARNING=/Warning: /'; }
 
 # shellcheck source=remote_call.sh
 . "$hooks_directory/remote_call.sh"
+# shellcheck source=fence_driver.sh
+. "$hooks_directory/fence_driver.sh"

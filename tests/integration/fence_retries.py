@@ -3,69 +3,29 @@
 
 from __future__ import annotations
 
-import fcntl
 import itertools
-import shutil
+import os
+import signal
 import time
 
+from fence_scripted_agents import AGENT, FAILS, HANGS, WORKS, ScriptedAgents
 from world import Lab, check, equal, story, tell, wait_until
 
 from lab.manual import Page
 from lab.runbook import Runbook
 
-# The option `order` is the shell code for `off`. All its processes hold a shared lock.
-AGENT = """#!/bin/bash
-cd "${0%/*}/state"
-exec 9>>../lock
-flock -s 9
-while IFS== read -r name value; do [[ $name != @(plug|action|order) ]] || declare "$name=$value"; done
-if [[ $action == off ]]; then echo "$plug $EPOCHREALTIME" >>orders; eval "$order"; exit; fi
-[[ -e off-$plug ]] && { echo 'Status: OFF'; exit 2; }
-echo 'Status: ON'
-"""
-WORKS, FAILS, HANGS = "touch off-$plug", "false", "trap '' TERM; sleep 200 & wait"
+POWERED_OFF = "FAIRWAY_POWERED_OFF=east\n"
+RETAINED = 4096  # bytes of a hook's output that the daemon keeps
 
 
-class World:
+class World(ScriptedAgents):
     def __init__(self, lab: Lab) -> None:
-        self.directory, self.state, self.program = lab.directory, lab.directory / "state", lab.directory / "agent"
-        self.numbers = itertools.count()
-        self.program.write_text(AGENT)
-        self.program.chmod(0o755)
+        super().__init__(lab)
         self.hooks = Runbook(lab, "postgresql", "nobody")
         self.hooks.settings = "unset -f cut_off\n"
         for site in ("east", "west"):
             self.hooks.settings += f"host[{site}]={site} data[{site}]=/nonexistent conninfo[{site}]=none\n"
             self.hooks.ssh_fails(site, f"ssh: connect to host {site} port 22: No route to host")
-
-    def agent(self, plug: str, order: str, machine: str = "east db1", more: str = "") -> str:
-        file = self.directory / f"{next(self.numbers)}.conf"
-        file.write_text(f"plug={plug}\norder={order}\n{more}")
-        return f"fence_agent {machine} {self.program} {file} outside\n"
-
-    def cut_off(self, command: str) -> str:
-        return f'cut_off() {{ cd {self.state}; exec 9>>../lock; flock -s 9; echo "cut_off $EPOCHREALTIME" >>orders; {command}; }}\n'
-
-    def reset(self) -> None:
-        shutil.rmtree(self.state, ignore_errors=True)
-        self.state.mkdir()
-        (self.state / "orders").touch()
-
-    def orders(self) -> dict[str, list[float]]:
-        found: dict[str, list[float]] = {}
-        for plug, at in map(str.split, (self.state / "orders").read_text().splitlines()):
-            found.setdefault(plug, []).append(float(at))
-        return found
-
-    def await_end(self) -> None:
-        def has_ended() -> bool:
-            with open(self.directory / "lock", "a") as lock:
-                try:
-                    fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                except BlockingIOError:
-                    return False
-            return True
-        wait_until("no process of an agent is left", has_ended, 1)
 
     def fence(self, settings: str, status: int = 0, says: str = "", seconds: int = 60) -> dict[str, list[float]]:
         self.reset()
@@ -110,6 +70,57 @@ def _(w: World) -> None:
     w.reset()
     w.hooks.interrupt("fence", "east", "west", w.orders, w.agent("a", HANGS))
     w.await_end()
+
+
+@story("an agent whose queries fail gets its first order in the last quarter, and delays neither the next agent nor cut_off")
+def _(w: World) -> None:
+    begin = time.time()
+    orders = w.fence(w.agent("a", WORKS, more="query=[ -e off-a ]"), seconds=20)
+    check(orders["a"][0] - begin > 15, f"{orders} after {begin}")
+    for query in (FAILS, HANGS):
+        equal(list(w.fence(w.agent("a", WORKS, more=f"query={query}") + w.agent("b", WORKS), seconds=200)), ["b"], "the agents that were used")
+        equal(list(w.fence(w.agent("a", WORKS, more=f"query={query}") + w.cut_off("true"), seconds=200)), ["cut_off"], "the methods that were used")
+
+
+@story("an agent whose query is slow or lost does not wait for the last quarter")
+def _(w: World) -> None:
+    for query in ("[ -e off-a ] || sleep 7", "! mkdir once || sleep 200"):
+        begin = time.time()
+        check(w.fence(w.agent("a", WORKS, more=f"query={query}"), seconds=200)["a"][0] - begin < 100, "the order is late")
+
+
+@story("a machine that rejects the key keeps its power, also if it was unreachable at first")
+def _(w: World) -> None:
+    error, rejection = w.hooks.home / "error-east", "postgres@east: Permission denied (publickey)."
+    unreachable = error.read_text().strip()
+    try:
+        w.reset()
+        output = w.hooks.run("fence", "east", "west", 1, "Permission denied", w.agent("a", WORKS, more=f"query=sleep 2; echo '{rejection}' >{error}"),
+                             seconds_left=10)
+        check(not w.orders() and POWERED_OFF not in output, output)
+        equal(w.fence(w.agent("a", WORKS) + w.cut_off("true"), 1, "Permission denied"), {}, "orders")
+    finally:
+        w.hooks.ssh_fails("east", unreachable)
+
+
+@story("a fence that has begun an order or cut_off reports that, also if it fails or is killed, and after a long output")
+def _(w: World) -> None:
+    w.fence(w.agent("a", FAILS), 1, POWERED_OFF, seconds=6)
+    verbose = "seq 5000"
+    for command, status in ((verbose, 0), (f"{verbose}; false", 1)):
+        check(POWERED_OFF in w.hooks.run("fence", "east", "west", status, more=w.cut_off(command))[-RETAINED:], f"no marker after {command}")
+    for settings, number in ((w.agent("a", f"touch begun; {HANGS}"), signal.SIGKILL), (w.cut_off(f"{verbose}; touch begun; sleep 200"), signal.SIGTERM)):
+        w.reset()
+        hook = w.hooks.start("fence", "east", "west", settings)
+        wait_until("the power-off begins", (w.state / "begun").exists, 20)
+        os.killpg(hook.pid, number)
+        check(POWERED_OFF in hook.communicate(timeout=20)[0][-RETAINED:], f"no marker after {number.name}")
+        w.await_end()
+
+
+@story("cut_off gets the input of the hook")
+def _(w: World) -> None:
+    w.fence("exec <<<'{}'\n" + w.cut_off('[ "$(cat)" = {} ]'))
 
 
 @story("an agent with the same effective options for two machines withdraws readiness, and the fence skips it")

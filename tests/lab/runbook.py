@@ -71,7 +71,7 @@ class Runbook:
                                 stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
         return json.loads(result.stdout)
 
-    def _start(self, step: str, old: str, new: str, more: str, variables: dict[str, int]) -> subprocess.Popen[str]:
+    def start(self, step: str, old: str, new: str, more: str = "", **variables: int) -> subprocess.Popen[str]:
         file = self._write_settings(more)
         environment = {**os.environ, self.variable: str(file), "FAIRWAY_FROM": old, "FAIRWAY_TO": new, "FAIRWAY_SECONDS_LEFT": "180",
                        **{f"FAIRWAY_{name.upper()}": str(value) for name, value in variables.items()}}
@@ -80,7 +80,7 @@ class Runbook:
 
     def run(self, step: str, old: str, new: str, status: int = 0, says: str = "", more: str = "", **variables: int) -> str:
         """Checks the exit status and the output. `more` is appended to the settings; `no_loss=1` sets FAIRWAY_NO_LOSS."""
-        hook = self._start(step, old, new, more, variables)
+        hook = self.start(step, old, new, more, **variables)
         output = hook.communicate(timeout=240)[0]
         check(hook.returncode == status and says in output, f"{step}.sh {old} {new}: expected {status} and {says!r}, found {hook.returncode}:\n{output}")
         return output
@@ -104,7 +104,7 @@ class Runbook:
 
     def interrupt(self, step: str, old: str, new: str, when: Callable[[], object], more: str = "", **variables: int) -> None:
         """Kills a hook as soon as a condition holds."""
-        hook = self._start(step, old, new, more, variables)
+        hook = self.start(step, old, new, more, **variables)
         wait_until(f"{step}.sh gets to the point where it is killed", lambda: when() or hook.poll() is not None, 60, every=0.1)
         if hook.poll() is None:
             os.killpg(hook.pid, signal.SIGKILL)

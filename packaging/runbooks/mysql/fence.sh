@@ -4,13 +4,11 @@
 # A server that responds becomes read-only and keeps running, so that its replicas can fetch the rest of its binary log.
 # One that hangs is killed. The site is cut off only if its machine is unreachable, the server cannot be killed, or the
 # fence cannot be stored.
+# shellcheck disable=SC2317 # run_fence calls the functions
 set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"
-[ -n "$from" ] || { echo "no site is left: nothing to fence"; exit 0; }
-prepare_cut_off
 
-# shellcheck disable=SC2317 # retry_while_closed calls it
 fence() { at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss"; }
 
 # The fence holds whether or not this succeeds.
@@ -21,14 +19,12 @@ await_delivery() {
         echo "$to may not have received all transactions of $from: $said"
 }
 
-status=0
-retry_while_closed fence || status=$?
-if ((status == 0)); then
+fence_site() {
+    local result
+    retry_while_closed fence || fail_as_call "$said"
     result=$said
     [[ $no_loss || $result != *' is read-only'* ]] || await_delivery
-    echo "$result"
-    exit 0
-fi
-((status == SILENT || status == HUNG)) || fail "$said"
-[ -z "$no_loss" ] || fail "$said; a planned switch cuts nothing off"
-fence_by_cut_off "$said"
+    fenced "$result"
+}
+
+run_fence

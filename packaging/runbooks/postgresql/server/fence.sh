@@ -41,11 +41,11 @@ fence() { # NO_LOSS [SECONDS for the WAL senders in a failover]
     if stopped; then
         no_primary_answers
         fence_server
-        say "the database of $site does not run, and is fenced"
+        report result "the database of $site does not run, and is fenced"
     else
         if [[ $1 ]]; then fence_server 5; else fence_server 1 "${2:-0}"; fi
         no_primary_answers
-        say "stopped and fenced the database of $site"
+        report result "stopped and fenced the database of $site"
     fi
 }
 

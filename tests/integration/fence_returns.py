@@ -1,0 +1,87 @@
+#!/usr/bin/python3
+"""The fence of a failover, with real PostgreSQL and scripted agents, when the old primary's machine returns or hangs."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+
+import hooks_postgresql_world
+from fence_scripted_agents import FAILS, WORKS, ScriptedAgents
+from hooks_postgresql_world import Server, Writer
+from lab import Lab, check, equal, story, tell, wait_until
+
+POWERED_OFF = "FAIRWAY_POWERED_OFF=east\n"
+
+
+class World(hooks_postgresql_world.World):
+    def __init__(self, lab: Lab) -> None:
+        super().__init__(lab)
+        self.agents = ScriptedAgents(lab)
+        self.outage = lab.directory / "off-east"
+
+    def isolated_pair(self) -> tuple[Server, Server]:
+        """East keeps running, but ssh does not reach it."""
+        pair = self.pair()
+        self.agents.reset()
+        self.outage.touch()
+        return pair
+
+    def begin_fence(self, settings: str, seconds: int = 60) -> subprocess.Popen[str]:
+        return self.begin("fence", self.east, self.west, f"unset -f cut_off\n{settings}", SECONDS_LEFT=seconds)
+
+    def end_fence(self, fence: subprocess.Popen[str]) -> str:
+        output = fence.communicate(timeout=150)[0]
+        equal(fence.returncode, 0, f"{output}\nthe exit status")
+        self.agents.await_end()
+        return output
+
+
+@story("a primary that returns before its power switch keeps its power, and no write is lost")
+def _(w: World) -> None:
+    east, west = w.isolated_pair()
+    writer = Writer(east)
+    reachable = f"[ ! -e {w.outage} ] && sleep 6"
+    fence = w.begin_fence(w.agents.agent("a", f"{reachable} && {WORKS}", more=f"query=echo >>queries; {reachable}"))
+    queries = w.agents.state / "queries"
+    wait_until("the agent has failed twice", lambda: queries.exists() and len(queries.read_text()) > 1, 20)
+    w.outage.unlink()
+    output = w.end_fence(fence)
+    check(not w.agents.orders() and POWERED_OFF not in output and not east.processes(), output)
+    w.hook("promote", east, west)
+    equal(writer.lost_in(west), set(), "lost writes")
+
+
+@story("a primary that returns together with its power switch keeps its power")
+def _(w: World) -> None:
+    east, _ = w.isolated_pair()
+    output = w.end_fence(w.begin_fence(w.agents.agent("a", WORKS, more=f"query=sleep 2.5; rm -f {w.outage}")))
+    check(not w.agents.orders() and POWERED_OFF not in output and not east.processes(), output)
+
+
+@story("no order and no cut_off begins while the fence is logged in, and its success ends an order that was not confirmed")
+def _(w: World) -> None:
+    east, west = w.isolated_pair()
+    writer = Writer(east)
+    west.link.flowing.clear()
+    writer.more()
+    # From the failure of the order on, its repetition and cut_off are due. The primary is then still sending its remaining writes.
+    settings = w.agents.agent("a", f"rm {w.outage}; sleep 4; {FAILS}") + w.agents.agent("b", FAILS, more="query=false") + w.agents.cut_off("true")
+    output = w.end_fence(w.begin_fence(settings))
+    equal({name: len(times) for name, times in w.agents.orders().items()}, {"a": 1}, f"{output}\norders")
+    check(POWERED_OFF in output and not east.processes(), output)
+
+
+@story("the attempts for a machine that hangs after the login hold back neither the second agent nor cut_off")
+def _(w: World) -> None:
+    w.pair()
+    w.agents.reset()
+    begin = time.time()
+    hangs = w.wrap("pg_controldata", "exec sleep 60")
+    w.end_fence(w.begin_fence(f"{hangs}\n" + w.agents.agent("a", "sleep 2; false") + w.agents.agent("b", FAILS) + w.agents.cut_off("true"), 24))
+    orders = w.agents.orders()
+    check(list(orders) == ["a", "b", "cut_off"] and orders["a"][0] - begin > 14, f"{orders} after {begin}")
+    equal(w.calls(), ["east"], "attempts")
+
+
+tell(World)
