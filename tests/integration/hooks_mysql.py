@@ -290,6 +290,7 @@ def _(w: World) -> None:
         w.hooks.interrupt("failback", "east", "west", lambda: "role=fenced" in w.stored("east"))
         w.hooks.interrupt("failback", "east", "west", lambda: "role=promoting" in w.stored("west"))
         w.hooks.run("unfence", "east", "west", 1, "stays fenced")
+        w.hooks.fail_back_without_rejoin("east", "west")
         w.hooks.run("failback", "east", "west")
         w.hooks.run("failback", "east", "west")
     w.has("west", writer)

@@ -190,6 +190,7 @@ def _(w: World) -> None:
         w.hooks.interrupt("failback", "east", "west", lambda: "standby_cluster" in w.config(w.east), more=NO_SHELL)
         w.hooks.interrupt("failback", "east", "west", lambda: "standby_cluster" not in w.config(w.west), more=NO_SHELL)
         w.hooks.run("unfence", "east", "west", 1, "stays fenced", more=NO_SHELL)
+        w.hooks.fail_back_without_rejoin("east", "west", NO_SHELL)
         w.hooks.run("failback", "east", "west", more=NO_SHELL)
         w.hooks.run("failback", "east", "west", more=NO_SHELL)
     w.has(w.west, writer)

@@ -202,6 +202,17 @@ def switchover(world: World) -> None:
     check(west.is_primary(), "swapped arguments harm nothing")
 
 
+@story("a failback whose only failure is the rejoin succeeds, and the rejoin hook completes it")
+def failed_rejoin(world: World) -> None:
+    east, west = world.pair()
+    writer = Writer(east)
+    world.hook("failback", east, west, 0, "east has not rejoined", conf="start_command[east]=false")
+    check(west.is_primary() and not east.processes(), "west is the only primary")
+    equal(writer.lost_in(west), set(), "lost writes")
+    world.hook("rejoin", east, west, SUPERSEDED=1)
+    east.replicates(west)
+
+
 @story("preflight names the target, and fails for a standby that cannot replay or a machine that is not the primary's")
 def data_path(world: World) -> None:
     east, west = world.pair()

@@ -85,6 +85,16 @@ class Runbook:
         check(hook.returncode == status and says in output, f"{step}.sh {old} {new}: expected {status} and {says!r}, found {hook.returncode}:\n{output}")
         return output
 
+    def fail_back_without_rejoin(self, old: str, new: str, more: str = "") -> None:
+        """Checks that failback succeeds if only its rejoin fails."""
+        script = self.home / "rejoin.sh"
+        text = script.read_text()
+        script.write_text("#!/bin/sh\necho 'the server does not start' >&2; exit 1\n")
+        try:
+            self.run("failback", old, new, 0, f"{old} has not rejoined", more)
+        finally:
+            script.write_text(text)
+
     def check_cut_off_forms(self, old: str, new: str) -> None:
         """Checks what preflight reports about cut_off, in a file as Notepad saves it, too. Both sites must be healthy."""
         for more, cause in (("unset -f cut_off", "has no cut_off"), ("unset -f cut_off; cut_off=/nonexistent", "/nonexistent")):

@@ -26,4 +26,4 @@ if is_replica "$to" && ! is "$to" role promoting; then
 fi
 output=$(hook promote 2>&1) || { (($? == 113)) || fail "$output"; roll_back "$output"; }
 echo "$output" | grep -v '^FAIRWAY_WARNING='
-hook rejoin | unmark_warnings || exit 1
+rejoin_after_promotion "$output"
