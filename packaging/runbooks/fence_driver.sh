@@ -29,11 +29,19 @@ notify_driver() { ((attempt_number == 0)) || send_event "$1" "$attempt_number" "
 # From now until the end of this attempt, no order and no cut_off begins.
 note_login() { notify_driver login; }
 
+# For a running primary that accepts writes, and that the attempt is about to stop. Later attempts see $found_primary, too.
+found_primary=''
+note_writable_primary() { found_primary=1; notify_driver writable; }
+
+# The target has received the final position of the stopped primary.
+note_delivery() { notify_driver delivered; }
+
 # The first login counts for the site. A product with several machines sets $machine_logins and calls note_login itself.
 machine_logins=''
 note_fact() { # NAME
     case $1 in
     reached) [[ $machine_logins ]] || note_login ;;
+    writable) note_writable_primary ;;
     esac
 }
 
@@ -73,12 +81,18 @@ begin_power_off() {
     report_power_off
 }
 
-end_fence() { # echo|fail TEXT
+end_fence() { # COMMAND... that prints the last line
     stop_jobs
     report_power_off
     is_powering_off=''
     "$@"
     exit 0
+}
+
+report_success() { # CONCLUSION
+    [[ ! $found_primary ]] || echo "FAIRWAY_STOPPED_PRIMARY=$from"
+    [[ ! $found_primary || ! $is_delivered ]] || echo "FAIRWAY_DELIVERED=$from"
+    echo "$1"
 }
 
 # An agent that has failed delays neither the next one nor cut_off.
@@ -100,7 +114,7 @@ lengthen_pause() { ((${pause[$1]:-0} == LONGEST_PAUSE_SECONDS)) || pause[$1]=$((
 # orders and cut_off, because an earlier order may still take effect.
 end_attempt() { # STATUS CONCLUSION
     local i needed=$needs_power_off
-    (($1 != 0)) || end_fence echo "$2"
+    (($1 != 0)) || end_fence report_success "$2"
     cause=${2:-The fence of $from failed with status $1.} needs_power_off=''
     (($1 != HUNG)) || needs_power_off=1
     ((attempt_number > 1)) || [[ $needs_power_off ]] || end_fence fail "$cause"
@@ -132,6 +146,8 @@ apply_event() {
     case $event_kind in
     login) [[ $i != "$attempt_number" || $attempt_state != running ]] || attempt_state=logged_in ;;
     attempt) end_attempt "${event_text%% *}" "$([[ $event_text != *' '* ]] || echo "${event_text#* }")" ;;
+    writable) found_primary=1 ;;
+    delivered) is_delivered=1 ;;
     state) apply_state "$i" "$event_text" ;;
     failed) note_failure "$i" "$event_text" ;;
     unconfirmed)
@@ -255,7 +271,7 @@ drive_failover() {
     local advice="make sure that the databases of $from are off" cause='' obstacles='' is_complete='' cut_off_state=absent hook_input
     # These two are in terms of $SECONDS. The other times are in milliseconds, like $now.
     local agents_end=$((SECONDS + $(at_most "$(left)" 2))) last_quarter=$(((SECONDS + $(left)) * 3 / 4 + 1))
-    local now=$((${EPOCHREALTIME//[!0-9]/} / 1000)) attempt_state attempt_start next_attempt
+    local now=$((${EPOCHREALTIME//[!0-9]/} / 1000)) attempt_state attempt_start next_attempt is_delivered=''
     # By agent. Its stages are querying and pausing in turn, then responded, cleared (for its first order) and ordering.
     local stage=() next_call=() head_start_end=() share_end=() pause=() last_failure=() printed_failure=()
     local -A usable=() is_off=()

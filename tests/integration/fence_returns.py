@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import os
+import signal
 import subprocess
 import time
 
@@ -10,6 +12,7 @@ import hooks_postgresql_world
 from fence_scripted_agents import FAILS, WORKS, ScriptedAgents
 from hooks_postgresql_world import Server, Writer
 from lab import Lab, check, equal, story, tell, wait_until
+from lab.runbook import markers
 
 POWERED_OFF = "FAIRWAY_POWERED_OFF=east\n"
 
@@ -48,6 +51,7 @@ def _(w: World) -> None:
     w.outage.unlink()
     output = w.end_fence(fence)
     check(not w.agents.orders() and POWERED_OFF not in output and not east.processes(), output)
+    equal(markers(output, "east"), ["STOPPED_PRIMARY", "DELIVERED"], f"{output}\nthe markers")
     w.hook("promote", east, west)
     equal(writer.lost_in(west), set(), "lost writes")
 
@@ -82,6 +86,49 @@ def _(w: World) -> None:
     orders = w.agents.orders()
     check(list(orders) == ["a", "b", "cut_off"] and orders["a"][0] - begin > 14, f"{orders} after {begin}")
     equal(w.calls(), ["east"], "attempts")
+
+
+@story("the fence reports only a running primary as stopped, and its writes as delivered only if the target has them")
+def _(w: World) -> None:
+    def reports(state: str, *expected: str, **variables: int) -> None:
+        output = w.hook("fence", east, west, **variables)
+        equal(markers(output, "east"), list(expected), f"{output}\n{state}")
+
+    east, west = w.pair(recovery_min_apply_delay="1h")
+    reports("a switchover", NO_LOSS=1)
+    reports("a fenced server")
+    east.boot()
+    reports("a fenced server that runs")
+    w.hook("unfence", east, west)
+    wait_until("west streams", lambda: west.streams_from(east), 20)
+    Writer(east)
+    reports("the target has received the writes, and not applied them", "STOPPED_PRIMARY", "DELIVERED")
+    w.hook("unfence", east, west)
+    west.link.flowing.clear()
+    Writer(east)
+    reports("the target lacks writes", "STOPPED_PRIMARY", SECONDS_LEFT=15)
+    east, west = w.pair()
+    (w.lab.directory / "off-west").touch()
+    reports("the target is unreachable", "STOPPED_PRIMARY")
+    east, west = w.pair()
+    os.kill(east.postmaster(), signal.SIGSTOP)
+    reports("a hung server")
+    east, west = w.pair()
+    east.crash()
+    reports("a crashed server")
+    east, west = w.isolated_pair()
+    reports("an unreachable machine", "POWERED_OFF")
+
+
+@story("a primary that an interrupted attempt has stopped is reported by the attempt that succeeds")
+def _(w: World) -> None:
+    w.pair()
+    w.agents.reset()
+    once = w.agents.state / "once"
+    loses_connection = f'drop() {{ ! mkdir {once} 2>/dev/null || {{ {w.remote} "$@" | sed "/^@result/,\\$d"; return 255; }}; {w.remote} "$@"; }}; remote=(drop)'
+    output = w.end_fence(w.begin_fence(f"{loses_connection}\n" + w.agents.agent("a", WORKS, more="query=false")))
+    check("does not run" in output, output)
+    equal(markers(output, "east"), ["STOPPED_PRIMARY", "DELIVERED"], f"{output}\nthe markers")
 
 
 tell(World)

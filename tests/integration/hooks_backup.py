@@ -16,7 +16,7 @@ from world import ROOT, Failure, Lab, check, equal, story, tell, wait_until
 
 from lab.failing_calls import FailingCalls
 from lab.postgres import BIN, USER, PostgresServer, initialize
-from lab.runbook import Runbook
+from lab.runbook import Runbook, markers
 from lab.world import run
 
 TAKE_BACKUP = ROOT / "packaging/deployments/backups/files/servers/usr/local/sbin/take-backup"
@@ -293,7 +293,8 @@ def _(world: World) -> None:
     world.take_backup("west")
     restart_with("max_locks_per_transaction = 70\nmax_prepared_transactions = 3")
     check(east.accepts(6), "a write")
-    world.hooks.run("fence", "east", "west")
+    for expected in (["STOPPED_PRIMARY"], []):
+        equal(markers(world.hooks.run("fence", "east", "west"), "east"), expected, "the markers")
     # The old primary's WAL stands for an archive.
     west.settings_file.write_text(f"{west.settings_file.read_text()}restore_command = 'cp {east.home}/pg_wal/%f %p'\nmax_wal_senders = 12\n")
     fixed = west.start.replace("-c config_file", "-c max_connections=50 -c config_file")

@@ -20,7 +20,7 @@ from lab.conda import installed
 from lab.failing_calls import FailingCalls
 from lab.mariadb import MariaDB
 from lab.mysql import MySQL
-from lab.runbook import Runbook, Writer
+from lab.runbook import Runbook, Writer, markers
 from lab.world import Lab
 
 ORACLE = sys.argv[1:] == ["mysql"]
@@ -239,18 +239,19 @@ def _(w: World) -> None:
     def connect_west_to(port: int) -> None:
         w.sql("west", f"STOP {REPLICA}; CHANGE {'REPLICATION SOURCE' if ORACLE else 'MASTER'} TO {SOURCE}_port = {port}; START {REPLICA}")
 
-    def fence(**variables: int) -> bool:
+    def fence(*expected: str, **variables: int) -> bool:
         """Whether it has waited in vain."""
         start = time.monotonic()
         output = w.hooks.run("fence", "east", "west", 0, "", "", **variables)
         check(time.monotonic() - start < 40 and not w.hooks.was_cut_off(), f"the fence ends in time, and cuts nothing off: {output}")
+        equal(markers(output, "east"), list(expected), f"{output}\nthe markers")
         in_vain = "may not have received" in output
         check(not in_vain or time.monotonic() - start > 8, f"the fence uses its time: {output}")
         return in_vain
 
     connect_west_to(w.lab.free_port(east.address))
     with w.writer("east") as writer:
-        check(fence(), "west keeps trying to connect")
+        check(fence("STOPPED_PRIMARY"), "west keeps trying to connect")
         check(not fence(no_loss=1), "a switchover waits in promote")
         w.crash("east")
         check(not fence(), "east is dead")
@@ -263,12 +264,13 @@ def _(w: World) -> None:
     w.sql("west", f"STOP {REPLICA} SQL_THREAD")
     w.signal("west", signal.SIGSTOP)
     with w.writer("east"), ThreadPoolExecutor() as pool:
-        running = pool.submit(fence)
+        running = pool.submit(fence, "STOPPED_PRIMARY", "DELIVERED")
         wait_until("east refuses writes", lambda: not w.accepts_write("east", "plain"), 20, every=0.3)
         time.sleep(2)
         waits = not running.done()
         w.signal("west", signal.SIGCONT)
         check(waits and not running.result(), "the fence waits until the relay log has everything")
+    check(not fence(), "east is fenced already")
     w.hooks.run("unfence", "east", "west")
     w.settle("east", "west")
 
@@ -364,7 +366,7 @@ def _(w: World) -> None:
 @story("a hung primary is killed and starts fenced; a third site keeps commits semi-synchronous", stop=True)
 def _(w: World) -> None:
     w.signal("west", signal.SIGSTOP)
-    w.hooks.run("fence", "west", "east", says="stopped")
+    equal(markers(w.hooks.run("fence", "west", "east", says="stopped"), "west"), [], "the markers")
     w.await_end("west")
     check("FAIRWAY_WARNING" not in w.hooks.run("promote", "west", "east"), "nothing is relaxed")
     equal(w.sql("east", f"SELECT @@{SEMI} + 0"), ["1"], "semi-synchronous replication")

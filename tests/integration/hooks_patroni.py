@@ -15,12 +15,13 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from fence_scripted_agents import WORKS, ScriptedAgents
 from world import check, equal, story, tell, wait_until
 from lab.etcd import Etcd
 from lab.failing_calls import FailingCalls
 from lab.patroni import Patroni, PatroniMember
 from lab.postgres import psql
-from lab.runbook import Runbook, Writer
+from lab.runbook import Runbook, Writer, markers
 from lab.world import Lab
 
 NO_SHELL = "host=()"
@@ -41,6 +42,7 @@ class World:
         self.east, self.west, self.north = (cluster.members[0] for cluster in self.clusters.values())
         self.west2 = self.clusters["west"].members[1]
         self.hooks = Runbook(lab, "patroni", "postgres")
+        self.agents = ScriptedAgents(lab)
         lines = [f"bin={east.bin} stream_port={east.postgres} curl_options=(--user lab:lab)"]
         for site, cluster in self.clusters.items():
             lines += [f"api[{site}]=http://{cluster.members[0].address}:{cluster.api} stream_host[{site}]={cluster.members[0].address}",
@@ -139,8 +141,10 @@ def _(w: World) -> None:
     w.pause(w.east)
     with w.writer(w.east) as writer:
         w.hooks.run("failback", "east", "west", 113, "paused", more=NO_SHELL)
-        w.hooks.run("fence", "east", "west", more=NO_SHELL)
+        output = w.hooks.run("fence", "east", "west", more=NO_SHELL)
         check(not w.accepts_write(w.east), "east is fenced")
+        equal(markers(output, "east"), ["STOPPED_PRIMARY", "DELIVERED"], f"{output}\nthe markers")
+        equal(markers(w.hooks.run("fence", "east", "west"), "east"), [], "the markers for a fenced cluster")
         w.hooks.run("unfence", "east", "west", more=NO_SHELL + "; api[west]=${api[west]%:*}:1 FAIRWAY_POWERED_OFF=west")
         writer.progress()
     w.has(w.east, writer)
@@ -166,7 +170,8 @@ def _(w: World) -> None:
     w.stop_streaming(w.west)
     with w.writer(w.east) as writer, ThreadPoolExecutor() as pool:
         start = time.monotonic()
-        w.hooks.run("fence", "east", "west", says="west has not received all WAL", seconds_left=60)
+        output = w.hooks.run("fence", "east", "west", says="west has not received all WAL", seconds_left=60)
+        equal(markers(output, "east"), ["STOPPED_PRIMARY"], "the markers")
         check(8 < time.monotonic() - start < 40 and not w.hooks.was_cut_off(), "the fence waits, and cuts nothing off")
         w.hooks.run("unfence", "east", "west")
         equal(w.config(w.west)["standby_cluster"].get("primary_slot_name"), "for_west", "the slot")
@@ -260,8 +265,10 @@ def _(w: World) -> None:
         receiver = int((w.sql(w.west, "SELECT pid FROM pg_stat_wal_receiver") or [])[0])
         os.kill(receiver, signal.SIGSTOP)
         start = time.monotonic()
-        w.hooks.run("fence", "east", "west", says="pg_control.fenced")
+        writer.progress()
+        output = w.hooks.run("fence", "east", "west", says="pg_control.fenced")
         os.kill(receiver, signal.SIGCONT)
+        equal(markers(output, "east"), ["STOPPED_PRIMARY"], "the markers")
         check(time.monotonic() - start > 9, "the fence waits for the WAL sender")
     w.east.start()
     wait_until("Patroni answers", lambda: w.config(w.east), 30, every=0.3)
@@ -273,12 +280,30 @@ def _(w: World) -> None:
     w.settle(w.east, w.west, w.west2)
 
 
+@story("a cluster that returns before its power switch keeps its power, and the fence through the shell sees the last writes arrive", stop=True)
+def _(w: World) -> None:
+    w.pause(w.east)
+    w.east.process.stop(within=30)
+    w.hooks.ssh_fails("east1", "ssh: connect to host east1 port 22: No route to host")
+    w.agents.reset()
+    agent = w.agents.agent("a", WORKS, more=f"query=sleep 3; rm -f {w.hooks.home}/error-east1")
+    with w.writer(w.east) as writer:
+        output = w.hooks.run("fence", "east", "west", says="pg_control.fenced", more=f"unset -f cut_off\n{agent}")
+    equal((w.agents.orders(), markers(output, "east")), ({}, ["STOPPED_PRIMARY", "DELIVERED"]), f"{output}\nthe orders and the markers")
+    w.east.start()
+    wait_until("Patroni answers", lambda: w.config(w.east), 30, every=0.3)
+    w.patch(w.east, pause=None)
+    w.hooks.run("unfence", "east", "west")
+    w.has(w.east, writer)
+    w.settle(w.east, w.west, w.west2)
+
+
 @story("a hung PostgreSQL whose Patroni answers is killed through the shell, within the recommended timeout", stop=True)
 def _(w: World) -> None:
     postmaster = w.east.postmaster()
     for pid in [postmaster, *map(int, pathlib.Path(f"/proc/{postmaster}/task/{postmaster}/children").read_text().split())]:
         os.kill(pid, signal.SIGSTOP)
-    w.hooks.run("fence", "east", "west", says="stopped PostgreSQL", seconds_left=60)
+    equal(markers(w.hooks.run("fence", "east", "west", says="stopped PostgreSQL", seconds_left=60), "east"), [], "the markers")
     check(not w.accepts_write(w.east) and not w.hooks.was_cut_off(), "east is fenced, and was not cut off")
     w.hooks.run("unfence", "east", "west")
     w.settle(w.east, w.west, w.west2)

@@ -22,6 +22,11 @@ def as_notepad_saves(text: str) -> bytes:
     return text.rstrip("\n").replace("\n", "\r\n").encode("utf-8-sig")
 
 
+def markers(output: str, site: str) -> list[str]:
+    """What a fence reports about the old primary in this site."""
+    return [name for name in ("STOPPED_PRIMARY", "DELIVERED", "POWERED_OFF") if f"FAIRWAY_{name}={site}" in output.splitlines()]
+
+
 class Runbook:
     """A copy of the hooks. A script stands for ssh, and `cut_off` only records that it was called."""
 

@@ -15,8 +15,11 @@ fence() { at "$from" 12 ping && at "$from" "$(at_most 40 12)" fence "$no_loss"; 
 await_delivery() {
     local end=$((SECONDS + $(at_most "$SENDING_SECONDS" 6)))
     (($(left) > 6)) && look "$from" 3 && is "$from" running yes && ((SECONDS < end)) || return 0
-    at "$to" $((end - SECONDS + 2)) await_receipt "${fact[$from.history]}" "${fact[$from.position]}" "${fact[$from.id]}" $((end - SECONDS)) ||
+    if at "$to" $((end - SECONDS + 2)) await_receipt "${fact[$from.history]}" "${fact[$from.position]}" "${fact[$from.id]}" $((end - SECONDS)); then
+        note_delivery
+    else
         echo "$to may not have received all transactions of $from: $said"
+    fi
 }
 
 fence_site() {

@@ -234,6 +234,7 @@ fence() { # PLANNED
     [[ -z $1 || $status == 0 ]] || fail "the server does not answer, so a switch without loss is impossible"
     check_included
     [[ $status != 0 || ${state[role]} == fenced || ${state[role]} == replica ]] || state[events]=$(sql 'SELECT @@event_scheduler')
+    if ((status == 0)) && patience=3 retried capture read_only sql "SELECT $(is_on read_only)" && [ "$read_only" = 0 ]; then report writable 1; fi
     state[role]=fenced
     [ -z "$mariadb" ] || obtain locking "the account of client[$site]" lock_privileged
     if ! { [ -z "$mariadb" ] || echo "$locking" | replace "$data/fairway.sql"; } || ! store; then

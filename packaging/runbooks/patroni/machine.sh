@@ -60,11 +60,26 @@ kill_server() {
     hung "PostgreSQL cannot be killed"
 }
 
-stop_server() { "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true; }
+is_ready() { [[ $(sed -n 8p "$data/postmaster.pid" 2>/dev/null) == ready* ]]; }
 
-has_shut_down() {
+has_state() { # STATE
     local state
-    [ -e "$control" ] && retried capture state control_value 'Database cluster state' && [[ $state == 'shut down' ]]
+    [ -e "$control" ] && retried capture state control_value 'Database cluster state' && [[ $state == "$1" ]]
+}
+
+has_shut_down() { has_state 'shut down'; }
+
+# A server that is dead or hangs stays "ready". Sets $final to a clause with the shutdown checkpoint of a primary that it has stopped.
+stop_server() {
+    local was_writable='' output pattern="system identifier: *([0-9]+).*Latest checkpoint location: *([0-9A-F/]+).*checkpoint's TimeLineID: *([0-9]+)"
+    final=''
+    if is_ready && has_state 'in production'; then was_writable=1; fi
+    "$bin/pg_ctl" stop -D "$data" -m fast -t 5 -s >/dev/null 2>&1 || true
+    [[ $was_writable ]] && ! is_ready || return 0
+    report writable 1
+    if has_shut_down && capture output "$bin/pg_controldata" -D "$data" && [[ $output =~ $pattern ]]; then
+        final=" at ${BASH_REMATCH[2]} on timeline ${BASH_REMATCH[3]} of system ${BASH_REMATCH[1]}"
+    fi
 }
 
 # After the shutdown checkpoint, a WAL sender exits as soon as its standby has confirmed it. This leaves time to kill the server.
@@ -92,7 +107,7 @@ hold() { # [SECONDS for the WAL senders]
         stop_server
         ! has_shut_down || await_senders "${1:-0}"
         kill_server
-        echo "stopped PostgreSQL on $machine"
+        echo "stopped PostgreSQL on $machine$final"
     fi
 }
 
@@ -106,7 +121,7 @@ disable() { # [SECONDS for the WAL senders]
     await_senders "$end"
     kill_server
     stored touch "$data/standby.signal"
-    echo "stopped PostgreSQL on $machine, and renamed pg_control to pg_control.fenced"
+    echo "stopped PostgreSQL on $machine$final, and renamed pg_control to pg_control.fenced"
 }
 
 is_disabled() { [ -e "$control.fenced" ] || fail "it is not fenced"; }

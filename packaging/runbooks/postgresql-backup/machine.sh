@@ -195,6 +195,9 @@ require_storage() {
     stop_with hung "The fence cannot be stored in ${data%/*} (${said##*: }). Check its volume, and data[$site]."
 }
 
+# The subshell keeps a failed program from ending the fence.
+accepts_writes() { (runs_as_primary && [[ $(read_only_by_default) == false ]]) &>/dev/null; }
+
 fence() { # NO_LOSS
     local cluster_state
     require_storage
@@ -205,6 +208,7 @@ fence() { # NO_LOSS
         [[ $cluster_state == 'shut down'* ]] || fail "PostgreSQL did not shut down cleanly."
         start_database
     else
+        if accepts_writes; then report writable 1; fi
         shut_down fenced
     fi
     echo "$site: the application is stopped, and PostgreSQL accepts no writes"

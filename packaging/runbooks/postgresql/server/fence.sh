@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2034
 # Runs on the database machine: sets, examines and removes the fence.
 
 describe() {
@@ -43,6 +43,8 @@ fence() { # NO_LOSS [SECONDS for the WAL senders in a failover]
         fence_server
         report result "the database of $site does not run, and is fenced"
     else
+        local is_writable=''
+        [[ $role != primary || $state != 'in production' ]] || stopping || is_writable=1
         if [[ $1 ]]; then fence_server 5; else fence_server 1 "${2:-0}"; fi
         no_primary_answers
         report result "stopped and fenced the database of $site"

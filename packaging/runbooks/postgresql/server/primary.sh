@@ -37,6 +37,13 @@ prove_caught_up() { # FROM FINAL OBSTACLE
     refuse "not promoted, because it lacks WAL of $1, whose last record is at $(lsn "$its_last"). Unfence $1 and fix replication."
 }
 
+# The same proof for the fence of a failover. It changes nothing.
+confirm_receipt() { # FROM FINAL
+    inspect
+    [[ $postmaster && $role == standby ]] || refuse "the database is not a running standby."
+    prove_caught_up "$1" "$2" ''
+}
+
 # The same proof afterwards, from the new timeline's history.
 prove_nothing_lost() { # FROM FINAL OBSTACLE
     local its_system its_timeline its_last
