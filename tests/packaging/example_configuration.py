@@ -84,7 +84,8 @@ def completed(text: str, place: str) -> str:
     for step in reversed(steps):
         fragment = {step: fragment}
     if SERVICE in fragment.get("services", ()):
-        needs_database = "hooks" in fragment["services"][SERVICE]
+        service = fragment["services"][SERVICE]
+        needs_database = "hooks" in service or "after" in service.get("failover", ())
         base["services"] = {SERVICE: parsed(BASE_SERVICE) | (parsed(DATABASE_SERVICE) if needs_database else {})}
     if "groups" in fragment and "services" not in fragment:
         base["services"] = {name: parsed(BASE_SERVICE) for group in fragment["groups"].values() for name in group["services"]}
