@@ -5,7 +5,8 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from .history import SERVICES, Command, History, Sample
+from . import reach
+from .history import CLIENT, SERVICES, Command, History, Sample, Write
 from .promotions import RECOVERY, SWITCH_COMMANDS, Promotion, rejoined_at
 from .violation import NODE_DOWN, SLACK, VISIBLE, Violation, concerns, long_stalls
 
@@ -25,10 +26,16 @@ def _is_cut_off(history: History, node: str, start: float, end: float) -> bool:
     return bool(history.faults_during(start, end, ("isolate",), node) or history.faults_during(start, end, ("partition",), history.machines[node]))
 
 
+def _may_abstain(history: History, sample: Sample) -> bool:
+    return not sample.site and reach.is_cluster(history) and any(
+        not reach.has_majority(history, sample.node, at) and not reach.reaches_etcd(history, sample.node, at)
+        for at in reach.moments(history, sample.asked - RECOVERY, sample.answered) if not history.faults_during(at, at, NODE_DOWN, sample.node))
+
+
 def _informed(history: History, service: str, start: float, end: float) -> list[Sample]:
     """The answers of this period, without those of a node that could not know what the others knew."""
     return sorted((s for s in history.samples if s.service == service and start < s.asked and s.answered < end
-                   and not _is_cut_off(history, s.node, s.asked - RECOVERY, s.answered)), key=lambda s: s.asked)
+                   and not _is_cut_off(history, s.node, s.asked - RECOVERY, s.answered) and not _may_abstain(history, s)), key=lambda s: s.asked)
 
 
 def _first_of_each_node(samples: Iterable[Sample]) -> list[Sample]:
@@ -46,6 +53,31 @@ def not_sent_back(history: History, promotions: list[Promotion]) -> Iterator[Vio
         due = max(first, thawed) + 2 * history.timing.interval + history.timing.timeout + SLACK
         for s in _first_of_each_node(s for s in samples if s.site == p.old and s.asked > min(moved.get(s.node, math.inf), due)):
             yield Violation("G4", s.asked, f"{s.node} sent clients to {p.old}, which {p.new} had replaced and which had not rejoined")
+
+
+def misdirected_writes(history: History, promotions: list[Promotion], stray: list[Write]) -> list[tuple[Write, str]]:
+    """The client's writes to a replaced primary, through whichever node. Each comes with the exception of G4 that applies, if any."""
+    return [(w, _exception(history, promotions, w)) for w in stray if w.writer == CLIENT]
+
+
+def _exception(history: History, promotions: list[Promotion], write: Write) -> str:
+    if not reach.is_cluster(history):
+        return ""
+    answer = max((a for a in history.answers if a.sites and a.at <= write.sent), key=lambda a: a.at, default=None)
+    if not answer:
+        return ""
+    node = answer.server
+    if history.machines.get(node, write.site) != write.site and any(
+            not reach.peers(history, node, at) and not reach.reaches_etcd(history, node, at) for at in reach.moments(history, answer.at - RECOVERY, answer.at)):
+        return "a node outside the old primary's site reached no peer and no etcd"
+    moved = max((p.run.end for p in promotions if p.old == write.site and p.run.start < write.acknowledged), default=-math.inf)
+    return "a freeze kept the answer" if answer.at < end_of_freeze(history, moved) + SPREAD else ""
+
+
+def client_writes_to_primary(misdirected: list[tuple[Write, str]]) -> Iterator[Violation]:
+    """An old primary boots with its datacenter and accepts writes, so no name server may send the client there."""
+    if wrong := [write for write, exception in misdirected if not exception]:
+        yield Violation("G4", wrong[0].sent, f"the client wrote {len(wrong)} rows to {wrong[0].site}, which had been replaced as the primary")
 
 
 def end_of_freeze(history: History, moved: float) -> float:

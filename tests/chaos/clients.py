@@ -69,7 +69,7 @@ class Clients:
             except (Silence, OSError):
                 continue
             sites = tuple(site for site in self.history.sites if address(site) in answer.addresses)
-            self.history.answers.append(Answer(asked, sites))
+            self.history.answers.append(Answer(asked, sites, next(place for place in PLACES if address(place) == server)))
             if answer.rcode != "SERVFAIL":
                 return sites, min((record.ttl for record in answer.answers), default=RETRY)
         return (), RETRY

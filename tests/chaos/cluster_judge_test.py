@@ -9,7 +9,7 @@ sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from chaos.anchors import HOOK_STEPS  # noqa: E402
 from chaos.case import END, Case  # noqa: E402
 from chaos.cluster_schedule import NODES, ROLLOUTS, draw_cluster  # noqa: E402
-from chaos.history import DEFAULT, SERVICES, Fault, Page, Sample  # noqa: E402
+from chaos.history import DEFAULT, SERVICES, Answer, Fault, Page, Sample  # noqa: E402
 from chaos.page_rules import single_faults_page_once  # noqa: E402
 from chaos.schedule import CLUSTER_FAULTS, CLUSTER_LINKS, FAULTS, INTERRUPTIONS  # noqa: E402
 from chaos.scripted_operator import offers_in  # noqa: E402
@@ -82,6 +82,60 @@ def _(lab: Lab) -> None:
     east(27, 40).given("ns3", "freeze", 26.9).given("ns2", "unfreeze", 39).is_found("", "a freeze has met the move")
 
 
+@story("G4: the client's writes count, also through a node that its peers do not reach")
+def _(lab: Lab) -> None:
+    def misled(node: str) -> ClusterCase:
+        """East was switched off and replaced, and boots at 40 s."""
+        case = ClusterCase().writes("east", 0, 20).fault("partition", "east", 20, 50).fault("cut_off", "east", 25, 40)
+        case.runs("ns2", "fence", 24, 26).runs("ns2", "promote", 26, 27).takes_over(28).answers("shop", "west", 27).writes("east", 45, 45.1)
+        case.history.answers = [*(a for a in case.history.answers if a.at != 45), Answer(45, ("east",), node)]
+        return case
+    misled("ns1").is_found("G4", "the node beside the old primary")
+    misled("ns3").suffers("ns3", "isolate", 20, 50).is_found("G4", "another node, which reaches etcd")
+    alone = misled("ns3").suffers("ns3", "isolate", 20, 50).suffers("ns3", "etcd_cut", 20, 50).is_found("", "it reaches no peer and no etcd")
+    equal(list(alone.exceptions), ["G4: a node outside the old primary's site reached no peer and no etcd"], "exceptions")
+
+
+@story("G10: the time does not run during the takeover of a lock, and some node must be able to run hooks")
+def _(lab: Lab) -> None:
+    def fenced(promotes: float, status: int | None = 0) -> ClusterCase:
+        case = ClusterCase().writes("east", 0, 20).fault("crash", "east", 20, 25).runs("ns2", "fence", 24, 26, status).paged(30)
+        case.history.end = 300
+        return case.runs("ns3", "promote", promotes, promotes + 1).takes_over(promotes + 2, has_until=promotes, until=300)
+    fenced(100).is_found("G10", "nothing happens for 74 s")
+    fenced(100, None).suffers("ns2", "node_power", 26, 290).is_found("", "the node of the fence is lost")
+    fenced(230, None).suffers("ns2", "node_power", 26, 290).is_found("G10", "no node takes over")
+    fenced(100).suffers("ns1", "node_power", 30, 90).is_found("G10", "another node is lost")
+    fenced(100).suffers("ns1", "node_power", 30, 90).suffers("ns2", "stop", 30, 90).is_found("", "no node has a majority")
+    fenced(100).suffers("etcd1", "etcd_power", 30, 90).is_found("", "etcd is down")
+
+
+@story("WORDING: no page says that clients are failing while they are served and only probes of the database time out")
+def _(lab: Lab) -> None:
+    def paged(case: ClusterCase, summary: str = "Clients of shop.gtm.example.com are failing.") -> ClusterCase:
+        case.history.pages.append(Page(40, "one", "critical", ("shop",), summary=summary))
+        return case.fault("firewall", "east", 20, 50)
+    paged(healthy()).is_found("WORDING", "they are served")
+    paged(healthy(), "The application of shop passes, and only the probes of its database time out.").is_found("", "the page says so")
+    paged(ClusterCase().writes("east", 0, 25).writes("east", 35, END)).is_found("", "they were not served")
+    paged(healthy().suffers("ns3", "blind", 20, 50, "east")).is_found("", "the application times out too")
+
+
+@story("a node without a majority may abstain if it has no etcd, and only warns while the database times out")
+def _(lab: Lab) -> None:
+    def alone(case: ClusterCase) -> ClusterCase:
+        return case.suffers("ns2", "node_power", 10, 150).suffers("ns3", "node_power", 10, 150)
+
+    def hung() -> ClusterCase:
+        case = ClusterCase().writes("east", 0, 20).fault("hang", "east", 20, 140).paged(35, "warning").writes("east", 140, 200)
+        case.history.end = 200
+        return case
+    alone(healthy()).answers("shop", "", 30, 40, ("ns1",)).is_found("G8", "it reaches etcd")
+    alone(healthy()).answers("shop", "", 30, 40, ("ns1",)).suffers("ns1", "etcd_cut", 10, 50).is_found("", "it does not")
+    hung().is_found("G7", "a warning from a majority")
+    alone(hung()).is_found("", "a warning from the last node")
+
+
 @story("G5: one node that does not reach the primary's site is no reason to fence")
 def _(lab: Lab) -> None:
     def fenced() -> ClusterCase:
@@ -97,6 +151,10 @@ def _(lab: Lab) -> None:
 def _(lab: Lab) -> None:
     equal(site_lost().is_found("", "in time").promises, 1, "promises")
     site_lost(40).is_found("G6", "too late")
+    for after, found in ((5, ""), (3, "G6")):
+        waiting = site_lost(40)
+        waiting.history.failover_after = after
+        waiting.is_found(found, f"with a failover.after of {after} s")
     site_lost(40).suffers("ns1", "stop", 19.95, 45).is_found("G6", "its node has stopped in order")
     site_lost(40).suffers("ns3", "node_power", 10, 50).is_found("G6", "another node has been down for 10 s")
     site_lost(40, "ns3").suffers("ns2", "etcd_cut", 10, 50).is_found("G6", "a node has not reached etcd for 10 s")

@@ -25,6 +25,7 @@ class ClusterTrial(Trial):
         machines = self.history.machines
         machines.update(zip(NODES, DATACENTERS))
         machines.update(zip(MEMBERS, DATACENTERS[-self.schedule.setup.cluster.etcd_members:]))
+        self.history.witnesses = (NODES[2],) if self.schedule.setup.cluster.witness else ()
         for event in self.schedule.events:
             if event.kind == "add_node":  # beside the node with which its rollout begins
                 machines[NODES[3]] = machines[event.node]

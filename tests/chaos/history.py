@@ -64,6 +64,7 @@ class Read:
 class Answer:
     at: float
     sites: tuple[str, ...]
+    server: str = ""  # the name server that gave it
 
 
 @dataclass(frozen=True)
@@ -207,8 +208,10 @@ class History:
     unseen: tuple[str, ...] = ()                                     # the faults that the configured checks cannot show
     rewinds: bool = True                                             # the product can undo the writes that only a replaced primary has
     hook_time: float = HOOK_TIME                                     # G6 adds Patroni's loop_wait to it
+    failover_after: float = 0                                        # the key failover.after
     # Only of a cluster:
     machines: dict[str, str] = field(default_factory=dict)           # the datacenter of each node and etcd member
+    witnesses: tuple[str, ...] = ()
     samples: list[Sample] = field(default_factory=list)
     failures: list[tuple[float, str]] = field(default_factory=list)  # when which application answered a probe with 503
     work: list[tuple[float, str]] = field(default_factory=list)      # the steps of rollouts and upgrades

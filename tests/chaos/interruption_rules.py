@@ -1,8 +1,9 @@
 """The judge's rule for a short interruption of the network: if it is the only fault, writes resume without an operator (RESUME)."""
 
-import math
 from collections.abc import Iterator
 
+from . import fence_rules
+from .fence_rules import STEPS
 from .final_rules import FINAL, left_behind
 from .history import CLIENT, History, HookRun, Interruption
 from .page_rules import shows
@@ -12,7 +13,6 @@ from .switch_rules import SETTLED
 from .violation import HARMLESS, Violation, concerns
 
 PATIENCE = 60.0  # after the links have returned: for TCP's next retransmission, the probes, the wait before a turn back, and the TTL
-STEPS = ("prepare", "fence", "promote", "unfence")
 
 
 def _hooks(history: History, start: float, end: float) -> list[HookRun]:
@@ -42,20 +42,25 @@ def _is_only_fault(history: History, promotions: list[Promotion], interruption: 
 
 
 def _exemption(history: History, interruption: Interruption, until: float) -> str:
-    """Why an operator may be needed. The standby's last known position can be one probe older than the interruption."""
-    hooks, timing = _hooks(history, interruption.start, until), history.timing
-    if failed := [h for h in hooks if h.end <= until and h.status != 0]:
-        return f"the hook {failed[0].name} failed"
-    powered_off = min((f.start for f in history.faults if f.kind == "cut_off" and f.start > interruption.start), default=math.inf)
-    if interruption.start + timing.max_lag - timing.interval < powered_off < until and not any(h.step == "promote" for h in hooks):
-        return "the primary was powered off with a lag above max_lag"
-    return ""
+    """Why an operator may be needed: those exceptions of G10 that need no second fault."""
+    hooks = _hooks(history, interruption.start, until)
+    if any(h.end <= until and h.status != 0 for h in hooks):
+        return fence_rules.FAILED_HOOK
+    is_stuck = any(h.step == "fence" and fence_rules.loses_too_much(history, h, until) for h in hooks) and not any(h.step == "promote" for h in hooks)
+    return fence_rules.TOO_MUCH_LOSS if is_stuck else ""
+
+
+def exceptions(history: History, judged: list[tuple[Interruption, float]]) -> Iterator[str]:
+    return filter(None, (_exemption(history, interruption, until) for interruption, until in judged if not _client_writes(history, until)))
 
 
 def is_unattended(history: History, now: float) -> bool:
-    """Whether the operator must still keep away, so that the rule can be judged."""
+    """Whether the operator must still keep away, so that this rule and G10 can be judged."""
+    promotions = find_promotions(history)
+    if fence_rules.is_pending(history, promotions, now):
+        return True
     for interruption in history.interruptions:
-        if now > _deadline(history, interruption) or not _is_only_fault(history, find_promotions(history), interruption, now):
+        if now > _deadline(history, interruption) or not _is_only_fault(history, promotions, interruption, now):
             continue
         if now < max([interruption.end, *(h.end for h in _hooks(history, interruption.start, now))]) + SETTLED:
             return True

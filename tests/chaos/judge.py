@@ -1,4 +1,4 @@
-"""The judge: a pure function from a history to a verdict on G1 to G9 (docs/guarantees.md), switchovers, the final state and the number of pages.
+"""The judge: a pure function from a history to a verdict on G1 to G10 (docs/guarantees.md), switchovers, the final state and the number of pages.
 
 It knows none of Fairway's rules. Where a time is uncertain it takes the bound that favors Fairway, so a slow machine can hide a
 violation but cannot produce one. The fence is always required, and the operator passes --accept-* only to confirm the rightful primary of a pair, so
@@ -7,10 +7,11 @@ the exceptions for those do not arise.
 
 import itertools
 import math
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from . import answer_rules, final_rules, hook_rules, interruption_rules, loss_rules, page_rules, pair_rules, recovery_rules, switch_rules
+from . import answer_rules, fence_rules, final_rules, hook_rules, interruption_rules, loss_rules, page_rules, pair_rules, recovery_rules, switch_rules
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, HookRun, Promise, Write
 from .promotions import OUTAGES, RECOVERY, Promotion, asks_for_switch, cause_of, find_promotions, hooks_of_switch, is_rightful, primary_at, rejoined_at, target_of
 from .schedule import APPLY_FAULTS
@@ -35,6 +36,8 @@ class Verdict:
     page_delays: list[float]  # for each time that G7 applied, the seconds until the pager showed it
     healed: bool        # G9 applied
     interruptions: int  # how often RESUME applied
+    stops: int          # how often G10 applied
+    exceptions: Counter[str]  # how often each exception has excused something, as RULE: REASON
 
 
 def judge(history: History) -> Verdict:
@@ -51,14 +54,20 @@ def judge(history: History) -> Verdict:
                   *final_rules.one_primary_serves(history, stray), *final_rules.tables_are_equal(history, primary), *final_rules.notes_are_expected(history, notes)]
     overrides = answer_rules.find_overrides(history) if history.machines else []
     calm = answer_rules.calm_periods(history, "shop") if history.machines else []
+    misdirected = answer_rules.misdirected_writes(history, promotions, stray) if history.machines else []
     if history.machines:
         violations += pair_rules.violations(history, promotions) if history.is_pair else hook_rules.tokens_grow(history)
         violations += [*hook_rules.hooks_have_cause(history, promotions), *answer_rules.not_sent_back(history, promotions),
-                       *answer_rules.answers_stay(history), *answer_rules.overrides_hold(history, overrides)]
+                       *answer_rules.answers_stay(history), *answer_rules.overrides_hold(history, overrides),
+                       *answer_rules.client_writes_to_primary(misdirected), *page_rules.served_clients_are_not_failing(history)]
     else:
         violations += _g4(history, promotions)
     interruptions = list(interruption_rules.judged_interruptions(history, promotions))
     violations += interruption_rules.writes_resume(history, interruptions)
+    stops = fence_rules.find_stops(history, promotions, history.end)
+    violations += fence_rules.databases_return(stops, history.end)
+    excused: dict[str, Iterable[str]] = {"G2": loss_rules.exceptions(history, promotions), "G4": {exception for _, exception in misdirected},
+                                         "G10": (stop.exception for stop in stops), "RESUME": interruption_rules.exceptions(history, interruptions)}
     emergencies = page_rules.find_emergencies(history, history.end)
     healed = recovery_rules.has_healed(history)
     violations += [*page_rules.emergencies_page(emergencies), *page_rules.pages_are_few(history), *page_rules.single_faults_page_once(history),
@@ -68,7 +77,8 @@ def judge(history: History) -> Verdict:
     times = [history.start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT), history.end]
     return Verdict(sorted(violations, key=lambda v: v.at), promotions, len(history.writes), sum(len(p.lost) for p in promotions) + len(vanished),
                    len(stray), _longest_gap(times), sum(applies for applies, _ in promises), len(switchovers), [note.text for note in notes],
-                   len(overrides), sum(end - start for start, end in calm), [e.paged - e.start for e in emergencies if e.is_judged], healed, len(interruptions))
+                   len(overrides), sum(end - start for start, end in calm), [e.paged - e.start for e in emergencies if e.is_judged], healed, len(interruptions),
+                   len(stops), Counter(f"{rule}: {reason}" for rule, reasons in excused.items() for reason in reasons if reason))
 
 
 def _longest_gap(times: Iterable[float]) -> float:
@@ -160,7 +170,7 @@ def _node_sees_database(history: History, site: str, start: float, end: float) -
 
 
 def allowed_outage(history: History, start: float, end: float) -> float:
-    """G6's time: detection, the run time of the hooks, the TTL, and a margin. `fence` and `promote` get at most their stated time.
+    """G6's time: detection, `failover.after`, the run time of the hooks, the TTL, and a margin. `fence` and `promote` get at most their stated time.
 
     The margin is two probe intervals (to confirm the failure, and to see the new role), the client's timeout, SLACK, and the time for which the machine stalled.
     """
@@ -171,7 +181,7 @@ def allowed_outage(history: History, start: float, end: float) -> float:
         return duration((h.start, h.end) for h in history.hooks if h.step in steps)
 
     timing, hooks = history.timing, run_time("prepare") + min(run_time("fence", "promote"), history.hook_time)
-    return timing.detection + hooks + timing.ttl + 2 * timing.interval + CLIENT_TIMEOUT + SLACK + duration(history.stalls)
+    return timing.detection + history.failover_after + hooks + timing.ttl + 2 * timing.interval + CLIENT_TIMEOUT + SLACK + duration(history.stalls)
 
 
 def _promise(history: History, promotions: list[Promotion], loss: Fault) -> tuple[bool, Violation | None]:

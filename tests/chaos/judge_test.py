@@ -16,7 +16,7 @@ from chaos.judge import judge  # noqa: E402
 from chaos.page_rules import awaits_page  # noqa: E402
 from chaos.pager import page_of  # noqa: E402
 from chaos.schedule import DATA_FAULTS, FAULTS, INTERRUPTIONS, LINKS, ROUTINE, STORES, draw  # noqa: E402
-from chaos.scripted_operator import offers_in  # noqa: E402
+from chaos.scripted_operator import choose, offers_in  # noqa: E402
 from lab import Lab, equal, story, tell  # noqa: E402
 
 
@@ -135,6 +135,20 @@ def _(lab: Lab) -> None:
     reconnected(44).hook("prepare", 33, 44).is_found("G2", "prepare began too late")
     reconnected(35).hook("prepare", 10, 20).is_found("G2", "prepare ran before the isolation")
     reconnected(40, writes_until=25).is_found("", "it had stopped writing")
+
+
+@story("G2: failover.after raises the limit of an isolated primary, and a slow power switch adds at most 20 s")
+def _(lab: Lab) -> None:
+    def lost(fence: float, off: float, after: float = 0, returns: float = 100) -> Case:
+        case = Case(end=120).writes("east", 0, off).fault("partition", "east", 20, returns).fault("stall", "west", 20, returns)
+        case.history.failover_after = after
+        return case.hook("fence", fence, off).fault("cut_off", "east", off - 0.1, 110).hook("promote", off, off + 1).takes_over(off + 2, 20, 120)
+    lost(55, 57, after=30).is_found("", "35 s before the fence")
+    lost(55, 57).is_found("G2", "the same without failover.after")
+    lost(62, 64, after=30).is_found("G2", "42 s before the fence")
+    equal(lost(25, 50.5).is_found("", "30.5 s").exceptions, Counter(["G2: an isolated primary was switched off"]), "exceptions")
+    lost(25, 51.5).is_found("G2", "31.5 s")
+    lost(25, 45, returns=30).is_found("", "it writes until the order takes effect, although the links have returned")
 
 
 @story("G2: an approval covers the writes of an unreachable primary only if status and approve stated their loss")
@@ -442,6 +456,11 @@ def fenced_in_interruption(status: int = 0, end: float = END) -> Case:
     return Case(end=end).writes("east", 0, 26).interrupted(20, 26).hook("fence", 24, 28, status)
 
 
+def switched_off(at: float, boots: float = 55) -> Case:
+    """A slow power switch ends the fence."""
+    return Case().writes("east", 0, 26).interrupted(20, 26).hook("fence", 24, at).fault("cut_off", "east", at - 0.1, boots)
+
+
 def approved(case: Case) -> Case:
     return case.command("approve to-west", 50, 50.1).hook("promote", 51, 52).takes_over(53)
 
@@ -450,26 +469,83 @@ def approved(case: Case) -> Case:
 def _(lab: Lab) -> None:
     equal(Case().writes("east", 0, END).interrupted(20, 26).is_found("", "nothing happens").interruptions, 1, "judged interruptions")
     fenced_in_interruption().hook("promote", 30, 31).takes_over(32).is_found("", "the failover continues")
-    approved(fenced_in_interruption().paged(40)).is_found("RESUME", "it waits for approval")
+    approved(fenced_in_interruption().paged(40)).is_found("G10 RESUME", "it waits for approval")
     fenced_in_interruption().is_found("END RESUME", "it waits forever")
-    fenced_in_interruption(end=120).paged(40).hook("unfence", 95, 96).writes("east", 96, 120).is_found("RESUME", "it turns back too late")
-    approved(Case().writes("east", 0, 29).interrupted(20, 26).hook("fence", 28, 30)).is_found("RESUME", "writes stop after the links have returned")
+    fenced_in_interruption(end=120).paged(40).hook("unfence", 95, 96).writes("east", 96, 120).is_found("G10 RESUME", "it turns back too late")
+    approved(Case().writes("east", 0, 29).interrupted(20, 26).hook("fence", 28, 30)).is_found("G10 RESUME", "writes stop after the links have returned")
     approved(fenced_in_interruption().fault("crash", "west", 27, 40)).is_found("", "a second fault")
-    approved(fenced_in_interruption().fault("crash", "west", 1, 3)).is_found("RESUME", "an earlier fault has healed")
+    approved(fenced_in_interruption().fault("crash", "west", 1, 3)).is_found("G10 RESUME", "an earlier fault has healed")
     approved(fenced_in_interruption().command("freeze", 25, 25.1).command("unfreeze", 49, 49.1)).is_found("", "a freeze")
 
 
-@story("RESUME: a failed hook, and a power-off with a lag above max_lag, need a critical page instead")
+@story("RESUME: a failed hook, and a power-off with too much lag, need a critical page instead")
 def _(lab: Lab) -> None:
     cases: dict[str, Callable[[], Case]] = {"the fence fails": lambda: fenced_in_interruption(1),
                                             "unfence fails": lambda: fenced_in_interruption().hook("unfence", 38, 39, 1),
-                                            "a power-off": lambda: fenced_in_interruption().fault("cut_off", "east", 26, 55)}
+                                            "a power-off": lambda: switched_off(49.5)}
     for what, case in cases.items():
-        approved(case().paged(45)).is_found("", what)
+        equal(len(approved(case().paged(45)).is_found("", what).exceptions), 2, "exceptions of RESUME and G10")
         approved(case().paged(45, "warning")).is_found("RESUME", f"{what}, with a warning")
-    approved(fenced_in_interruption().hook("preflight", 21, 23, 1).paged(45)).is_found("RESUME", "only preflight fails")
-    early = Case().writes("east", 0, 21).interrupted(20, 26).hook("fence", 20.5, 21.5).fault("cut_off", "east", 21, 50).paged(45)
-    early.writes("east", 51, END).is_found("RESUME", "the lag is within max_lag, and somebody has to switch the primary on")
+    approved(fenced_in_interruption().hook("preflight", 21, 23, 1).paged(45)).is_found("G10 RESUME", "only preflight fails")
+    approved(switched_off(48.5).paged(45)).is_found("G10 RESUME", "the lag is within the limit of an isolated primary plus 20 s")
+    switched_off(28, boots=50).paged(45).writes("east", 51, END).is_found("G10 RESUME", "somebody has to switch the primary on")
+
+
+def stopped(end: float = 200) -> Case:
+    """The primary has hung for 10 s, and is fenced from 24 to 26 s. The pager shows that."""
+    return Case(end=end).writes("east", 0, 15).fault("hang", "east", 15, 25).hook("fence", 24, 26).paged(30)
+
+
+def approved_at(case: Case, at: float) -> Case:
+    return case.command("approve to-west", at, at + 0.1).hook("promote", at + 1, at + 2).takes_over(at + 3, has_until=at, until=200)
+
+
+@story("G10: a database that an automatic failover has stopped is replaced or runs again within a minute, plus the time of the hooks")
+def _(lab: Lab) -> None:
+    def promoted(case: Case, at: float) -> Case:
+        return case.hook("promote", at, at + 1).takes_over(at + 2, until=200)
+    equal(promoted(stopped(), 85).is_found("", "it is replaced in time").stops, 1, "stops")
+    promoted(stopped(), 87).is_found("G10", "it is replaced too late")
+    promoted(stopped().hook("fence", 40, 70), 110).is_found("", "a second fence takes 30 s")
+    promoted(stopped().hook("fence", 40, 41), 90).is_found("G10", "a second fence does not restart the minute")
+    stopped().hook("unfence", 40, 41).writes("east", 42, 200).is_found("", "it runs again")
+    stopped().hook("unfence", 40, 41).writes("east", 100, 200).is_found("G10", "unfence has succeeded, but it does not run")
+    stopped().hook("unfence", 40, 41).fault("read_only", "east", 30, 100).writes("east", 100, 200).is_found("", "it runs, and has another fault")
+    approved_at(stopped().needs_approval(27, 40).paged(35, approve=True), 40).is_found("G10", "a request for approval is no excuse")
+    promoted(stopped().command("approve to-west", 23, 23.1), 150).is_found("", "an operator has started the failover")
+
+
+@story("G10: the exceptions come from the world, and are counted")
+def _(lab: Lab) -> None:
+    cases = {"a hook failed": stopped().hook("promote", 27, 28, 113), "the target was down": stopped().fault("crash", "west", 26, 90),
+             "no node could run hooks": stopped().fault("kill", "", 26, 90),
+             "the primary was switched off with too much lag": stopped().fault("stall", "west", 22, 90).fault("cut_off", "east", 25, 110),
+             "an operator had set an override": stopped().command("freeze", 25, 25.1).command("unfreeze", 90, 90.1)}
+    for exception, case in cases.items():
+        equal(approved_at(case, 100).is_found("", exception).exceptions, Counter([f"G10: {exception}"]), "exceptions")
+    approved_at(stopped().fault("stall", "west", 22, 90), 100).is_found("G10", "with that lag, a fence that can be undone")
+    approved_at(stopped().fault("cut_off", "east", 25, 110), 100).is_found("G10", "a power-off without lag")
+    approved_at(stopped().fault("crash", "west", 95, 97), 100).is_found("G10", "the target fails after the minute")
+
+
+@story("the operator keeps away from a fence until G10 can be judged")
+def _(lab: Lab) -> None:
+    def unattended(case: Case) -> list[int]:
+        return [at for at in (20, 25, 50, 85, 87) if is_unattended(case.history, at)]
+    equal(unattended(stopped()), [25, 50, 85], "nothing follows")
+    equal(unattended(stopped().writes("east", 40, 200)), [25], "it runs again")
+    equal(unattended(stopped().hook("promote", 27, 28, 113)), [25], "a hook has failed")
+
+
+@story("the operator runs one of the alternatives that status offers, and does not shorten failover.after")
+def _(lab: Lab) -> None:
+    approve, abort, start = ("approve", "to-west"), ("switch", "shop", "--abort"), ("failover", "shop", "--to", "west")
+    history = stopped().fault("cut_off", "east", 25, 50).history
+    equal(choose(history, {approve, abort}, 60), {approve}, "both are offered")
+    equal([choose(history, {abort}, at) for at in (40, 60)], [set(), {abort}], "the machine is switched on first")
+    equal(choose(history, {start}, 20), {start}, "without a wait")
+    history.failover_after = 30
+    equal(choose(history, {start}, 20), set(), "during the wait")
 
 
 @story("an automatic failover that turns back is no promotion, and must lose nothing")

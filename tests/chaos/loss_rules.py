@@ -12,6 +12,12 @@ from .violation import Violation
 PAUSE = 0.5  # a longer time between two writes is no time "of writes"
 LINK_LOST = ("cut", "stall")
 SERVER_DOWN = ("power", "cut_off", "crash", "hang", "restart")
+SLOW_SWITCH = 20.0  # what G2 adds to the limit of an isolated primary that is switched off
+
+
+def isolation_limit(history: History) -> float:
+    timing = history.timing
+    return timing.max_lag + 2 * timing.interval + timing.timeout + timing.detection + history.failover_after
 
 
 def seconds_of(writes: list[Write]) -> float:
@@ -68,13 +74,32 @@ def isolation_notes(history: History, promotions: list[Promotion]) -> Iterator[N
 
 
 def _excused_seconds(history: History, promotions: list[Promotion], promotion: Promotion, lost: list[Write]) -> float:
-    """G2's exception: the writes of an isolated primary, but only those of the detection time and those made while `prepare` or `fence` ran."""
+    """G2's exception: the writes of an isolated primary, but only those of the detection time, of `failover.after`, and of `prepare` and `fence`.
+
+    A fence that switches it off counts for at most SLOW_SWITCH. It cannot be undone, so it also covers what was written after the links returned.
+    """
     isolated = [w for w in lost if _was_isolated(history, promotions, promotion, w)]
     if not isolated:
         return 0
-    first, last = min(w.sent for w in isolated), max(w.acknowledged for w in isolated)
-    hooks = sum(max(0, min(h.end, last) - max(h.start, first)) for h in hooks_of_switch(history, promotion.run) if h.step != "promote")
-    return min(seconds_of(isolated), history.timing.detection + hooks)
+    first, is_off = min(w.sent for w in isolated), _was_switched_off(history, promotion)
+    excused = [w for w in lost if w.site == promotion.old and w.sent >= first] if is_off else isolated
+    last = max(w.acknowledged for w in excused)
+    prepare, fence = (sum(max(0, min(h.end, last) - max(h.start, first)) for h in hooks_of_switch(history, promotion.run) if h.step == step)
+                      for step in ("prepare", "fence"))
+    return min(seconds_of(excused), history.timing.detection + history.failover_after + prepare + min(fence, SLOW_SWITCH if is_off else math.inf))
+
+
+def _was_switched_off(history: History, promotion: Promotion) -> bool:
+    begun = min(h.start for h in hooks_of_switch(history, promotion.run))
+    return any((f.kind, f.site) == ("cut_off", promotion.old) and begun <= f.start <= promotion.run.start for f in history.faults)
+
+
+def exceptions(history: History, promotions: list[Promotion]) -> Iterator[str]:
+    """One for each automatic failover that has lost more than G2's usual bound as an isolated primary."""
+    timing = history.timing
+    for p in promotions:
+        if p.cause == "automatic" and seconds_of(p.lost) > timing.max_lag + 2 * timing.interval + timing.timeout and _excused_seconds(history, promotions, p, p.lost):
+            yield "an isolated primary was switched off" if _was_switched_off(history, p) else "the primary was isolated"
 
 
 def _direct_standbys(history: History, promotions: list[Promotion], promotion: Promotion) -> list[str]:

@@ -1,17 +1,21 @@
-"""The judge's rules for the pager: G7, and the number of pages (PAGES)."""
+"""The judge's rules for the pager: G7, the number of pages (PAGES), and their claim that clients are failing (WORDING)."""
 
 import itertools
 import math
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from . import reach
 from .history import CLIENT, CLIENT_TIMEOUT, Fault, History, Page
 from .pair_faults import episodes, without_nodes
-from .violation import NODE_DOWN, SLACK, Violation, long_stalls
+from .violation import NODE_DOWN, REPLICATION, SLACK, VISIBLE, Violation, long_stalls
 
 DEADLINE = 60.0  # of G7, and for a resolution
 LATEST = 20.0    # a switch has ended this long after its fence, and a page that is under way has arrived
 ALONE = 25.0     # a node that is cut off for this long sends a page of its own
+STALE = 30.0     # a page may describe what was true so long before it arrives
+FAILING = re.compile(r"Clients of [^|]*?\bshop\b[^|]*? are failing")
 
 
 @dataclass(frozen=True)
@@ -39,11 +43,20 @@ def shows(history: History, at: float, approval: bool) -> bool:
     return any(p.severity == "critical" and "shop" in p.services and (p.approve or not approval) for p in open_pages(history, at))
 
 
+def _lacks_majority(history: History, fault: Fault) -> bool:
+    return reach.is_cluster(history) and any(not any(reach.has_majority(history, node, at) for node in reach.nodes_of(history))
+                                             for at in reach.moments(history, fault.start, fault.end))
+
+
 def _deadline(history: History, start: float, approval: bool) -> float:
-    """The time does not run until the checks can show the failure, nor while all name servers are down or the machine stalls."""
+    """The time does not run until the checks can show the failure, nor while all name servers are down or the machine stalls.
+
+    Nor does it run while only the database times out and no node has a majority, because such a node sends a warning.
+    """
     deadline = start + DEADLINE + (0 if approval else history.timing.detection)
     pauses = [*history.stalls, *((f.start, f.end + history.timing.detection) for f in history.faults if f.kind in NODE_DOWN and not history.machines)]
     pauses += [(begin, end + history.timing.detection) for begin, end in without_nodes(history)]
+    pauses += [(f.start, f.end + history.timing.detection) for f in history.faults if f.kind == "hang" and not approval and _lacks_majority(history, f)]
     for begin, end in sorted(pauses):
         if begin < deadline and end > start:
             deadline += end - max(begin, start)
@@ -132,6 +145,22 @@ def single_faults_page_once(history: History) -> Iterator[Violation]:
             if len(incidents) > 1 or repeats or reopens:
                 yield Violation("PAGES", page.at, f"the single fault {fault.kind} of {fault.site} has paged again: {page.summary}")
                 break
+
+
+def _only_probes_time_out(history: History, start: float, end: float) -> bool:
+    """A firewall hides the database, whose application passes and serves the client."""
+    kinds = {f.kind for f in history.faults if f.kind in VISIBLE and f.overlaps(start, end)}
+    served = [start, *sorted(w.acknowledged for w in history.writes if w.writer == CLIENT and start < w.acknowledged < end), end]
+    return (kinds - set(REPLICATION) == {"firewall"} and all(b - a <= CLIENT_TIMEOUT for a, b in itertools.pairwise(served))
+            and not any(start < at < end for at, _ in history.failures) and not any(a < end and b > start for a, b in long_stalls(history)))
+
+
+def served_clients_are_not_failing(history: History) -> Iterator[Violation]:
+    """With three nodes. A page that repeats the words of an open one is judged with that."""
+    for page in history.pages if reach.is_cluster(history) else ():
+        repeats = any(FAILING.search(earlier.summary) for earlier in open_pages(history, math.nextafter(page.at, 0)))
+        if page.severity and FAILING.search(page.summary) and not repeats and _only_probes_time_out(history, max(history.start, page.at - STALE), page.at):
+            yield Violation("WORDING", page.at, f"the client was served and only probes of the database timed out, but a page says: {page.summary}")
 
 
 def pages_are_resolved(history: History) -> Iterator[Violation]:

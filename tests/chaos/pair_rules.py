@@ -5,17 +5,16 @@ import math
 from collections.abc import Iterator
 
 from .answer_rules import end_of_freeze
-from .history import CLIENT, History, Sample
+from .history import History, Sample
 from .pair_faults import episodes, is_survivor, node_in
-from .promotions import RECOVERY, Promotion, is_rightful, last_switch_ended, rejoined_at
+from .promotions import RECOVERY, Promotion, last_switch_ended, rejoined_at
 from .violation import NODE_DOWN, SLACK, Violation
 
 LIVING = 2.0  # a node counts as living for so long after a response
 
 
 def violations(history: History, promotions: list[Promotion]) -> list[Violation]:
-    return [*hooks_run_in_target(history), *replaced_primary_is_not_named(history, promotions), *client_writes_to_primary(history, promotions),
-            *some_node_answers(history)]
+    return [*hooks_run_in_target(history), *replaced_primary_is_not_named(history, promotions), *some_node_answers(history)]
 
 
 def hooks_run_in_target(history: History) -> Iterator[Violation]:
@@ -42,11 +41,6 @@ def replaced_primary_is_not_named(history: History, promotions: list[Promotion])
             started = min((f.end for f in history.faults if f.kind in NODE_DOWN and f.machine == node and f.end > max(promoted, thawed)), default=math.inf)
             if wrong := next((s for s in samples if s.site == p.old and s.answered > min(due, moved, started)), None):
                 yield Violation("G4", wrong.asked, f"{node} named {p.old}, which {p.new} had replaced and which had not rejoined")
-
-
-def client_writes_to_primary(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
-    if stray := [w for w in history.writes if w.writer == CLIENT and not is_rightful(history, promotions, w)]:
-        yield Violation("G4", stray[0].sent, f"the client wrote {len(stray)} rows to {stray[0].site}, which had been replaced as the primary")
 
 
 def _unanswered(history: History, service: str) -> Iterator[list[Sample]]:

@@ -40,7 +40,8 @@ def describe(store: str, outcome: Outcome) -> str:
         return f"{head} | ERROR\nFAILED the test itself; logs: {outcome.logs}\n  " + "\n  ".join((outcome.logs / "test.log").read_text().splitlines()[-8:])
     promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
     result = f"VIOLATES {' '.join(outcome.guarantees)}" if verdict.violations else "ok"
-    applied = "".join(f", {rule} applied" for rule, count in (("G6", verdict.promises), ("SWITCH", verdict.switchovers), ("RESUME", verdict.interruptions)) if count)
+    applied = "".join(f", {rule} applied" for rule, count in (("G6", verdict.promises), ("SWITCH", verdict.switchovers), ("RESUME", verdict.interruptions),
+                                                              ("G10", verdict.stops)) if count)
     unfenced = ", unfenced" if any(h.step == "unfence" and h.status == 0 for h in history.hooks) else ""
     line = (f"{head} | {promotions}{unfenced}{applied} | {_pages(history, verdict)} | "
             f"{verdict.acknowledged} acknowledged, {verdict.lost} lost, {verdict.stray} on a replaced primary, "
@@ -111,6 +112,11 @@ def stalls_line(histories: list[History]) -> str:
     return f"[stalls] {sum(end - start for history in histories for start, end in history.stalls):.1f} s"
 
 
+def exceptions_line(verdicts: list[Verdict]) -> str:
+    counts = sum((verdict.exceptions for verdict in verdicts), collections.Counter[str]())
+    return "exceptions: " + ("; ".join(f"{exception} ({count})" for exception, count in sorted(counts.items())) or "none")
+
+
 def summary(store: str, outcomes: list[Outcome]) -> str:
     verdicts = [o.verdict for o in outcomes if o.verdict]
     causes = collections.Counter(p.cause for v in verdicts for p in v.promotions)
@@ -122,7 +128,8 @@ def summary(store: str, outcomes: list[Outcome]) -> str:
         f"{store}: {len(outcomes)} schedules, {sum(bool(v.promotions) for v in verdicts)} with a promotion "
         f"({causes['automatic']} automatic, {causes['approved']} approved, {causes['planned']} planned); "
         f"G6 applied {sum(v.promises for v in verdicts)} times, SWITCH {sum(v.switchovers for v in verdicts)} times, "
-        f"and RESUME {sum(v.interruptions for v in verdicts)} times",
+        f"RESUME {sum(v.interruptions for v in verdicts)} times, and G10 {sum(v.stops for v in verdicts)} times",
+        exceptions_line(verdicts),
         f"{sum(v.acknowledged for v in verdicts)} writes acknowledged, {sum(v.lost for v in verdicts)} lost, {sum(v.stray for v in verdicts)} on a replaced primary",
         f"{sum(pages)} pages, at most {max(pages, default=0)} in a schedule; G7 applied {len(delays)} times, and the slowest page took {max(delays, default=0):.0f} s; "
         f"G9 applied {sum(v.healed for v in verdicts)} times",

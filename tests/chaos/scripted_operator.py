@@ -1,6 +1,6 @@
 """An operator who runs exactly the commands that status offers, except those with an --accept-* flag or --without-cluster.
 
-For a pair, pair_waivers.py has the exceptions.
+Of several alternatives it runs one, and it does not shorten `failover.after`. For a pair, pair_waivers.py has the exceptions.
 """
 
 import collections
@@ -38,6 +38,14 @@ def accepts_risk(words: tuple[str, ...]) -> bool:
     return any(word.startswith("--accept-") for word in words)
 
 
+def choose(history: History, offers: set[tuple[str, ...]], now: float) -> set[tuple[str, ...]]:
+    """A switch that has stopped is approved if that is offered, and otherwise aborted once the old primary's machine is on again."""
+    approves = any(words[0] == "approve" for words in offers) or any(c.words[0] == "approve" and c.status is None for c in history.commands)
+    is_off = any(f.kind == "cut_off" and f.overlaps(now, now) for f in history.faults)
+    return {words for words in offers if not ("--abort" in words and (approves or is_off))
+            and not (history.failover_after and words[0] == "failover" and not accepts_risk(words))}
+
+
 class Operator:
     def __init__(self, server: Fairway, history: History, reaction: float, background: Callable[..., object]) -> None:
         self.server, self.history, self.reaction, self.background = server, history, reaction, background
@@ -56,7 +64,8 @@ class Operator:
             offers = set()
         if needs_restore(self.history):  # the event `restore` does that first
             offers = {words for words in offers if words[0] != "rejoin"}
-        self.due = {words: self.due.get(words, now + self.reaction) for words in offers if self._may_run(words, now) and self.tries[words] < TRIES}
+        offers = choose(self.history, {words for words in offers if self._may_run(words, now) and self.tries[words] < TRIES}, now)
+        self.due = {words: self.due.get(words, now + self.reaction) for words in offers}
         for words, due in sorted(self.due.items()):
             if due <= now and not any(c.words == words and c.status is None for c in self.server.commands):
                 self.due[words] = now + RETRY

@@ -33,7 +33,7 @@ RECONNECT = 75  # a standby gives up a silent connection after 60 s (wal_receive
 class Trial:
     patience = 30  # for writes to resume, once all has healed and no hook runs
     lagged_at = 0.0  # when a standby was last seen without the recent writes
-    unattended_at = 0.0  # when the operator last had to keep away from an interruption
+    unattended_at = 0.0  # when the operator last had to keep away from an interruption or a fence
 
     def __init__(self, store: Store, schedule: Schedule, programs: pathlib.Path, hooks: pathlib.Path) -> None:
         setup = schedule.setup

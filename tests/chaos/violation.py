@@ -15,7 +15,7 @@ VISIBLE = (*OUTAGES, *REPLICATION, *APPLY_FAULTS, "read_only", "full_disk", "bli
 
 @dataclass(frozen=True)
 class Violation:
-    guarantee: str  # G1 to G9, or a further rule of docs/internals/testing.md: SWITCH, RESUME, END, TABLES, NOTE, PAGES or SERVFAIL
+    guarantee: str  # G1 to G10, or a further rule of docs/internals/testing.md: SWITCH, RESUME, END, TABLES, NOTE, PAGES, WORDING or SERVFAIL
     at: float
     text: str
 

@@ -13,7 +13,7 @@ from lab import Skip
 
 from ..history import History
 from ..isolation import run_isolated
-from ..report import stalls_line, timeline
+from ..report import exceptions_line, stalls_line, timeline
 from ..violation import Violation
 from . import packages
 from .machine import control_group
@@ -35,6 +35,7 @@ def report(job: Job, history: History, unmet: list[Violation], cost: str) -> boo
     promotions = ", ".join(f"{p.old}>{p.new} {p.cause}" for p in verdict.promotions) or "no promotion"
     print(f"{job.title}: {promotions} | {sum(bool(p.severity) for p in history.pages)} pages | {verdict.acknowledged} acknowledged, "
           f"{verdict.lost} lost, longest gap {verdict.longest_gap:.1f} s | {cost} | {'; '.join(['FAILED' if failures else 'ok', *verdict.notes])}")
+    print(f"  G10 applied {verdict.stops} times; {exceptions_line([verdict])}")
     for known in variant.expected:
         print(f"  expected failure of {known.rule}: {known.reason}")
     (job.logs / "timeline.txt").write_text(timeline(history, verdict) + "\n")

@@ -17,7 +17,7 @@ class DelegatedClients(Clients):
     def __init__(self, applications: Applications, layout: Layout, history: History, rng: random.Random) -> None:
         servers = list(layout.delegation.values())
         super().__init__(cast(Store, applications), history, lambda: rng.sample(servers, len(servers)))
-        self.layout = layout
+        self.layout, self.names = layout, {address: name for name, address in layout.delegation.items()}
 
     def _resolve(self) -> tuple[tuple[str, ...], float]:
         for server in self.name_servers():
@@ -27,7 +27,7 @@ class DelegatedClients(Clients):
             except (Silence, OSError):
                 continue
             if answer.rcode not in ("SERVFAIL", "REFUSED"):
-                self.history.answers.append(Answer(asked, self.layout.site_at(answer.addresses)))
+                self.history.answers.append(Answer(asked, self.layout.site_at(answer.addresses), self.names[server]))
                 return self.history.answers[-1].sites, min((record.ttl for record in answer.answers), default=RETRY)
         return (), RETRY
 

@@ -1,4 +1,4 @@
-"""Short interruptions of the network, during which every machine keeps running and no operator intervenes."""
+"""Short interruptions of the network, during which every machine keeps running, and the loss of a site. No operator intervenes."""
 
 import math
 import time
@@ -6,26 +6,34 @@ from dataclasses import dataclass
 
 from lab.network import Rule, partition
 
-from ..history import Fault, History, HookRun
+from ..fence_rules import find_stops
+from ..history import CLIENT, Fault, History, HookRun
 from ..page_rules import DEADLINE, shows
+from ..promotions import find_promotions
 from ..violation import Violation
 from . import on_call
 from .scenario import RECOVERY, Job, Scenario
 
 AFTERMATH = 10  # seconds after an interruption in which its failed probes may still start a failover
+MARGIN = 5      # an outage that is so much shorter than `failover.after` runs no hook
+UNATTENDED = 60  # with `failover.after`, no exception excuses an operator after an outage of up to so many seconds
+RESUMED = 60    # seconds from the loss of a site until the client writes again
+SLOW = 15       # seconds that a slow power switch takes, which is within the power_timeout of its agent
 
 
 @dataclass(frozen=True, kw_only=True)
 class InterruptionJob(Job):
-    uplink: bool
+    kind: str                 # a key of SCENARIOS
     lengths: tuple[int, ...]  # in seconds
+    switch: str = "fast"      # the provider's power switch: fast, slow, or behind the uplink
 
     @property
     def title(self) -> str:
-        return f"{super().title} {'uplink' if self.uplink else 'links'} {','.join(map(str, self.lengths))} s"
+        lengths = f" {','.join(map(str, self.lengths))} s" * (self.kind != "power")
+        return f"{super().title} {self.kind}{lengths}{f', power switch {self.switch}' * (self.kind == 'uplink')}"
 
     def run(self) -> tuple[History, list[Violation]]:
-        return (UplinkOutage if self.uplink else LinkInterruptions)(self).run()
+        return SCENARIOS[self.kind](self).run()
 
 
 class Interruptions(Scenario):
@@ -34,7 +42,8 @@ class Interruptions(Scenario):
 
     def __init__(self, job: InterruptionJob) -> None:
         super().__init__(job)
-        self.lengths = job.lengths
+        self.lengths, self.switch = job.lengths, job.switch
+        self.world.switch_delay = SLOW if job.switch == "slow" else 0
 
     def _exercise(self) -> None:
         for seconds in self.lengths:
@@ -63,6 +72,10 @@ class Interruptions(Scenario):
     def _switches(self) -> list[dict[str, object]]:
         return [switch for node in self.nodes.values() for service in node.status().get("services", []) if (switch := service.get("switch"))]
 
+    def _expect_no_hook(self, rule: str, what: str, since: float) -> None:
+        hooks = [hook.name for hook in self._hooks_since(since)]
+        self.expect(rule, f"{what} runs no hook but preflight (run: {hooks})", lambda: not hooks, 0, needed=True)
+
     def _expect_recovery(self) -> None:
         self._expect_served("END")
         for site in self.layout.sites:
@@ -75,16 +88,18 @@ class LinkInterruptions(Interruptions):
 
     def _episode(self, seconds: int) -> None:
         begin, what = time.time(), f"an interruption of {seconds} s"
-        primary, standby = self.layout.sites
-        self._interrupt(partition(self._namespaces(primary), self._namespaces(standby)), self._faults(begin), seconds)
+        self._interrupt(self._rules(), self._faults(begin), seconds)
         time.sleep(AFTERMATH)
         self.expect("END", f"no switch is left after {what}", lambda: not self._switches(), RECOVERY, needed=True)
-        hooks = [hook.name for hook in self._hooks_since(begin)]
-        self.expect("LINKS", f"{what} runs no hook but preflight (run: {hooks})", lambda: not hooks, 0, needed=True)
+        self._expect_no_hook("LINKS", what, begin)
         self._expect_recovery()
         written = {write.row for write in list(self.history.writes)}
         self.expect("LINKS", f"both databases have all {len(written)} acknowledged writes after {what}",
                     lambda: all(written <= {row for row, in self.applications.ask(site, "SELECT id FROM orders") or ()} for site in self.layout.sites), RECOVERY)
+
+    def _rules(self) -> list[Rule]:
+        primary, standby = self.layout.sites
+        return partition(self._namespaces(primary), self._namespaces(standby))
 
     def _faults(self, now: float) -> list[Fault]:
         """Those of a pair are as in pair_links.py. In a cluster the primary's site stays connected to the majority."""
@@ -95,20 +110,54 @@ class LinkInterruptions(Interruptions):
                 *(Fault("isolate", "", now, machine=name) for name in self.nodes), Fault("stall", standby, now), Fault("partition", primary, now)]
 
 
+class PrivateInterruptions(LinkInterruptions):
+    """The primary's site of a cluster loses its private network, with replication and etcd. Its application and its node stay reachable."""
+
+    def _rules(self) -> list[Rule]:
+        inside = self._namespaces(self.serving)
+        outside = [name for name in map(self.world.namespace, self.layout.hosts) if name not in inside]
+        return partition(inside, outside, "ip daddr 10.0.0.0/8 drop")
+
+    def _faults(self, now: float) -> list[Fault]:
+        primary, standby = self.layout.sites
+        return [Fault("firewall", primary, now), Fault("stall", standby, now),
+                *(Fault("etcd_cut", "", now, machine=name) for name, there in self.history.machines.items() if there == primary)]
+
+
+class SiteLoss(Interruptions):
+    """The primary's site loses power, and boots when the client writes again."""
+
+    def _episode(self, seconds: int) -> None:
+        site, standby = self.layout.sites
+        begin, faults = time.time(), self.world.lose(site)
+        self.expect("END", f"writes resume after the loss of {site}", lambda: self._written_since(begin) == standby, RECOVERY, needed=True)
+        resumed = min(w.acknowledged for w in list(self.history.writes) if (w.writer, w.site) == (CLIENT, standby))
+        stalled = sum(end - start for start, end in list(self.history.stalls) if begin < start < resumed)
+        self.expect("G6", f"writes resume within {RESUMED} s (after {resumed - begin:.1f} s)", lambda: resumed - begin <= RESUMED + stalled, 0)
+        self.serving = standby
+        self.expect("G7", f"the loss of {site} reaches the pager", lambda: any(page.severity and page.at > begin for page in self.history.pages), DEADLINE)
+        self.world.restore(site, faults)
+        self._expect_rejoin(site, begin)
+        self._expect_recovery()
+
+
 class UplinkOutage(Interruptions):
-    """Nothing enters or leaves the primary's site, whose local writer continues. Its BMC is unreachable, but the provider's power switch works."""
+    """Nothing enters or leaves the primary's site, whose local writer continues. Its BMC is unreachable, and perhaps the provider's power switch."""
 
     def _episode(self, seconds: int) -> None:
         begin, (site, standby) = time.time(), self.layout.sites
-        self.world.power_switches.set_site(site, False)
+        self.world.power_switches.set_site(site, False, also_outside=self.switch == "behind")
         self._interrupt(self._isolation(site), [Fault("partition", site, begin), Fault("stall", standby, begin)], seconds)
         self.world.power_switches.set_site(site, True)
         time.sleep(AFTERMATH)
-        self.expect("UPLINK", f"writes resume without an operator after an outage of {seconds} s, or a critical page has a valid reason",
-                    lambda: self._has_resumed() or self._may_wait(begin), RECOVERY, needed=True)
-        if not self._has_resumed():
+        is_strict = bool(self.history.failover_after) and seconds <= UNATTENDED
+        self.expect("UPLINK", f"writes resume without an operator after an outage of {seconds} s{'' if is_strict else ', or G10 has an exception'}",
+                    lambda: self._has_resumed() or (not is_strict and self._may_wait()), RECOVERY, needed=True)
+        if not is_strict and not self._has_resumed():
             self.approves = True
             self.expect("UPLINK", "writes resume after the approval", self._has_resumed, RECOVERY, needed=True)
+        if seconds <= self.history.failover_after - MARGIN:
+            self._expect_no_hook("UPLINK", f"an outage of {seconds} s", begin)
         self.serving = self._written_since(begin)
         if self.world.off:
             self.expect("G7", "the power-off reaches the pager", lambda: any(page.severity and page.at > begin for page in self.history.pages), DEADLINE)
@@ -123,11 +172,14 @@ class UplinkOutage(Interruptions):
                 for chain, link, end in (("prerouting", "iifname", "daddr"), ("postrouting", "oifname", "saddr"))]
 
     def _has_resumed(self) -> bool:
-        return not self._switches() and bool(self._written_since(time.time() - 1))
+        """An order that a slow power switch has accepted may yet stop the primary."""
+        return not self.world.switching_off and not self._switches() and bool(self._written_since(time.time() - 1))
 
-    def _may_wait(self, since: float) -> bool:
-        """After a failed hook, or with a lag above max_lag after a power-off, which no hook can undo. Both need a critical page."""
-        failed = any(hook.status != 0 for hook in self._hooks_since(since))
-        lags = bool(self.world.off) and "max_lag" in str(self._switches())
-        asks = any(request.end == math.inf for request in self.history.requests)
-        return (failed or lags) and asks and shows(self.history, time.time(), approval=True)
+    def _may_wait(self) -> bool:
+        """An exception of G10 needs a critical page."""
+        history, now = self.history.snapshot(), time.time()
+        asks = any(request.end == math.inf for request in history.requests)
+        return asks and shows(history, now, approval=True) and any(stop.exception for stop in find_stops(history, find_promotions(history), now))
+
+
+SCENARIOS: dict[str, type[Interruptions]] = {"links": LinkInterruptions, "private": PrivateInterruptions, "uplink": UplinkOutage, "power": SiteLoss}

@@ -17,7 +17,7 @@ class PowerSwitches:
         def request(path: str) -> str:
             return f"{{ exec 8<>/dev/tcp/{host}/{port} && printf 'POST {path} HTTP/1.0\\r\\n\\r\\n' >&8 && head -n 1 <&8 | grep -q ' 200'; }}"
 
-        self.inside: list[tuple[str, str]] = []
+        self.addresses: list[tuple[str, str, bool]] = []  # the site, the address, and whether it is outside
         self.agents: Counter[str] = Counter()  # by site
         root = folder / "files/name-servers"
         for site, file, outside in (found for settings in root.glob("etc/fairway/*.conf") for found in AGENT.findall(settings.read_text())):
@@ -27,12 +27,11 @@ class PowerSwitches:
             run("ip", "address", "add", options["ip"], "dev", "lo")
             bmc.start()
             self.agents[site] += 1
-            if not outside:
-                self.inside.append((site, options["ip"]))
+            self.addresses.append((site, options["ip"], bool(outside)))
 
-    def set_site(self, site: str, has_power: bool) -> None:
-        """Without power it is silent: a closed port would fail an agent at once."""
-        for address in (address for there, address in self.inside if there == site):
+    def set_site(self, site: str, has_power: bool, also_outside: bool = False) -> None:
+        """Without power it is silent: a closed port would fail an agent at once. `also_outside`: the provider's switch depends on the site, too."""
+        for address, is_outside in ((address, is_outside) for there, address, is_outside in self.addresses if there == site):
             table = "bmc_" + address.replace(".", "_")
             rules = f"table ip {table} {{ chain input {{ type filter hook input priority 0; ip daddr {address} drop; }}; }}"
-            run("nft", f"table ip {table}; delete table ip {table}" + ("" if has_power else f"; {rules}"))
+            run("nft", f"table ip {table}; delete table ip {table}" + ("" if has_power or (is_outside and not also_outside) else f"; {rules}"))

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 
 from ..history import CLIENT, CLIENT_TIMEOUT, History
 from ..judge import Verdict, allowed_outage, judge
-from ..promotions import Promotion, is_rightful
 from ..violation import SLACK, Violation
 from .layout import Layout
 
@@ -22,12 +21,6 @@ def _gaps_are_short(history: History) -> Iterator[Violation]:
             yield Violation("G6", start, f"no request succeeded for {end - start:.1f} s; the limit is {limit:.1f} s")
 
 
-def _client_writes_to_primary(history: History, promotions: list[Promotion]) -> Iterator[Violation]:
-    """An old primary boots with its datacenter and accepts writes, so no name server may send the client there."""
-    if stray := [w for w in history.writes if w.writer == CLIENT and not is_rightful(history, promotions, w)]:
-        yield Violation("G4", stray[0].sent, f"the client wrote {len(stray)} rows to {stray[0].site}, which had been replaced as the primary")
-
-
 def judge_deployment(layout: Layout, history: History, unmet: list[Violation]) -> Verdict:
     """`unmet`: the expectations of the scenario that have failed."""
     verdict = judge(history)
@@ -39,5 +32,5 @@ def judge_deployment(layout: Layout, history: History, unmet: list[Violation]) -
         violations = [*(v for v in verdict.violations if v.guarantee == "G9"), *_gaps_are_short(history)]
         verdict = dataclasses.replace(verdict, notes=[], lost=0)
     else:
-        violations = [*verdict.violations, *_client_writes_to_primary(history, verdict.promotions)]
+        violations = verdict.violations
     return dataclasses.replace(verdict, violations=sorted([*violations, *unmet], key=lambda v: v.at))

@@ -33,6 +33,8 @@ from .name_server import NameServer
 from .variants import VARIANTS
 from .world import World
 
+AFTER = 30  # seconds of `failover.after` in the guides
+AUTOMATIC_FAILOVER = f"failover: {{mode: automatic, after: {AFTER}s}}"
 RECOVERY = 120  # seconds for writes to resume, and for a datacenter to be healthy again. The judge has the exact limits.
 
 
@@ -75,7 +77,7 @@ class Scenario:
         self.checks = self.variant.checks + (self.variant.optional_checks if job.optional else ())
         self.services = [layout.service, *filter(None, [self._second_service])]
         self.history = History(layout.sites, self.variant.timing, passes={site: [] for site in layout.sites}, on_call="alerts" in layout.configuration,
-                               hook_time=self.variant.hook_time,
+                               hook_time=self.variant.hook_time, failover_after=layout.failover_after if job.automatic else 0,
                                machines={name: layout.hosts[name].location for name in layout.nodes})
         self.world = World(layout, job.tree, job.group, job.logs, self.history, random.Random(f"machines/{job.seed}"),
                            self.variant.files | {CONFIGURATION: self._configuration()})

@@ -10,7 +10,7 @@ from lab.network import partition
 from ..history import History
 from ..violation import Violation
 from .on_call import CONFIGURATION
-from .scenario import RECOVERY, Job, Scenario, Stuck
+from .scenario import AUTOMATIC_FAILOVER, RECOVERY, Job, Scenario, Stuck
 
 OUTPUT = "output.json"  # among the logs: the text of each block, by its name
 LOST_ORDERS = 3
@@ -71,7 +71,7 @@ class Walkthrough(Scenario):
         self._show("with-approval", "fairwayctl status shop")
         self._configure(re.sub(r" +hooks:.*\n.*\n", "", installed))
         self._show("without-hooks", "fairwayctl status shop")
-        self._configure(installed.replace("failover: approval", "failover: automatic"))
+        self._configure(installed.replace("failover: approval", AUTOMATIC_FAILOVER))
         self._expect_ready()
         self._show("automatic", "fairwayctl status shop")
         self._configure(installed)

@@ -43,6 +43,8 @@ class World:
         self.test_pages: list[Page] = []          # of `fairwayctl test-page`, which belong to no incident
         self.links: list[str] = []                # of the last page that has fired
         self.switched_on: set[str] = set()        # the sites whose databases a power switch is booting
+        self.switching_off: set[str] = set()      # and those whose order a slow one has accepted
+        self.switch_delay = 0.0                   # seconds from an order until the power is off
         self.secrets = {"PAGER_URL_SECRET": f"http://{TEST}:{PAGER_PORT}/"}
         self.network = Network(TEST)
         self.directory = pathlib.Path("/run/deployment")
@@ -161,9 +163,20 @@ class World:
             return request.reply(404 if self._is_switched_off(site) else 200)
         if action == "on":
             return self._switch_on(site, request)
+        if not self.switch_delay:
+            self._switch_off(site)
+        elif site not in self.switching_off and not self._is_switched_off(site):
+            self.switching_off.add(site)
+            self.history.work.append((time.time(), f"a power switch accepts the order to switch {site} off"))
+            timer = threading.Timer(self.switch_delay, self._switch_off, (site,))
+            timer.daemon = True
+            timer.start()
+        request.reply()
+
+    def _switch_off(self, site: str) -> None:
         self.history.faults.append(Fault("cut_off", site, time.time()))
         self.stop([host.name for host in self.layout.databases[site]])
-        request.reply()
+        self.switching_off.discard(site)
 
     def _is_switched_off(self, site: str) -> bool:
         return bool(self._cut_offs(site)) and site not in self.switched_on

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from lab import check, equal
 
-from ..deployment.scenario import Job, Scenario
+from ..deployment.scenario import AFTER, AUTOMATIC_FAILOVER, Job, Scenario
 from ..history import History
 from ..store import wait_for
 from ..violation import Violation
@@ -151,7 +151,8 @@ class AnsibleScenario(Scenario):
 
     def enable_automatic_failover(self) -> None:
         """The last step of the guide."""
-        self.control.edit(CONFIGURATION, "failover: approval", "failover: automatic")
+        self.control.edit(CONFIGURATION, "failover: approval", AUTOMATIC_FAILOVER)
+        self.history.failover_after = AFTER
         check(f"Automatic failover is ready for: {self.layout.service}" in self.control.succeeds().text, "the playbook does not report the readiness")
 
     def wait_until_ready(self) -> None:

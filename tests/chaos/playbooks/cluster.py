@@ -8,6 +8,7 @@ from lab import check, equal
 from lab.world import run
 
 from ..deployment.cluster_checks import cluster_is_complete
+from ..deployment.scenario import AUTOMATIC_FAILOVER
 from .base import CONFIGURATION, AnsibleJob, AnsibleScenario
 from .control import shell
 
@@ -32,7 +33,7 @@ class Cluster(AnsibleScenario):
         hosts = {name: {"ansible_host": self.layout.hosts[name].addresses[1]} for name in self.nodes}
         control.write("inventory.yaml", json.dumps({"name_servers": {"hosts": hosts}}))
         control.write(CONFIGURATION, self._configuration())
-        control.edit(CONFIGURATION, "failover: approval", "failover: automatic")
+        control.edit(CONFIGURATION, "failover: approval", AUTOMATIC_FAILOVER)
         control.edit(CONFIGURATION, "datacenters:\n", f"{SECONDARY}{DNSSEC}datacenters:\n")
         for file in (*folder.glob("files/name-servers/etc/fairway/*.password"), *folder.glob("shared/*.key"), folder / "shared/etcd-ca.pem"):
             shutil.copy(file, control.folder / "fairway")

@@ -59,7 +59,7 @@ class Example(AnsibleScenario):
         self._automate()
 
     def _automate(self) -> None:
-        with self.stage("with `failover: automatic` the playbook waits until that is ready"):
+        with self.stage("with automatic failover the playbook waits until that is ready"):
             self.enable_automatic_failover()
             equal([node.readiness().get("ready") for node in self.nodes.values()], [True, True], "readiness")
             self.automatic = True

@@ -1,0 +1,134 @@
+"""The judge's rule G10: a database that an automatic failover has stopped is replaced or runs again within a minute.
+
+Its exceptions come from the faults, the hooks and the operator's overrides. That Fairway asks for approval excuses nothing.
+"""
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from . import reach
+from .history import History, HookRun
+from .loss_rules import SERVER_DOWN, SLOW_SWITCH, isolation_limit
+from .pair_faults import node_in
+from .promotions import RECOVERY, SWITCH_COMMANDS, Promotion, cause_of
+from .recovery_rules import override_ended
+from .schedule import APPLY_FAULTS
+from .violation import NODE_DOWN, REPLICATION, SLACK, Violation, concerns
+
+PATIENCE = 60.0
+TAKEOVER = 135.0  # at most, from the start of a hook whose node is lost: the longest timeout of a failover's hooks, and the lease of the lock
+STEPS = ("prepare", "fence", "promote", "unfence")
+FAILED_HOOK, DEAD_TARGET, NO_NODE = "a hook failed", "the target was down", "no node could run hooks"
+TOO_MUCH_LOSS, OVERRIDE = "the primary was switched off with too much lag", "an operator had set an override"
+
+
+@dataclass(frozen=True)
+class Stop:
+    """From an automatic fence until the database is replaced or runs again, an operator acts, the time is up, or the history ends."""
+
+    fence: HookRun
+    until: float
+    deadline: float
+    is_resolved: bool
+    exception: str  # only if it is not resolved
+
+
+def find_stops(history: History, promotions: list[Promotion], now: float) -> list[Stop]:
+    stops, resolved = list[Stop](), -math.inf
+    for fence in sorted((h for h in history.hooks if h.step == "fence" and h.start < now), key=lambda h: h.start):
+        if fence.start < resolved or cause_of(history, fence) != "automatic":  # a repeated fence belongs to the first one
+            continue
+        deadline = _deadline(history, fence)
+        resolved = _resolution(history, promotions, fence, deadline)
+        until = min(resolved, deadline, _help(history, fence), now)
+        stops.append(Stop(fence, until, deadline, resolved <= until, "" if resolved <= until else _exception(history, fence, until)))
+    return stops
+
+
+def databases_return(stops: list[Stop], now: float) -> Iterator[Violation]:
+    for stop in stops:
+        if not stop.is_resolved and not stop.exception and stop.until < now:
+            outcome = "until an operator acted" if stop.until < stop.deadline else f"for {stop.deadline - stop.fence.start:.0f} s"
+            yield Violation("G10", stop.until, f"an automatic failover stopped {stop.fence.source}, which was neither replaced nor started again {outcome}")
+
+
+def is_pending(history: History, promotions: list[Promotion], now: float) -> bool:
+    """Whether the operator must still keep away, so that the rule can be judged."""
+    return any(stop.until == now and not stop.is_resolved and not stop.exception for stop in find_stops(history, promotions, now))
+
+
+def _has_lost_its_node(history: History, hook: HookRun) -> bool:
+    """Or that node has lost the lock, or could not store the result."""
+    start, end = hook.start, hook.end + SLACK
+    return bool(hook.node and (history.faults_during(start, end, (*NODE_DOWN, "isolate", "etcd_cut"), hook.node)
+                               or history.faults_during(start, end, ("partition",), history.machines[hook.node])))
+
+
+def _deadline(history: History, fence: HookRun) -> float:
+    """The time does not run during a hook or the takeover of its lock, or while the machine stalls."""
+    hooks = sorted((h for h in history.hooks if h.step != "preflight" and h.start >= fence.start), key=lambda h: h.start)
+    pauses = [*history.stalls, *((h.start, h.end) for h in hooks)]
+    if reach.is_cluster(history):
+        following = [*(h.start for h in hooks[1:]), math.inf]
+        pauses += [(h.start, min(h.start + TAKEOVER, next_start)) for h, next_start in zip(hooks, following) if _has_lost_its_node(history, h)]
+    deadline, counted = fence.start + PATIENCE, fence.start
+    for start, end in sorted(pauses):
+        if start < deadline and end > counted:
+            deadline, counted = deadline + end - max(start, counted), end
+    return deadline
+
+
+def _resolution(history: History, promotions: list[Promotion], fence: HookRun, deadline: float) -> float:
+    """Only a write proves that the old primary runs again, unless another fault may keep it from accepting one."""
+    undone = [h.end for h in history.hooks if h.step == "unfence" and h.start > fence.start and h.status == 0
+              and any(not f.machine and f.kind != "cut_off" and f.overlaps(h.start, deadline) for f in history.faults)]
+    writes = (w.acknowledged for w in history.writes if w.site == fence.source and w.sent > fence.end)
+    return min([math.inf, *(p.run.start for p in promotions if p.run.start > fence.start), *undone, *writes])
+
+
+def _help(history: History, fence: HookRun) -> float:
+    """When an operator has first continued or aborted the switch, or switched the primary on again."""
+    commands = [c.start for c in history.commands if c.offered and c.words[0] in ("approve", *SWITCH_COMMANDS) and c.status != 1]
+    boots = [f.end for f in history.faults if (f.kind, f.site) == ("cut_off", fence.source)]
+    return min((at for at in (*commands, *boots) if at > fence.end), default=math.inf)
+
+
+def _exception(history: History, fence: HookRun, until: float) -> str:
+    ended = [h for h in history.hooks if h.step in STEPS and fence.start <= h.start and h.end <= until]
+    if any(h.status != 0 and not (h.status is None and _has_lost_its_node(history, h)) for h in ended):
+        return FAILED_HOOK
+    unreachable = () if history.is_pair else ("partition", "firewall")  # the node of a pair is beside its target
+    if history.faults_during(fence.start - RECOVERY, until, (*SERVER_DOWN, *unreachable), fence.target):
+        return DEAD_TARGET
+    if not all(_some_node_may_run_hooks(history, fence, at) for at in reach.moments(history, fence.start, until)):
+        return NO_NODE
+    if loses_too_much(history, fence, until):
+        return TOO_MUCH_LOSS
+    overrides = [c for c in history.commands if c.status != 1 and c.start < until and concerns(c, "shop")
+                 and (c.words[0] == "freeze" or (c.words[0] == "drain" and fence.target in c.words))]
+    return OVERRIDE if any(override_ended(history, c) > fence.start for c in overrides) else ""
+
+
+def _some_node_may_run_hooks(history: History, fence: HookRun, at: float) -> bool:
+    if not history.machines:
+        return not any(f.kind in NODE_DOWN and f.overlaps(at, at) for f in history.faults)
+    if history.is_pair:
+        return not (history.faults_during(at, at, NODE_DOWN, node_in(history, fence.target)) or history.faults_during(at, at, ("no_references",), fence.target))
+    return any(reach.has_majority(history, node, at) and reach.reaches_etcd(history, node, at) for node in reach.nodes_of(history) if node not in history.witnesses)
+
+
+def loses_too_much(history: History, fence: HookRun, until: float) -> bool:
+    """The machine is off, which no hook can undo, and the target may lack more than an automatic failover may lose.
+
+    Nobody can tell when an unreachable primary has stopped writing, so its lag grows until the fence has ended. The standby's last known
+    position can be one probe older than the fault.
+    """
+    if not any((f.kind, f.site) == ("cut_off", fence.source) and fence.start <= f.start < until for f in history.faults):
+        return False
+    timing = history.timing
+    start, end = fence.start - timing.detection - RECOVERY, min(until, max(h.end for h in history.hooks if h.step == "fence" and fence.start <= h.start < until))
+    lost = history.faults_during(start, end, ("power", "partition"), fence.source)
+    behind = [*lost, *history.faults_during(start, end, REPLICATION, fence.source), *history.faults_during(start, end, REPLICATION + APPLY_FAULTS, fence.target)]
+    lag = end - min((f.start for f in behind), default=math.inf) + timing.interval + timing.timeout
+    return lag > (isolation_limit(history) + SLOW_SWITCH if lost else timing.max_lag)
