@@ -341,7 +341,9 @@ bool ClusterStory::reaches(NodeIndex from, NodeIndex to) const {
     const Eye &a = nodes_[from]->eye, &b = nodes_[to]->eye;
     if (now() < nodes_[to]->awake_since || !nodes_[from]->powered || !nodes_[to]->powered) return false;
     if (net_->private_link) return a.home->alive && b.home->alive;
-    return a.uplink && b.uplink && world_->connected_publicly(a.home->name, b.home->name);
+    if (!a.uplink || !b.uplink) return false;
+    return nodes_use_vpn ? world_->connected(a.home->name, b.home->name)
+                         : world_->connected_publicly(a.home->name, b.home->name);
 }
 
 void ClusterStory::runs(Duration d) {

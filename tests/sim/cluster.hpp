@@ -66,6 +66,8 @@ class ClusterStory {
     Moment now() const { return time_.now(); }
     /// As with the real daemon. Otherwise a hook outlives a process that is stopped or killed.
     bool hooks_end_with_process = false;
+    /// The nodes are linked by their private addresses, like the databases, instead of their public ones.
+    bool nodes_use_vpn = false;
     /// It is called whenever a node publishes an answer.
     std::function<void(const std::string& node, const std::string& service, const std::string& answer)>
         answered;

@@ -66,11 +66,16 @@ void Database::freeze() {
     state_ = State::frozen;
     cluster_.settle();
 }
+void Database::power_off() {
+    powered_off_ = true;
+    freeze();
+}
 void Database::starts_up() {
     state_ = State::starting;
     cluster_.settle();
 }
 void Database::recover() {
+    powered_off_ = false;
     state_ = State::running;
     cluster_.settle();
 }
@@ -95,7 +100,7 @@ void Database::rejoin() {
     role_ = Role::standby;
     state_ = State::running;
     upstream_ = nullptr;
-    fenced_ = false;
+    fenced_ = powered_off_ = false;
     writes_.from(cluster_.time_.now(), 0);
     received_ = 0; // rewound: what it had alone is gone, and it receives the rest at once
     cluster_.settle();

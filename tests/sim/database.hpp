@@ -48,6 +48,7 @@ class Database {
 
     void crash();     ///< the process is gone: refuses
     void freeze();    ///< SIGSTOP: connections hang
+    void power_off(); ///< as freeze(), but no hook reaches it until recover()
     void starts_up(); ///< "the database system is starting up" (57P03)
     void recover();   ///< runs again, in the role it had
     void promote();   ///< takes writes from now on, on a timeline one higher than its own
@@ -68,6 +69,8 @@ class Database {
     std::uint64_t position(Moment when) const;
     bool takes_writes() const;
     bool fenced() const { return fenced_; }
+    bool powered_off() const { return powered_off_; }
+    bool receives_from(const Database& primary) const { return upstream_ == &primary; }
     Duration lag() const { return lag_; }
     /// How far it wrote as a primary, at its last moment as one; all of that was acknowledged.
     std::uint64_t written() const;
@@ -98,7 +101,7 @@ class Database {
     Writes writes_;              // as a primary
     std::uint64_t received_ = 0; // as a standby, up to its last settling
     const Database* upstream_ = nullptr;
-    bool fenced_ = false;
+    bool fenced_ = false, powered_off_ = false;
 };
 
 /// The servers of one system, and whom each of them receives from.

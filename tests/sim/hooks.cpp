@@ -72,6 +72,9 @@ void Runbook::start(const Hook& hook, const Service& service, const policies::Ho
     if (request.step == Hook::Step::failback && !verifies && !late && program.failure.empty())
         step_down(world_.cluster_of(service), runs_[which].from);
     jobs_.emplace(which, Job{service, program, std::move(origin), std::move(told)});
+    const bool driven = !late && is_shipped_fence(jobs_.at(which), runs_[which]);
+    if (driven) drive_fence(which);
+    late |= driven;
     time_.at(time_.now() + (late ? hook.timeout : program.takes),
              [this, which, wrong = late ? "timed out after " + fairway::to_string(hook.timeout) : ""] {
                  if (jobs_.contains(which)) finish(which, wrong);
@@ -83,9 +86,13 @@ void Runbook::finish(std::size_t which, std::string wrong) {
     const Job job = std::move(jobs_.extract(which).mapped());
     Run& run = runs_[which];
     if (wrong.empty() && !job.program.fails_late) wrong = job.program.failure;
-    if (wrong.empty()) wrong = unreached(job, run);
-    run.cuts_power = power_switch && run.step == Hook::Step::fence && !job.origin.reaches(run.from);
-    if (wrong.empty() && !job.program.lies) wrong = carry_out(job.service, run);
+    const bool driven = is_shipped_fence(job, run);
+    if (wrong.empty() && !driven) wrong = unreached(job, run);
+    if (!driven)
+        run.cuts_power = power_switch && run.step == Hook::Step::fence && !job.origin.reaches(run.from);
+    if (wrong.empty() && driven && !job.logged_in && !job.is_off) wrong = "killed";
+    if (wrong.empty() && driven && !job.is_off) note_final_position(job.service, run);
+    if (wrong.empty() && !job.program.lies && !job.is_off) wrong = carry_out(job.service, run);
     run.took_effect = wrong.empty();
     if (wrong.empty()) wrong = job.program.failure;
     run.ended = time_.now();
@@ -106,7 +113,7 @@ void Runbook::finish(std::size_t which, std::string wrong) {
                   job.program.cannot_fence_on.empty() || job.program.cannot_fence_on == runs_[which].node
                       ? job.program.cannot_fence
                       : "",
-              .powered_off = run.ok && run.cuts_power,
+              .powered_off = (run.ok || driven) && run.cuts_power,
               .lost_writes = run.step == Hook::Step::rejoin ? job.program.lost_writes : std::nullopt});
 }
 
@@ -169,7 +176,8 @@ std::string Runbook::fence(Cluster& cluster, const Run& run) {
         return "exit status 1: " + run.from + " does not answer";
     for (auto& s : cluster.servers())
         if (s.site() != run.from) continue;
-        else if (run.cuts_power) s.freeze();
+        else if (s.powered_off()) continue;
+        else if (run.cuts_power && !shipped_fence) s.freeze();
         else verifies&& reaches(run.from) ? s.fence() : s.crash();
     return {};
 }
@@ -178,6 +186,7 @@ std::string Runbook::unfence(Cluster& cluster, const Run& run) {
     if (!reaches(run.from)) return "exit status 1: " + run.from + " does not answer";
     for (auto& s : cluster.servers())
         if (s.site() != run.from && s.takes_writes()) return "exit status 1: " + s.site() + " is a primary";
+        else if (s.site() == run.from && s.powered_off()) return "exit status 1: no route to host";
     for (auto& s : cluster.servers())
         if (s.site() == run.from) s.unfence();
     return {};
@@ -216,6 +225,8 @@ std::string Runbook::act_on(Cluster& cluster, const Run& run) {
         return wrong;
     }
     case Hook::Step::rejoin:
+        for (auto& s : cluster.servers())
+            if (s.site() == run.from && s.powered_off()) return "exit status 113: no route to host";
         for (auto& s : cluster.servers())
             if (s.site() == run.from && world_.site(run.from).alive) s.rejoin();
         return {};

@@ -29,6 +29,13 @@ struct Program {
     bool fails_late = false; ///< It does its work, and then ends with `failure`.
 };
 
+/// The surroundings of a fence that acts as the shipped one does (docs/hooks.md).
+struct ShippedFence {
+    Duration connect_timeout = 5s; ///< of one attempt to log in
+    Duration power_off_takes = 1s; ///< from the order until the machine is off
+    bool shares_uplink = false;    ///< the power switch is behind the uplink of its site
+};
+
 /// The name server that runs a program.
 struct Origin {
     std::string node;
@@ -49,6 +56,8 @@ struct Run {
     bool interrupted = false; ///< it ended with its node
     bool cuts_power = false;  ///< a fence that has used the power switch
     bool took_effect = false; ///< It has done its work, whatever it has reported.
+    bool stopped_primary = false; ///< a shipped fence has logged in, and has stopped a running primary
+    bool delivered = false;       ///< and the standby in the target has its final position
 };
 
 /// What a promotion by a hook did to the data, as the world knows it.
@@ -74,6 +83,8 @@ class Runbook {
     bool one_server = false, reports_server = false;
     /// Set: a fence that does not reach the old primary switches its machine off, if this switch works.
     std::optional<bool> power_switch;
+    /// Set: the fence of a failover retries its login until its timeout, beside the power switch.
+    std::optional<ShippedFence> shipped_fence;
     bool knows_shard = true; ///< they also act on a service's second database
     const std::vector<Promotion>& promotions() const { return promotions_; }
     const std::vector<Run>& runs() const { return runs_; }
@@ -88,6 +99,8 @@ class Runbook {
     void interrupt(const std::string& node, bool takes_effect);
     /// They are called when a program has begun, and when it has ended.
     std::function<void(const Run&)> begun, ended;
+    /// It is called when a machine loses its power, which may be after the end of the fence.
+    std::function<void()> switched_off;
     std::map<std::string, daemon::HookRunner::Progress>
         progress; ///< by node: receives what its programs report
 
@@ -97,7 +110,17 @@ class Runbook {
         Program program;
         Origin origin;
         std::function<void(policies::HookResult)> told;
+        std::optional<Moment> logged_in{}; ///< the current attempt of a shipped fence
+        bool is_off = false;               ///< its order has been carried out
     };
+    // shipped_fence.cpp
+    bool is_shipped_fence(const Job& job, const Run& run) const;
+    void drive_fence(std::size_t which);
+    bool reaches_power_switch(const Job& job, const Run& run) const;
+    void order_power_off(std::size_t which);
+    void note_final_position(const Service& service, Run& run);
+    std::vector<Database*> servers_in(const Service& service, const std::string& site);
+
     void finish(std::size_t which, std::string wrong);
     std::string unreached(const Job& job, const Run& run) const;
     std::string carry_out(const Service& service, const Run& run); ///< what went wrong, or nothing

@@ -171,7 +171,7 @@ bool World::has_line(const std::string& a, const std::string& b) const {
 }
 
 bool World::connected(const std::string& a, const std::string& b) const {
-    return has_line(a, b) && (a == b || private_link);
+    return has_line(a, b) && (a == b || (private_link && sites_.at(a).vpn && sites_.at(b).vpn));
 }
 
 bool World::connected_publicly(const std::string& a, const std::string& b) const {
@@ -244,6 +244,7 @@ Duration World::see(const Target& target, Moment when, Observation& seen, const 
     if (target.script) return sees(target.script(), latency(target));
     if (target.stopped) return sees(saying::refused(), latency(target));
     if (target.says) return sees(*target.says, latency(target));
+    if (target.lacks_database) return sees(saying::status(500), latency(target));
     if (target.database) return sees(of(*target.database, when), latency(target));
     seen.outcome = Outcome::pass;
     seen.reason = Reason::ok;
@@ -251,7 +252,7 @@ Duration World::see(const Target& target, Moment when, Observation& seen, const 
 }
 
 bool World::works(const Target& target, Moment when) const {
-    if ((target.site && !target.site->alive) || target.stopped) return false;
+    if ((target.site && !target.site->alive) || target.stopped || target.lacks_database) return false;
     if (target.says) return target.says->outcome == Outcome::pass;
     return !target.database || of(*target.database, when).outcome == Outcome::pass;
 }

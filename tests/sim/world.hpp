@@ -35,6 +35,7 @@ struct Site {
     bool reachable = true;            ///< false: it lives, but no packet of ours comes back
     bool unreachable_at_once = false; ///< a router says EHOSTUNREACH instead of nothing
     bool uplink = true;               ///< false: only the private link reaches it
+    bool vpn = true;                  ///< false: only the public link reaches it
     Duration rtt = 10ms;
     std::set<std::string> cut_from; ///< sites its line to which is cut
 };
@@ -59,6 +60,7 @@ struct Target {
     std::uint64_t looks = 0;       ///< how often somebody looked
     Duration slow{};               ///< beyond the round trips
     bool stopped = false;          ///< the application of a cold standby
+    bool lacks_database = false;   ///< its health page reads from a primary, and reaches none
 };
 
 /// What name servers of others say of a name that an endpoint has for its `alias`.

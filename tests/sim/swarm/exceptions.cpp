@@ -44,9 +44,23 @@ std::span<const Exception> exceptions() {
         {abstains, "No needless outage", "internals/rules.md", "A node that cannot know abstains."},
         {blocked_path, "No needless outage", "pair.md", "one blocked path looks like a site that is dead from outside"},
         {last_votes, "No needless outage", "internals/rules.md", "After an orderly shutdown, its last votes count toward the verdict for 60 s."},
+
+        {failed_hook, "Fenced", "guarantees.md", "A hook has failed."},
+        {dead_target, "Fenced", "guarantees.md", "The target's database is down or cannot be read."},
+        {no_runner, "Fenced", "guarantees.md", "No name server may run hooks."},
+        {irreversible_loss, "Fenced", "guarantees.md", "The fence cannot be undone, and a promotion would lose more than G2 allows"},
+        {unknown_site, "Fenced", "guarantees.md", "or a third datacenter may have a primary."},
+        {ordered_stop, "Fenced", "guarantees.md", "An operator has frozen the service, or has excluded the target."},
+
+        {unlinked_node, "G4", "guarantees.md", "A node outside the old primary's datacenter reaches no other node and no etcd."},
+        {acts_alone, "G4", "guarantees.md", "A node with `no_quorum: act` is isolated."},
     };
     // clang-format on
     return all;
+}
+
+std::string title_of(const Exception& e) {
+    return "exception to " + std::string(e.judge) + ": " + std::string(e.quote);
 }
 
 } // namespace fairway::sim::swarm

@@ -1,7 +1,8 @@
-// The exceptions to the five outcome judges. Each has the line of the manual that states it.
+// The exceptions to the outcome judges. Each has the line of the manual that states it.
 #pragma once
 
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace fairway::sim::swarm {
@@ -13,6 +14,7 @@ enum class Excuse {
     ordered_move, override_move, group_move, shared_database, drill_move, majority_move,
     frozen, forced_up, excluded, weightless, strict_branch, follows_primary, approval, hooks_run, brake, group_held,
     self_doubt, unchecked, probe_error, never_passed, no_address, forced_out, abstains, blocked_path, last_votes,
+    failed_hook, dead_target, no_runner, irreversible_loss, unknown_site, ordered_stop, unlinked_node, acts_alone,
 };
 // clang-format on
 
@@ -24,5 +26,6 @@ struct Exception {
 };
 
 std::span<const Exception> exceptions(); ///< in the order of Excuse
+std::string title_of(const Exception& e); ///< of its count
 
 } // namespace fairway::sim::swarm

@@ -268,7 +268,7 @@ void HookJudge::ended(const Run& run) {
 /// before each hook up to the fence, and the time of these hooks. An interrupted one lasts as long as its
 /// lock.
 Duration HookJudge::unobserved_at_most(const Promotion& p, Duration silence) {
-    constexpr Duration lock_lasts = 16s;
+    const Duration lock_lasts = stage_.setup.fence_timeout + 8s;
     Duration total{};
     for (const Run& run : stage_.story.runbook().runs())
         if (run.id == p.run.id && run.ended &&
@@ -300,7 +300,7 @@ void HookJudge::promoted(const Promotion& p) {
     const Duration bound = 10s + 2 * t.interval + t.timeout;
     if (stage_.isolations.ever() || stage_.votes_failed) {
         ++stage_.counts["G2: the loss of an isolated primary is bounded"];
-        if (p.lost > bound + unobserved_at_most(p, bound + stage_.setup.detection()))
+        if (p.lost > bound + unobserved_at_most(p, bound + stage_.setup.detection() + stage_.setup.failover_after))
             stage_.violated("G2", what);
         return;
     }
@@ -327,7 +327,9 @@ void HookJudge::site_dies(std::size_t site) {
                 stage_.site_of(r.followed->datacenter) != site)
                 continue;
             // docs/guarantees.md, "Time to resume writes", without the TTL.
+            const auto& fence = setup.shipped_fence;
             const Duration limit = setup.detection() + 2 * setup.timing.interval + 3 * setup.hooks_take +
+                                   setup.failover_after + (fence ? fence->connect_timeout + fence->power_off_takes : 0s) +
                                    2 * setup.timing.timeout + 1s + (s.cold ? cold_start : 0s);
             stage_.note(server->name + " reports that automatic failover of " + s.label + " is ready");
             promises_.push_back({&s, site, now, now + limit});

@@ -19,23 +19,8 @@ void stall_streams(Stage& stage, bool stalled) {
     }
 }
 
-/// A hook has failed, or the lag exceeds `max_lag` behind a fence that cannot be undone.
-bool may_need_operator(const Subject& s, const policies::Report& report) {
-    bool failed = false, irreversible = false;
-    for (const Run& run : s.stage.story.runbook().runs()) {
-        const DrawnService& its = *s.stage.setup.find(run.service);
-        if (its.database != s.drawn.database || run.step == Hook::Step::preflight ||
-            run.step == Hook::Step::rejoin)
-            continue;
-        failed |= !run.took_effect;
-        irreversible |= run.step == Hook::Step::fence &&
-                        (run.cuts_power || its.yaml.find("unfence") == std::string::npos);
-    }
-    const auto lags = [](const policies::EndpointReport& e) { return e.lag > 10s; };
-    return failed || (irreversible && std::ranges::any_of(report_of(report, s.title()).endpoints, lags));
-}
-
-void judge_resumption(Stage& stage) {
+void judge_resumption(Trial& trial) {
+    Stage& stage = trial.stage;
     stage.counts["Interruption: the fence is undone"] +=
         std::ranges::count(stage.story.runbook().runs(), Hook::Step::unfence, &Run::step);
     for (Server* server : stage.running()) {
@@ -47,9 +32,7 @@ void judge_resumption(Stage& stage) {
             const auto pages = [&](const policies::Alarm& a) {
                 return a.service == s.title() && a.severity == policies::Severity::critical;
             };
-            // Each node measures the lag by itself, and the one that runs the hooks decides.
-            const auto asks = [&](const Server* node) { return may_need_operator(s, stage.report(*node)); };
-            if (std::ranges::none_of(stage.running(), asks) || std::ranges::none_of(report.alarms, pages))
+            if (!trial.fences.needs_operator(stage.database_of(s.drawn)) || std::ranges::none_of(report.alarms, pages))
                 stage.violated("Interruption", s.answers() + ", and writes have not resumed");
         }
     }
@@ -63,7 +46,7 @@ void interrupt_links(Happening& h) {
     stage.story.runbook().programs[Hook::Step::fence].takes = h.random.between(4s, 7900ms);
     stage.after(h.event.lasts - 1ms, [&stage] { stall_streams(stage, true); });
     stage.after(h.event.lasts + h.random.between(0s, 15s), [&stage] { stall_streams(stage, false); });
-    stage.after(h.event.lasts + writes_resume_within, [&stage] { judge_resumption(stage); });
+    stage.after(h.event.lasts + writes_resume_within, [&trial = h.trial] { judge_resumption(trial); });
     Event fault = h.event;
     fault.kind = h.random.chance(0.5) ? Kind::link_cut : Kind::site_isolation;
     Happening part{h.trial, stage, fault, h.random, h.service, h.site, h.server};

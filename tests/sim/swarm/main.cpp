@@ -115,6 +115,7 @@ int main(int argc, char** argv) try {
     const char* file = std::getenv("FAIRWAY_SWARM_JOURNALS");
     std::ofstream journals(file ? file : "/dev/null");
     Counts counts;
+    for (const Exception& e : exceptions()) counts[title_of(e)] = 0;
     unsigned failed = run_many({first}, number("FAIRWAY_SWARM_SEEDS", 20), counts, journals);
     const std::uint64_t clusters = number("FAIRWAY_CLUSTER_SEEDS", 4);
     failed += run_many({first, true}, clusters, counts, journals);

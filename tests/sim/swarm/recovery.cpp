@@ -146,6 +146,7 @@ void Trial::visit(Duration waited) {
             if (server == stage.running().front() || o.this_node)
                 command(*server, "end " + o.id, policies::EndOverride{o.scope, o.kind, true}, true);
     for (Server* server : stage.running()) confirm_deletions(stage, *server);
+    switch_machines_on(stage);
     Server& server = *stage.running().front();
     const policies::Report report = stage.report(server);
     bool busy = std::ranges::any_of(stage.story.runbook().runs(), [](const Run& run) { return !run.ended; });
@@ -181,6 +182,9 @@ void Trial::visit(Duration waited) {
 void Trial::recover() {
     if (stage.violation) return;
     awaiting_hook_.clear();
+    stage.count_skipped_judges();
+    // The operator comes only after the time that a failover has for itself.
+    while (!stage.violation && fences.is_pending()) stage.after(5s, [] {}), run();
     stage.note("all events are over");
     give_late_addresses(stage);
     stage.changed = stage.disturbed = stage.now();

@@ -148,8 +148,24 @@ class ScheduleDraw {
         Event& e = add(interruption, 25s, 30s);
         e.at_primary = true;
         e.lasts = r_.chance(0.3) ? r_.between(5s, 30s)
-                                 : std::max<Duration>(s_.setup.detection() + r_.between(0s, 5s), 5s);
+                                 : std::max<Duration>(s_.setup.detection() + s_.setup.failover_after + r_.between(0s, 5s), 5s);
         if (s_.setup.sections.find("references") == std::string::npos) s_.setup.sections += with_references;
+    }
+
+    /// The public and the private link of the primary's site fail several times, or its application does. The
+    /// node that runs a hook may fail too.
+    void flapping_links() {
+        Duration from = 25s;
+        for (auto n = 1 + r_.below(4); n > 0; --n) {
+            Event& e = add(r_.chance(0.8) ? site_links : application, from, from + 5s);
+            e.at_primary = true;
+            e.lasts = e.kind == application ? s_.setup.no_primary_hold + r_.between(10s, 30s)
+                      : r_.chance(0.3)      ? r_.between(5s, 2min)
+                                            : s_.setup.detection() + s_.setup.failover_after + r_.between(0s, 20s);
+            from += e.lasts + one_of<Duration>(r_, {15s, 1min, 4min});
+        }
+        using enum Hook::Step;
+        if (r_.chance(0.3)) during(one_of(r_, {fence, fence, unfence}), node_loss, 0s, 15s);
     }
 
     /// Either the nodes' different views are the only fault, or sites and nodes fail meanwhile.
@@ -228,7 +244,8 @@ Schedule draw(const Script& script) {
         partitions,
         ordinary_days,
         shared_database,
-        interruption
+        interruption,
+        flapping_links
     };
     using enum Theme;
     Theme theme = script.cluster
@@ -242,12 +259,14 @@ Schedule draw(const Script& script) {
     if (script.seed % 12 == 7) theme = standby_site_isolated;
     if (script.seed % 6 == 2) theme = shared_database;
     if (script.seed % 12 == 10) theme = interruption;
+    if (script.seed % 12 == 4) theme = flapping_links;
     if (script.cluster && script.seed % 6 == 5) theme = different_views;
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
                          theme >= standby_site_isolated ||
                          (script.pair && theme != different_views && random.chance(0.6));
     Schedule s{draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook,
-                                          script.without, script.pair, theme == shared_database})};
+                                          script.without, script.pair, theme == shared_database,
+                                          theme == flapping_links})};
     s.seed = random.next();
     ScheduleDraw events(random.fork(), s);
     switch (theme) {
@@ -262,8 +281,9 @@ Schedule draw(const Script& script) {
     case ordinary_days: events.ordinary_days(); break;
     case shared_database: events.shared_database(); break;
     case interruption: events.short_interruption(); break;
+    case flapping_links: events.flapping_links(); break;
     }
-    if (script.pair && theme != standby_site_isolated && theme != interruption && theme != different_views &&
+    if (script.pair && theme != standby_site_isolated && theme < interruption && theme != different_views &&
         random.chance(0.3))
         events.in_reverse();
     if ((theme == anything || theme == partitions) && random.chance(0.6)) events.deployment();

@@ -12,7 +12,7 @@ enum class Kind {
     // Sites, applications and databases (world_faults.cpp)
     site_loss, site_isolation, application, application_everywhere, address, flapping, degraded, agent, load,
     database, replication, probe_error, role_change, standby_stall, hook_fault, name_change, late_address, join,
-    latency_sample, standby_isolation, rolling_restart, interruption,
+    latency_sample, standby_isolation, rolling_restart, interruption, site_links,
     // Name servers and their network (node_faults.cpp)
     node_loss, disk_loss, disk_fault, stall, clock_step, uplink, references, blind, link_cut, stream_fault,
     etcd_fault,

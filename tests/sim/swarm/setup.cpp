@@ -86,7 +86,8 @@ class ServiceDraw {
         // As with the shipped hooks, the lock of a lost node may outlast everything else.
         const bool slow = setup_.etcd && (step == "rejoin" || step == "failback") &&
                           Random(setup_.hooks_take.count()).chance(0.5);
-        return step + ": {exec: [/srv/" + step + "], timeout: " + (slow ? "130s" : "8s") + more + "}";
+        const Duration timeout = slow ? 130s : step == "fence" ? setup_.fence_timeout : 8s;
+        return step + ": {exec: [/srv/" + step + "], timeout: " + std::to_string(timeout / 1s) + "s" + more + "}";
     }
 
     /// The same for all services of the database. A cold standby cannot be in a group.
@@ -340,6 +341,18 @@ void draw_nodes(Random r, Setup& s, const SetupWishes& wishes) {
     if (r.chance(0.08)) s.nodes.push_back({"eye", "orbit", true});
 }
 
+/// The fence, and how the nodes and the applications are connected.
+void draw_surroundings(Random r, Setup& s, const SetupWishes& wishes) {
+    if (wishes.cluster && !wishes.same_view && r.chance(0.5))
+        s.shipped_fence = {.connect_timeout = 2s, .power_off_takes = r.between(200ms, 2s)};
+    if (!wishes.as_printed) return;
+    s.fence_timeout = 60s;
+    s.shipped_fence = {.power_off_takes = r.chance(0.6) ? r.between(500ms, 4s) : r.between(8s, 20s),
+                       .shares_uplink = r.chance(0.3)};
+    s.nodes_use_vpn = wishes.cluster && !wishes.pair && r.chance(0.6);
+    s.reads_primary = r.chance(0.3);
+}
+
 void draw_checks(Random r, Setup& s) {
     s.timing = {.interval = one_of<Duration>(r, {2s, 3s, 5s}),
                 .timeout = one_of<Duration>(r, {1s, 2s}),
@@ -450,8 +463,9 @@ Setup draw_setup(Random random, const SetupWishes& wishes) {
     s.hooks_take = random.between(300ms, 2500ms);
     s.synchronous = random.chance(0.3);
     s.joins = random.chance(0.25) && !wishes.without.contains("joins");
+    draw_surroundings(Random(s.hooks_take.count() + 1000), s, wishes);
     draw_nodes(random.fork(), s, wishes);
-    draw_places(random.fork(), s, wishes.same_view || wishes.pair);
+    draw_places(random.fork(), s, wishes.same_view || wishes.pair || wishes.as_printed);
     draw_checks(random.fork(), s);
     if (const Random rules = random.fork(); !wishes.without.contains("rules")) draw_rules(rules, s);
 

@@ -8,6 +8,7 @@
 namespace fairway::sim::swarm {
 
 inline const std::array<std::string, 4> site_names{"east", "west", "north", "south"};
+inline constexpr Duration max_lag = 10s; ///< of every check that has one
 inline const std::string zone_suffix = ".gtm.example.com";
 inline const std::string client_networks[] = {"203.0.113.0/24", "192.0.2.0/24", "198.18.0.0/15"};
 
@@ -63,6 +64,11 @@ struct Setup {
     bool pair = false, etcd = false, acts_without_quorum = false;
     CheckTiming timing;
     Duration no_primary_hold{}, hooks_take{};
+    Duration failover_after{};   ///< of the first service; others of its database may have less
+    Duration fence_timeout = 8s;
+    std::optional<ShippedFence> shipped_fence{}; ///< unset: the fence is a custom one
+    bool nodes_use_vpn = false;
+    bool reads_primary = false; ///< the health page of the first service needs a primary, in any site
     bool synchronous = false;
     bool strict = false;    ///< as in Cluster
     bool joins = false;     ///< Kubernetes objects may join services
@@ -88,6 +94,7 @@ struct SetupWishes {
     std::set<std::string> without; ///< labels of services, "groups", "rules", "joins"
     bool pair = false;             ///< the cluster is one
     bool shared = false;           ///< at least two services follow a primary
+    bool as_printed = false;       ///< its fence is the shipped one, with a timeout that outlasts an interruption
 };
 
 /// What `without` leaves out changes nothing of the rest.

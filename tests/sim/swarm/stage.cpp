@@ -10,8 +10,10 @@ namespace {
 /// A node's votes are wrong or missing for this long after its fault has ended.
 constexpr Duration votes_recover = 20s;
 
-bool passes_plainly(const Target& t) { return !t.says && t.slow == 0s && !t.stopped; }
-bool fails_plainly(const Target& t) { return t.stopped || (t.says && t.says->outcome == Outcome::fail); }
+bool passes_plainly(const Target& t) { return !t.says && t.slow == 0s && !t.stopped && !t.lacks_database; }
+bool fails_plainly(const Target& t) {
+    return t.stopped || (t.says ? t.says->outcome == Outcome::fail : t.lacks_database);
+}
 
 } // namespace
 
@@ -28,6 +30,8 @@ Stage::Stage(const Setup& drawn, std::uint64_t seed)
     story.allow_outages();
     story.runbook().verifies = story.hooks_end_with_process = true;
     if (setup.pair) story.runbook().power_switch = true;
+    story.runbook().shipped_fence = setup.shipped_fence;
+    story.nodes_use_vpn = setup.nodes_use_vpn;
     if (setup.nodes.front().datacenter == "cloud1") story.etcd().move_to({"cloud1", "cloud2", "cloud3"});
     using enum Hook::Step;
     for (const Hook::Step step : {prepare, fence, promote, unfence, rejoin, failback})
@@ -178,6 +182,11 @@ void Stage::refresh(const DrawnService& s, std::size_t site) {
     World& world = story.world();
     const Place& p = s.places[site];
     if (s.cold) run_cold_application(s, site);
+    if (setup.reads_primary && &s == &setup.services.front() && database_of(s)) {
+        const Database* source = database_of(s)->primary();
+        for (const std::string& name : p.targets)
+            target(name).lacks_database = !source || !world.connected(site_names[site], source->site());
+    }
     const auto reached = [&](const std::string& name) {
         return world.site(name).alive && world.site(name).reachable;
     };
@@ -222,7 +231,7 @@ void Stage::refresh(const DrawnService& s, std::size_t site) {
     t.dead.set(!up || all(p.targets, fails_plainly) || (!named && p.source == Place::Source::cname) ||
                    no_database || (needs_primary && !primary),
                now());
-    t.responds.set(reached(site_names[site]) &&
+    t.responds.set(reached(site_names[site]) && (up || world.site(site_names[site]).vpn) &&
                        (!all(p.targets, [](const Target& x) { return !passes_plainly(x); }) ||
                         !all(p.servers, [&](const Target& x) { return !runs(x) || x.says; })),
                    now());
@@ -242,9 +251,25 @@ void Stage::violated(const std::string& judge, const std::string& text) {
 }
 
 bool Stage::excused(Excuse excuse) {
-    const Exception& e = exceptions()[static_cast<std::size_t>(excuse)];
-    ++counts["exception to " + std::string(e.judge) + ": " + std::string(e.quote)];
+    ++counts[title_of(exceptions()[static_cast<std::size_t>(excuse)])];
     return true;
+}
+
+void Stage::count_skipped_judges() {
+    const auto any_database = [&](auto holds) {
+        return std::ranges::any_of(histories_, [&](const auto& entry) { return holds(entry.second); });
+    };
+    const std::pair<bool, const char*> causes[] = {
+        {votes_failed, "faults of name servers have overlapped: parts of G4, G5, G8 and L15, and equal answers"},
+        {state_lost, "a disk or a node is lost for good: L12, and parts of G4 and G8"},
+        {probe_errors.ever(), "a database has rejected probes: the bound of G2, and G4 by answers"},
+        {hook_faults.ever(), "a hook was faulty: the cause of a hook (G8)"},
+        {drills.ever(), "a drill has run: the cause of a hook (G8)"},
+        {any_database([](auto& h) { return h.commanded; }), "an operator has commanded a switch: G2, G5 and Fenced"},
+        {any_database([](auto& h) { return h.risked; }), "an operator has accepted a risk: G1 to G4, and G8"},
+        {any_database([](auto& h) { return h.by_hand > long_ago; }), "a role was changed by hand: G1 to G4, and G8"}};
+    for (const auto& [applies, what] : causes)
+        counts["skipped for the rest of a world, because " + std::string(what)] += applies ? 1 : 0;
 }
 
 } // namespace fairway::sim::swarm

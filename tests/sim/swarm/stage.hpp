@@ -140,6 +140,7 @@ class Stage {
     void note(const std::string& what);
     void violated(const std::string& judge, const std::string& text); ///< only the first one is kept
     bool excused(Excuse excuse);                                      ///< counts it, and returns true
+    void count_skipped_judges();                                      ///< at the end of the events
     std::string timeline;
     std::optional<Violation> violation;
     Counts counts;

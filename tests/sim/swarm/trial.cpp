@@ -27,10 +27,17 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
     story.runbook().ended = [this](const Run& run) {
         for (const auto& all = stage.story.runbook().promotions(); promotions_ < all.size(); ++promotions_)
             hooks.promoted(all[promotions_]), answers.promoted(all[promotions_]),
-                pairs.promoted(all[promotions_]);
+                pairs.promoted(all[promotions_]), clients.promoted(all[promotions_]);
         hooks.ended(run);
+        fences.ended(run);
         stage.refresh();
     };
+    story.runbook().switched_off = [this] {
+        stage.note("a machine is switched off");
+        stage.changed = stage.now();
+        stage.refresh();
+    };
+    if (schedule.setup.fence_timeout > 8s && schedule.setup.cluster) story.stepped = [](auto&, auto) {};
     stage.after(15s, [this] {
         stage.etcd_backup = stage.story.etcd().backup();
         if (stage.changed > long_ago) return;
@@ -97,6 +104,8 @@ void Trial::look() {
     }
     hooks.look();
     pairs.look();
+    fences.look();
+    clients.look();
     if (const std::string broken = stage.story.take_problems(); !broken.empty())
         stage.violated("invariant", broken.substr(0, broken.find('\n')));
 }
@@ -122,6 +131,7 @@ void Trial::on_published(const std::string& node, const policies::Engine& engine
 void Trial::on_hook(const Run& run) {
     hooks.begun(run);
     databases.begun(run);
+    fences.begun(run);
     std::erase_if(awaiting_hook_, [&](const Event& e) {
         if (e.during != (run.step == Hook::Step::failback ? Hook::Step::promote : run.step)) return false;
         stage.after(e.at, [this, e, server = &stage.servers.at(run.node)] { happen(e, server); });

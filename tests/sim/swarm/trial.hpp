@@ -1,7 +1,9 @@
 // Runs one schedule before the judges. At its end every fault is repaired, and Fairway has to recover (G9).
 #pragma once
 
+#include "tests/sim/swarm/client_judge.hpp"
 #include "tests/sim/swarm/database_judge.hpp"
+#include "tests/sim/swarm/fence_judge.hpp"
 #include "tests/sim/swarm/judges.hpp"
 #include "tests/sim/swarm/pair_judge.hpp"
 
@@ -30,6 +32,8 @@ class Trial {
     PreviewJudge previews{stage};
     PairJudge pairs{stage};
     DatabaseJudge databases{stage};
+    FenceJudge fences{stage};
+    ClientJudge clients{stage};
     std::vector<Checkpoint> checkpoints;
     std::vector<policies::Command> commands; ///< all that were given, also as dry runs
 
@@ -88,6 +92,10 @@ void replace_frozen_addresses(Stage& stage);
 void strike_world(Happening& h);
 void restart_in_turn(Happening& h);
 void interrupt_links(Happening& h);
+void fail_site_links(Happening& h);
+void start_database(Stage& stage, Database& d);
+/// An operator switches on every machine that a fence has switched off, unless it has the only primary.
+void switch_machines_on(Stage& stage);
 void strike_node(Happening& h);
 void cut_links(Stage& stage, bool public_link, bool private_link, Duration lasts);
 void strike_pair(Happening& h);

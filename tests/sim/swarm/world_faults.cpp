@@ -14,16 +14,6 @@ std::vector<Server*> servers_in(Stage& stage, const std::string& site) {
     return all;
 }
 
-/// A primary that a fence has switched off boots as a primary, but nobody boots it before it is replaced.
-void start_database(Stage& stage, Database& d) {
-    bool held = false;
-    for (const Run& run : stage.story.runbook().runs())
-        if (run.from == d.site() && run.ok && stage.database_of(*stage.setup.find(run.service)))
-            held = run.step == Hook::Step::fence ||
-                   (held && run.step != Hook::Step::unfence && run.step != Hook::Step::rejoin);
-    if (!held || d.role() != Role::primary || d.cluster().primary()) d.recover();
-}
-
 void boot_site(Stage& stage, const std::string& site, Duration links_later) {
     for (const Target* t : stage.story.world().targets(site)) {
         const auto boot = [&stage, d = t->database] {
@@ -313,6 +303,16 @@ void measure(Happening& h) {
 
 } // namespace
 
+/// A primary that a fence has switched off boots as a primary, but nobody boots it before it is replaced.
+void start_database(Stage& stage, Database& d) {
+    bool held = false;
+    for (const Run& run : stage.story.runbook().runs())
+        if (run.from == d.site() && (run.ok || run.cuts_power) && stage.database_of(*stage.setup.find(run.service)))
+            held = run.step == Hook::Step::fence ||
+                   (held && run.step != Hook::Step::unfence && run.step != Hook::Step::rejoin);
+    if (!held || d.role() != Role::primary || d.cluster().primary()) d.recover();
+}
+
 void give_late_addresses(Stage& stage) {
     for (const DrawnService& s : stage.setup.services)
         for (const Place& p : s.places)
@@ -331,6 +331,7 @@ void strike_world(Happening& h) {
     case address: return fail_address(h);
     case rolling_restart: return restart_in_turn(h);
     case interruption: return interrupt_links(h);
+    case site_links: return fail_site_links(h);
     case flapping: return flap(h);
     case degraded:
         return fail_targets(h, h.place().targets, {.outcome = Outcome::degraded},
