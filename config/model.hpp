@@ -311,6 +311,7 @@ struct Service {
     Failover failover = Failover::automatic;
     /// It says `failover: approval`, or moves together with a service that keeps deleted objects.
     bool guarded = false;
+    Duration failover_after{}; ///< delays the automatic failover from a lost datacenter
     Failback failback = Failback::delayed;
     Duration failback_after = 300s;
     OnNoPrimary on_no_primary = OnNoPrimary::hold;

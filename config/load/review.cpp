@@ -63,10 +63,12 @@ void objectives_are_possible(const Service& s, const ServiceNotes& notes, Bindin
                 const CheckTiming& t = b.model.checks[c]->timing;
                 detection = std::max(detection, t.interval + t.fall * t.timeout + (t.fall - 1) * t.retest);
             });
-    if (detection + s.ttl.max > *s.objectives.rto)
+    if (std::max(detection, s.failover_after) + s.ttl.max > *s.objectives.rto)
         b.problems.warning(notes.name, "an `rto` of " + to_string(*s.objectives.rto) +
-                                           " is less than the time to detect an unreachable site (" +
-                                           to_string(detection) + ") plus the TTL (" + to_string(s.ttl.max) +
+                                           " is less than " +
+                                           (s.failover_after > detection ? "`failover.after` ("
+                                                                         : "the time to detect an unreachable site (") +
+                                           to_string(std::max(detection, s.failover_after)) + ") plus the TTL (" + to_string(s.ttl.max) +
                                            ")");
     if (failure_domains(s, b.model) < 2)
         b.problems.warning(notes.name,

@@ -122,6 +122,11 @@ constexpr Key services_keys[] = {
     Key{"services.*.failover.mode", word, "`automatic`; with `stateful` checks `approval`",
         "`active_passive`: whether the service fails over automatically, or waits for `fairwayctl approve`."}
         .one_of("automatic | auto | approval"),
+    Key{"services.*.failover.after", duration, "0s",
+        "With `follow: primary`: how long a datacenter must have been lost before the automatic failover "
+        "starts, counted from its first failed probes. A shorter interruption then fences nothing. The "
+        "services of one database use the longest value. 30s is recommended."}
+        .within(0, 120),
     Key{"services.*.failover.lost_share", word,
         "`next` for active_passive, latency and geo, otherwise `spread`",
         "Where the traffic of a failed datacenter goes: to the `next` datacenter, or `spread` over all "
@@ -146,7 +151,7 @@ constexpr Key services_keys[] = {
     Key{"services.*.no_primary_hold", duration, "60s",
         "With `follow: primary`: the delay of a failover when the primary database, or the application in "
         "its datacenter, fails and may still recover. A failover from a datacenter that is lost as a whole "
-        "is not delayed. After this time without a primary, the alarm `no_primary` is critical and "
+        "waits for `failover.after` instead. After this time without a primary, the alarm `no_primary` is critical and "
         "`on_no_primary` applies. It also limits the wait for a promoted database to become primary."}
         .within(0, 86400),
     {"services.*.standby", mapping, "",

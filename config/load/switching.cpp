@@ -37,8 +37,13 @@ void read_failover(const Mapping& service, Draft& d) {
                                  {"auto", Service::Failover::automatic},
                                  {"approval", Service::Failover::approval}});
     s.guarded = said && s.failover == Service::Failover::approval;
+    const bool delays = m->read("after", s.failover_after);
     if (!d.notes.usable) return;
     read_lost_share(*m, s);
+    if (delays && !s.follows_primary()) {
+        no_effect(*m, "after", "only a service with `follow: primary` waits");
+        s.failover_after = {};
+    }
     if (!has_order(s))
         no_effect(*m, "mode",
                   "only active_passive fails over; other policies leave and return by themselves");

@@ -42,6 +42,10 @@ std::string missed_objectives(const Service& service, const Standing& now) {
     const auto add = [&](const std::string& clause) { add_sentence(why, clause); };
     if (service.objectives.rto && now.redundancy.survives == 0)
         add("no other site could take over (rto " + brief(*service.objectives.rto) + ")");
+    else if (service.objectives.rto && now.failover_delay > 0s &&
+             now.failover_delay + service.ttl.min > *service.objectives.rto)
+        add("a failover waits for " + brief(now.failover_delay) + ", and clients for the TTL (rto " +
+            brief(*service.objectives.rto) + ")");
     const auto& rpo = service.objectives.rpo;
     if (rpo && now.store && !now.lag)
         add("the replication lag of the standbys is unknown (rpo " + brief(*rpo) + ")");

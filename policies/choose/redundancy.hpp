@@ -36,6 +36,7 @@ struct Standing {
     Redundancy redundancy;
     bool store = false; ///< something reports a lag, or should
     std::optional<Duration> lag;
+    Duration failover_delay{}; ///< `failover.after` of the database
 };
 std::string missed_objectives(const Service& service, const Standing& now);
 

@@ -185,12 +185,13 @@ class Alarms {
             add(AlarmId::objectives, s_.resilience.missed->text, s_.resilience.missed->since);
     }
 
-    /// With the command that ends an override, if only that keeps the failover from starting.
+    /// With the command that starts the failover, if only an override or `failover.after` holds it back.
     Alarm& add_outage(AlarmId id, const std::string& text, Instant since,
                       const std::string& datacenter = {}) {
         const Override* o = override_against_failover(s_, c_);
-        if (!o) return add(id, text, since, datacenter);
-        Alarm& a = add(id, {text, {{"to allow the failover", end_command(*o)}}}, since, datacenter);
+        const auto offer = o ? Offer{"to allow the failover", end_command(*o)} : start_now_offer(s_, c_);
+        if (!offer) return add(id, text, since, datacenter);
+        Alarm& a = add(id, {text, {*offer}}, since, datacenter);
         a.next = a.offers.front().command;
         return a;
     }

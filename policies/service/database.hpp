@@ -22,6 +22,8 @@ struct DetachedHook {
 struct Database {
     std::set<ServiceIndex> services;
     std::set<ServiceIndex> initiators; ///< These have an operation on some node, or the result of one.
+    /// The services with `failover.after`, the longest first.
+    std::set<std::pair<Duration, ServiceIndex>, std::greater<>> delays;
 };
 
 /// The databases of all services. A service that shares nothing has one of its own. The engine owns this.
@@ -72,6 +74,8 @@ std::vector<const ServiceState*> initiators_of(const ServiceState& s, const Serv
 inline bool moves_with(const ServiceState& s, const ServiceContext& c, const ServiceState& initiator) {
     return initiator.index == s.index || c.service.follows_primary();
 }
+/// The longest `failover.after` of the services of the database.
+Duration failover_delay(const ServiceState& s, const ServiceContext& c);
 /// The servers that the stateful checks of an endpoint probe.
 std::set<std::string> stateful_targets(const ServiceContext& c, EndpointIndex e);
 

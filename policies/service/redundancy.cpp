@@ -1,5 +1,6 @@
 #include "policies/service/redundancy.hpp"
 
+#include "policies/service/database.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/service.hpp"
@@ -105,7 +106,7 @@ bool looks_around(Turn& t) {
 Standing standing(const ServiceState& s, const ServiceContext& c) {
     bool reports = false;
     for (const BoundEndpoint& e : c.bound) reports |= !e.stateful.empty();
-    return {redundancy_of(s, c), reports, lag_at_risk(s, c)};
+    return {redundancy_of(s, c), reports, lag_at_risk(s, c), failover_delay(s, c)};
 }
 
 /// "two"; as figures from ten on.

@@ -4,9 +4,11 @@
 
 #include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/database.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/systems.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/runbook/unobserved.hpp"
 #include "policies/service/when.hpp"
 
@@ -150,7 +152,9 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
     const std::string limit = " (max_lag is " + brief(*database.max_lag) + ")";
     if (m.lag->time > *database.max_lag) return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
     const std::string or_earlier = m.lag->at_least ? " or earlier" : "";
-    if (from && may_have_missed_writes(m, *database.max_lag, *from, c))
+    // Fairway's own wait does not make the lag unknown.
+    const Duration waited = from && site_gone(c, *from) ? failover_delay(s, c) : 0s;
+    if (from && may_have_missed_writes(m, *database.max_lag + waited, *from, c))
         return standby_name(m, c) + " has received nothing since " +
                when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) + or_earlier +
                ", and the primary may have written since" + limit;

@@ -1,6 +1,7 @@
 #include "policies/service/runbook/prospect.hpp"
 
 #include "policies/service/cold.hpp"
+#include "policies/service/database.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -52,6 +53,13 @@ std::optional<ComingFailover> coming_failover(const ServiceState& s, const Servi
     return ComingFailover{c.datacenter(*to), outage.starts};
 }
 
+std::optional<Offer> start_now_offer(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed || failover_delay(s, c) == 0s || !site_gone(c, s.followed->endpoint)) return std::nullopt;
+    const auto coming = coming_failover(s, c);
+    if (!coming || coming->starts <= c.now.mono) return std::nullopt;
+    return Offer{"to fail over now", "fairwayctl failover " + c.service.title() + " --to " + coming->to};
+}
+
 std::string switch_progress(const Switch& w, const std::string& whose) {
     return "a switch to " + w.to + whose +
            (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step)) + ")");
@@ -82,6 +90,9 @@ std::string who_could_take_over(const ServiceState& s, const ServiceContext& c) 
     if (s.frozen) return who + " could take over, but the service is frozen";
     if (asks && !(c.users && first_sharer(s, c, c.users->outlook.starting(c))))
         return who + " could take over, but not without approval";
+    if (const Duration after = failover_delay(s, c);
+        after > 0s && !asks && s.followed && site_gone(c, s.followed->endpoint))
+        return who + " takes over if this lasts for " + brief(after) + " (failover.after)";
     // No hold runs for a database that only times out while its application passes.
     if (asks || s.absence.critical || !s.followed || !s.site.database_down) return who + " could take over";
     return who + " takes over if this lasts for " + brief(c.service.no_primary_hold) + " (no_primary_hold)";

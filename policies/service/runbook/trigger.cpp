@@ -2,6 +2,7 @@
 
 #include "policies/health/hidden_role.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/database.hpp"
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/quorum.hpp"
 #include "policies/service/runbook/shared_database.hpp"
@@ -222,8 +223,9 @@ bool too_many_would_doubt(const ServiceContext& c, EndpointIndex e) {
     return !c.votes->are_majority(sure, c.datacenter(e));
 }
 
-Outage gone(const ServiceContext& c, EndpointIndex e) {
-    Outage o{.kind = Outage::Kind::site_gone, .starts = c.now.mono, .asks = c.now.mono};
+Outage gone(const ServiceContext& c, EndpointIndex e, Duration delay = {}) {
+    Outage o{.kind = Outage::Kind::site_gone, .asks = c.now.mono};
+    o.starts = std::max(c.now.mono, silent_since(c, e) + delay);
     o.what = "nothing in " + c.datacenter(e) + " responds any more";
     if (c.votes) {
         o.person = not_borne_out(c, e);
@@ -335,7 +337,7 @@ Outage judged_outage(Outage seen, const ServiceContext& c, EndpointIndex e) {
 
 Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<const SiteClaim> claims) {
     const EndpointIndex e = s.followed->endpoint;
-    if (site_gone(c, e)) return gone(c, e);
+    if (site_gone(c, e)) return gone(c, e, failover_delay(s, c));
     if (s.site.database_down && unreadable_member(c, e) && !database_fails(c, e)) return {};
     if (s.site.database_down) return database_down(s, c, claims[e]);
     // The site is watched before the services of a group are joined, so one of them may have recovered since.

@@ -1,6 +1,6 @@
 // When the runbook starts by itself (L15): only for one of three reasons, each seen afresh. What can come
-// back by itself gets `no_primary_hold` to do so; only a site in which nothing answers any more is left at
-// once.
+// back by itself gets `no_primary_hold` to do so; a site in which nothing answers any more gets
+// `failover.after`.
 #pragma once
 
 #include "policies/service/service.hpp"

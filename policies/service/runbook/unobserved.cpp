@@ -1,5 +1,6 @@
 #include "policies/service/runbook/unobserved.hpp"
 
+#include "policies/service/database.hpp"
 #include "policies/service/runbook/lock.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -121,7 +122,7 @@ bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const Servic
             if (!database.max_lag) return;
             const Duration allowed_loss = *database.max_lag + believed_for(standby.spec.check->timing);
             const Instant since = std::max(observed, end_of_hooks(w, c));
-            too_long |= silence(c, *from, since) > allowed_loss + detection_time(c, *from);
+            too_long |= silence(c, *from, since) > allowed_loss + detection_time(c, *from) + failover_delay(s, c);
         });
     return too_long;
 }

@@ -14,8 +14,8 @@ namespace fairway::policies {
 /// What a promotion of `to` may lose, including its lag. Empty: nothing beyond the lag.
 std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
-/// Whether the silence has lasted longer than the ordinary loss of a datacenter takes to be noticed, plus the
-/// data loss that G2 allows. The time until the end of the switch's latest hook does not count.
+/// Whether the silence has lasted longer than the ordinary loss of a datacenter takes to be noticed, plus
+/// `failover.after` and the data loss that G2 allows. The time until the end of the switch's latest hook does not count.
 bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c,
                             EndpointIndex to);
 
