@@ -35,6 +35,16 @@ bool responds_to_another(const Assembly& votes, std::span<const Cast> casts) {
     return false;
 }
 
+/// Whether the latest probe of a node outside the target's datacenter has passed. The vote of a node that is
+/// lost with the target stays for some seconds.
+bool passes_from_outside(const Assembly& votes, std::span<const Cast> casts, const std::string& datacenter) {
+    for (NodeIndex n = 0; n < casts.size(); ++n)
+        if (casts[n].vote == Vote::pass && !casts[n].failing && n != votes.self() && votes.is_present(n) &&
+            votes.cluster.nodes[n].datacenter != datacenter)
+            return true;
+    return false;
+}
+
 } // namespace
 
 /// Somebody outside of the silent datacenter and of this node's own has answered since the latest silent look
@@ -62,6 +72,8 @@ void Engine::State::poll(MemberSlot slot, const Observation& seen, Effects& out,
     if (is_told(*m.spec.check) || played_lost(m)) return by_own_eyes(slot);
     Poll& poll = votes.polls[slot];
     if (responds_to_another(votes, poll.casts)) m.health.responses.note(seen.ended, *m.spec.check);
+    if (seen.outcome == Outcome::fail && passes_from_outside(votes, poll.casts, m.spec.datacenter))
+        m.health.passes.note(seen.begun, *m.spec.check);
     const bool passes = seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded;
     if (poll.hints != 0 && passes && seen.begun >= poll.hinted) {
         for (NodeIndex n = 0; n < poll.casts.size(); ++n) {

@@ -165,6 +165,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
                    last.facts->role != seen.facts->role;
     last = seen;
     if (proves_response(seen, check)) responses.note(seen.ended, check);
+    if (seen.outcome == Outcome::pass || seen.outcome == Outcome::degraded) passes.note(seen.ended, check);
     const auto note_row = [&](std::optional<Instant>& since, bool goes_on) {
         since = goes_on ? std::optional(since.value_or(seen.ended)) : std::nullopt;
     };

@@ -132,6 +132,7 @@ struct MemberHealth {
     FailureRate failure_rate;                           ///< since `works` came up
     Sparse<StandingError> standing_error;
     Responses responses; ///< to this node or to another one
+    Responses passes;    ///< of an application: for this node, or for one in another datacenter
 
     // ---- what counts: agreed on, or seen by this node where it is alone
     Readiness verdict() const { return shared ? shared->works : works.verdict; }

@@ -55,4 +55,12 @@ Gaps Responses::gaps(Instant since, Instant now, const Check& check) const {
     return intersection(all, {{since, now}});
 }
 
+Duration Responses::covered(Instant since, Instant until, const Check& check) const {
+    const Instant end = std::min(until, last_);
+    if (!first_ || end <= since) return {};
+    Duration total = end - since;
+    for (const Gap& gap : gaps(since, end, check)) total -= gap.end - gap.begin;
+    return total;
+}
+
 } // namespace fairway::policies

@@ -33,6 +33,8 @@ class Responses {
 
     /// The gaps between the two times. The time before the first response is one.
     Gaps gaps(Instant since, Instant now, const Check& check) const;
+    /// The time after `since`, and before `until`, that lies between responses without a gap.
+    Duration covered(Instant since, Instant until, const Check& check) const;
 
   private:
     std::optional<Instant> first_;

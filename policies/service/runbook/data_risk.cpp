@@ -116,19 +116,21 @@ bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointInde
     });
 }
 
-/// The last sign that a standby had of an unreachable primary whose application went on passing for longer
-/// than `limit`. That primary may have been cut off from the name server and the standby alone.
+/// The end of the standby's data, if the primary is unreachable and its application has passed for longer than
+/// `limit` since. That primary may have been cut off from the name server and the standby alone.
 std::optional<Instant> outlived_by_application(const MemberState& m, Duration limit, EndpointIndex from,
                                                const ServiceContext& c) {
     const auto& testimony = m.replication->testimony;
-    const Instant seen = std::max(m.lag->sampled, testimony ? testimony->after : Instant{});
+    const Instant data_ends = std::max(m.lag->sampled, testimony ? testimony->after : Instant{}) - m.lag->time;
     const bool silent = c.any_member(from, [](const MemberState& primary) {
         return primary.health.claim.was_primary && !primary.health.last.heard();
     });
-    if (!silent) return std::nullopt;
+    if (!silent || confirms_every_commit(m, from, c)) return std::nullopt;
     for (const BoundCheck& check : c.bound[from].application)
         for (const MemberSlot slot : check.members)
-            if (looked_at(c.members[slot]) && c.members[slot].health.last_pass > seen + limit) return seen;
+            if (const MemberState& page = c.members[slot];
+                looked_at(page) && page.health.passes.covered(data_ends, c.now.mono, *page.spec.check) > limit)
+                return data_ends;
     return std::nullopt;
 }
 
@@ -158,11 +160,11 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
         return standby_name(m, c) + " has received nothing since " +
                when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) + or_earlier +
                ", and the primary may have written since" + limit;
-    const Duration tolerated = std::max(*database.max_lag, c.service.no_primary_hold);
+    const Duration tolerated = *database.max_lag + believed_for(m.spec.check->timing); // G2
     if (const auto seen = fault ? outlived_by_application(m, tolerated, *from, c) : std::nullopt)
         return "the application in " + c.datacenter(*from) +
                " passed while its database was unreachable. Any writes since " +
-               when(c.now.wall_at(*seen - m.lag->time), c.now.wall) + or_earlier + " would be lost" + limit;
+               when(c.now.wall_at(*seen), c.now.wall) + or_earlier + " would be lost" + limit;
     return m.lag->at_least ? unknown : "";
 }
 

@@ -92,6 +92,11 @@ void each_exposed(const ServiceState& s, const ServiceContext& c, EndpointIndex 
 
 } // namespace
 
+bool confirms_every_commit(const MemberState& standby, EndpointIndex from, const ServiceContext& c) {
+    const MemberState* primary = former_primary(standby, from, c);
+    return primary && confirms_every_commit(standby, *primary);
+}
+
 std::string unobserved_writes(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
     const auto from = seat(s, c);
     if (!from) return {};
