@@ -78,7 +78,9 @@ struct Fence {
     State state = State::untouched;
     WallTime ended{};      ///< done: what the old primary claimed before has ended
     std::string failure{}; ///< failed or skipped: the hook's message
-    bool powered_off = false; ///< done: the machine was unreachable, and has been switched off
+    bool powered_off = false; ///< the machine was unreachable, and has been or will be switched off
+    bool delivered = false;   ///< done: the hook has seen the primary's final position on the target
+    bool voided = false;      ///< done: it may have been undone since, so `promote` needs a new one (L17a)
 
     bool begun() const { return state != State::untouched && state != State::omitted; }
     bool failed() const { return state == State::failed; }
@@ -96,7 +98,8 @@ enum class Proof : std::uint8_t {
 
 struct Rollback {
     std::string why;
-    bool done = false; ///< the fence is undone, and the old primary is awaited
+    bool done = false;      ///< the fence is undone, and the old primary is awaited
+    bool automatic = false; ///< by the first row of L17a
 };
 
 /// Durable: after a restart the step under way is run again with the same id (hooks are idempotent by id).
@@ -133,9 +136,8 @@ struct Switch {
     std::optional<HookRun> last_hook{};
     std::optional<HookRun> hook_before{}; ///< `last_hook` again if that one does not begin; not stored
     SwitchStep resumed_at = SwitchStep::prepare; ///< the step after its latest wait; only stored and shown
-    /// A failover has begun for a `lost` datacenter, which may have returned `broken` since (L17a). This is not
-    /// stored, and neither are the probes that would show the return.
-    enum class Source : std::uint8_t { other, lost, broken } source = Source::other;
+    /// A failover has begun for a `lost` datacenter, which may have `returned` since (L17a).
+    enum class Source : std::uint8_t { other, lost, returned } source = Source::other;
 
     bool waits() const { return wait.has_value(); }
     bool waits_for(Wait::Cause what) const { return wait && wait->cause == what; }
@@ -145,8 +147,10 @@ struct Switch {
     bool rolled_back() const { return rollback && rollback->done; }
     /// An automatic failover has fenced the primary, and has not begun to promote.
     bool awaits_automatic_promotion() const {
-        return !requested() && operator_name.empty() && fence.done() && step == SwitchStep::promote && !promotion_begun;
+        return is_automatic() && fence.done() && step <= SwitchStep::promote && !promotion_begun;
     }
+    /// No operator has requested or approved it.
+    bool is_automatic() const { return !requested() && operator_name.empty(); }
     /// It needs approval while its fence keeps the primary down.
     bool waits_behind_fence() const {
         return waits() && fence.done() && step <= SwitchStep::await_role && !waits_for(Wait::Cause::old_primary);
@@ -242,6 +246,8 @@ struct HookResult {
     std::string cannot_fence{};          ///< preflight: why an unreachable machine could not be fenced
     std::string to{};                    ///< as requested
     bool powered_off = false;            ///< fence: as in Fence
+    bool stopped_primary = false;        ///< fence: it has found a running primary, and has stopped it
+    bool delivered = false;              ///< fence: as in Fence
     std::optional<LostWrites> lost_writes{}; ///< rejoin
 };
 

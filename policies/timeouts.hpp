@@ -97,8 +97,8 @@ inline constexpr Duration backlog_awaited_for = 20s;
 inline constexpr Duration last_writes_arrive_within = 10s;
 /// A person's approval, or a hook, is waited for no longer than this.
 inline constexpr Duration approval_lasts = 24h;
-/// A link that keeps failing would otherwise have the primary stopped and started for ever.
-inline constexpr Duration turns_back_at_most_every = 10min;
+/// A primary that has been switched off may have written for this much longer than an isolated one (G2).
+inline constexpr Duration slow_power_off = 20s;
 
 static_assert(backlog_awaited_for < catch_up_lasts, "a backlog alone must not end a switchover");
 

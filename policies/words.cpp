@@ -50,9 +50,11 @@ std::string_view step_text(const Switch& s) { return s.waits() ? awaiting_approv
 std::string_view resume_text(const Switch& s) { return to_string(s.waits() ? s.step : s.resumed_at); }
 
 std::string fence_text(const Switch& s) {
+    if (s.waits_behind_fence() && s.no_loss())
+        return "Fairway has fenced the primary in " + s.from + " for a switchover, which has stopped";
     if (s.waits_behind_fence())
-        return "Fairway has fenced the primary in " + s.from + " for a " +
-               (s.no_loss() ? "switchover" : "failover") + ", which has stopped";
+        return std::string("Fairway has ") + (s.fence.powered_off ? "switched off" : "stopped") +
+               " the primary in " + s.from + " for a failover, which cannot continue";
     if (!s.fence.failed() && !s.fence.skipped()) return {};
     return "the fence of " + s.from + (s.fence.skipped() ? " was skipped" : " failed") +
            ", so the database there may still accept writes";

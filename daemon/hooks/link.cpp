@@ -79,6 +79,8 @@ void read_detail(policies::HookResult& result) {
     result.warnings = marked_lines(result.detail, "FAIRWAY_WARNING=");
     std::erase(result.warnings, "");
     result.powered_off = !marked_lines(result.detail, "FAIRWAY_POWERED_OFF=").empty();
+    result.stopped_primary = !marked_lines(result.detail, "FAIRWAY_STOPPED_PRIMARY=").empty();
+    result.delivered = !marked_lines(result.detail, "FAIRWAY_DELIVERED=").empty();
     result.lost_writes = lost_writes(marked_lines(result.detail, "FAIRWAY_LOST_COMMITS="));
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
     for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))

@@ -526,7 +526,8 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         return refused("switch " + id + " cannot be aborted: " + *why);
     const bool untouched = !past_return(*s.running, s.runbook.hook_running);
     const ServiceContext c = context(*index, now);
-    if (!s.running->requested() && !s.frozen && runbook_view(s, c, claims_of(s, c)).cause_holds)
+    const bool restarts_primary = rolls_back && s.running->awaits_automatic_promotion() && c.service.follows_primary();
+    if (!s.running->requested() && !s.frozen && !restarts_primary && runbook_view(s, c, claims_of(s, c)).cause_holds)
         return refused("switch " + id + " would restart at once, because its cause persists: " +
                        as_sentence(s.running->reason) +
                        (s.running->waits() ? " It does nothing without your approval." : "") +

@@ -21,7 +21,8 @@ std::string gist(const ServiceState& service) {
     if (!s) return service.rejoin ? "rejoin " + service.rejoin->switch_id + service.rejoin->failure : "";
     return s->id + ' ' + std::string(step_text(*s)) + ' ' + std::string(to_string(s->step)) +
            (s->approved ? " approved " : " ") + (s->fence.begun() ? "fenced " : "") +
-           (s->promotion_begun ? "promoted " : "") + s->to + s->wait_text() + s->instance +
+           (s->source == Switch::Source::returned ? "returned " : "") + (s->data_judged ? "judged " : "") +
+           (s->fence.voided ? "voided " : "") + (s->promotion_begun ? "promoted " : "") + s->to + s->wait_text() + s->instance +
            (s->trail.empty() ? "" : s->trail.back()) + s->progress_text;
 }
 

@@ -208,11 +208,13 @@ std::string past_severity(const IncidentPage& page, const PageContent& c) {
 }
 
 /// An operator who reads only the beginning has to know that waiting keeps the database down.
-std::set<std::string> fenced_primaries(const PageContent& c) {
-    std::set<std::string> sentences;
-    for (const ServiceReport* s : c.services)
-        if (s->running && s->running->waits_behind_fence())
-            sentences.insert(as_sentence(fence_text(*s->running)));
+/// Each sentence comes with the one that says how to start it again.
+std::map<std::string, std::string> fenced_primaries(const PageContent& c) {
+    std::map<std::string, std::string> sentences;
+    for (const ServiceReport* s : c.services) {
+        if (!s->running || !s->running->waits_behind_fence()) continue;
+        sentences.emplace(as_sentence(fence_text(*s->running)), s->stake ? as_sentence(s->stake->restart) : "");
+    }
     return sentences;
 }
 
@@ -251,7 +253,10 @@ std::string summary_of(const Report& r, const IncidentPage& page, const PageCont
     if (c.causes.empty() && !is_past) parts.push_back(page.outcome); // the previous process has seen them
     std::string text;
     for (const std::string& part : parts) text += (text.empty() || part.empty() ? "" : " ") + part;
-    for (const std::string& sentence : fenced_primaries(c)) text = beginning_with(sentence, std::move(text));
+    for (const auto& [stopped, restart] : fenced_primaries(c)) {
+        if (!restart.empty()) text = beginning_with(restart, std::move(text));
+        text = beginning_with(stopped, std::move(text));
+    }
     std::ranges::replace(text, '\n', ' ');
     return text;
 }

@@ -93,6 +93,7 @@ struct Stake {
     bool runs_elsewhere = false; ///< it must be approved here only if the node that runs the hooks is down
     std::vector<Offer> choices{}; ///< where the operator has to choose between several commands
     std::string unobserved{};     ///< the part of `loss` about a primary that may have gone on writing (L16)
+    std::string restart{}; ///< how to start the primary that an automatic failover has stopped
 };
 
 /// The latest run of the preflight hook with one datacenter as the target.

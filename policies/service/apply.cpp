@@ -110,8 +110,6 @@ void apply(Turn& t, SwitchDecision&& d) {
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
     if (d.ended) note_end(t.s, t.c, std::move(*d.ended));
-    const bool was_fenced = t.s.running && t.s.running->awaits_automatic_promotion();
-    if (was_fenced && d.running && d.running->rollback) t.s.runbook.turned_back = t.c.now.mono;
     t.s.running = std::move(d.running);
     t.s.runbook.hook_running = d.hook_running;
     t.s.runbook.drill_held = std::move(d.drill_held);

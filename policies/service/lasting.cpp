@@ -74,6 +74,11 @@ template<class A, Is<SwitchRecord> S> void describe(A& a, S& s) {
     a("wait_node", s.wait_node);
     a("powered_off", s.powered_off);
     a("promote_error", s.promote_error);
+    a("voided_fence", s.voided_fence);
+    a("delivered", s.delivered);
+    a("site_lost", s.site_lost);
+    a("site_returned", s.site_returned);
+    a("automatic_rollback", s.automatic_rollback);
 }
 
 template<class A, Is<Switch> S> void describe(A& a, S& s) {

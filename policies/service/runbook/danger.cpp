@@ -21,6 +21,18 @@ std::vector<std::string> texts_of(const Blockers& all, std::initializer_list<Blo
     return texts;
 }
 
+/// The last row of L17a. No approval promotes a target that is down or excluded.
+std::vector<Offer> ways_from_fence(const Switch& s, const Danger& danger, const std::string& approval) {
+    std::vector<Offer> ways;
+    if (!danger.unfence.empty())
+        ways.push_back({s.fence.powered_off ? "If the old primary does not start with its machine"
+                                            : "To start the old primary again",
+                        danger.unfence + (danger.frozen ? " --while-frozen" : "")});
+    if (std::ranges::count(danger.blockers, BlockerId::not_ready, &Blocker::id) == 0)
+        ways.push_back({"To promote " + s.to + " instead", approval, !danger.flags().empty()});
+    return ways;
+}
+
 } // namespace
 
 std::vector<std::string> Danger::two_primaries() const {
@@ -75,6 +87,7 @@ std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
     const bool risky = !flags.empty();
     if (s.rollback) return {{"To run the unfence hook", command, risky}};
     if (!danger.act().empty()) return {{"To continue anyway", command, true}};
+    if (!danger.restart.empty()) return ways_from_fence(s, danger, command);
     if (!danger.fence_again) return {{"To continue", command, risky}};
     const bool skips = danger.needs(Blocker::Flag::accept_two_primaries);
     return {{"If you have corrected the cause, run the fence again", command, risky},
@@ -103,6 +116,7 @@ std::string current_wait_text(const Switch& s, const Danger& danger) {
 OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
     std::string text;
     if (s.waits_behind_fence()) add_sentence(text, fence_text(s));
+    add_sentence(text, danger.restart);
     add_sentence(text, danger.text());
     for (const std::string& why : {s.reason, current_wait_text(s, danger)})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);

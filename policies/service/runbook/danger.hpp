@@ -14,6 +14,8 @@ struct Danger {
     std::string read_only{};  ///< why clients could not write after the switch; empty: they could
     bool fence_again = false; ///< a required fence has failed, and an approval runs it again
     bool frozen = false;      ///< a freeze holds the service
+    std::string restart{};    ///< how to start the primary that an automatic failover has stopped
+    std::string unfence{};    ///< the command that runs `unfence` for that; empty: there is no such hook
 
     std::vector<std::string> two_primaries() const; ///< why promoting would make two
     std::vector<std::string> data() const;          ///< what would be lost, or is not known about it

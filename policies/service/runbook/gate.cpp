@@ -119,6 +119,13 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     if (to && c.service.follows_primary() && !w.by_positions()) danger.loss = loss_of(s, c, *to);
     if (to) danger.read_only = nothing_is_promoted(c, *to);
     danger.fence_again = w.fence.failed() && fence_ahead(w, c.service);
+    if (w.awaits_automatic_promotion() && w.waits_behind_fence() && c.service.follows_primary()) {
+        const bool has_hook = can_roll_back(w, c.service);
+        if (has_hook) danger.unfence = "fairwayctl switch " + c.service.title() + " --abort";
+        danger.restart = w.fence.powered_off ? "to start it again, switch its machine on"
+                         : has_hook          ? "to start it again, abort the switch"
+                                             : "to start it again, undo the fence manually";
+    }
     return danger;
 }
 

@@ -1,6 +1,7 @@
 // The gate: whether the target has the data, and can take over (L16, G1, G2).
 #include "policies/service/cold.hpp"
 #include "policies/service/runbook/data_risk.hpp"
+#include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -24,8 +25,12 @@ constexpr Duration catch_up_probed_every = 500ms;
 void Gate::check_target(Blocker::Hold unverified) {
     if (!to_ || !follows() || w_.promotion_begun) return;
     const EndpointState& target = s_.endpoints[*to_];
+    const bool fenced = w_.awaits_automatic_promotion();
+    if (fenced && target.excluded) add(not_ready, asks, w_.to + " is out of rotation");
     if (!c_.service.has_cold_standbys()) {
-        if (application_is_down(target))
+        if (fenced && target_down(c_, *to_)) add(not_ready, asks, "the database in " + w_.to + " is down");
+        // It has passed until the fence began, and may fail only for lack of a primary.
+        if (application_is_down(target) && (!fenced || is_reversible(w_, c_)))
             add(target_unhealthy, asks,
                 "the application in " + w_.to +
                     " is unhealthy. Clients fail unless it recovers after the promotion",
@@ -64,7 +69,7 @@ void Gate::check_data() {
         w_.by_positions() && !by_hand && (w_.cause != SwitchCause::requested_failover || w_.fence.begun());
     // What was judged stays judged but for a lag that has grown: a dead primary cannot be sampled again.
     if (!to_ || proves || (w_.data_judged && !lag_exceeds(s_, c_, *to_))) return;
-    auto risk = rpo_guard(s_, c_, *to_);
+    auto risk = rpo_guard(s_, c_, *to_, leeway_of(w_, s_, c_));
     if (!risk) return;
     const auto lag = lag_of(s_, c_, *to_);
     add(data_at_risk, asks, std::move(*risk)).accepted &= !w_.shown_lag || !lag || *lag <= 2 * *w_.shown_lag;

@@ -2,6 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "policies/mistake.hpp"
+#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/service.hpp"
 
@@ -108,31 +109,45 @@ class Walk {
                                                     "possible. The failover rules apply instead");
         if (s_.by_positions() && lost_its_primary()) return skip_catch_up();
         if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
-        if (s_.awaits_automatic_promotion() && (!s_.waits() || waits_for_target())) return promote_or_turn_back();
+        if (s_.awaits_automatic_promotion()) return after_fence();
+        if (rolls_back && s_.rollback->automatic && s_.waits_for(Wait::Cause::blocker) &&
+            !foremost(view_.gate(GateStep::unfence)))
+            resume("the fence can be undone now");
         return take_step();
     }
 
-    bool waits_for_target() const {
-        if (!s_.waits_for(Wait::Cause::blocker)) return false;
-        const BlockerId id = s_.wait->blocker.id;
-        return id == BlockerId::data_at_risk || id == BlockerId::target_unhealthy;
+    /// The table of L17a.
+    bool after_fence() {
+        const AfterFence next = decide_after_fence(s_, view_);
+        out_.blockers = next.blockers;
+        out_.due = next.due;
+        switch (next.action) {
+        case AfterFence::Action::hold: return false;
+        case AfterFence::Action::end:
+            say(Change::switch_obsolete, Severity::warning, "the primary in " + s_.from + " accepts writes again");
+            out_.changed = out_.ended = true;
+            return false;
+        case AfterFence::Action::unfence:
+            give_up(next.refusal ? next.refusal->text
+                                 : s_.from + " was only unreachable, and the database in " + s_.to +
+                                       " may lack its last writes");
+            s_.rollback->automatic = true;
+            return true;
+        case AfterFence::Action::page:
+            if (Wait why = wait_for(*next.refusal); !s_.waits_for(why.cause) || s_.wait->blocker != why.blocker)
+                wait(s_.step, std::move(why));
+            return false;
+        case AfterFence::Action::promote: break;
+        }
+        if (!s_.waits()) return take_step();
+        resume(s_.to + " can take over now, so the switch continues");
+        take_step();
+        return !s_.waits();
     }
 
-    /// A primary that was only unreachable has writes that a promotion would lose (L17a).
-    bool promote_or_turn_back() {
-        if (should_turn_back(s_, view_)) {
-            const WallTime due = s_.fence.ended + std::chrono::ceil<WallTime::duration>(last_writes_arrive_within);
-            if (view_.now.wall >= due)
-                return give_up(s_.from + " was only unreachable, and the database in " + s_.to + " lacks its last writes");
-            out_.due = due;
-            return false;
-        }
-        // A lag that a restart has forgotten would pass the gate, too.
-        if (!s_.waits() || view_.target_data == TargetData::unknown || foremost(view_.gate(GateStep::promote)))
-            return take_step();
+    void resume(std::string why) {
         end_wait(s_, view_.service);
-        enter(s_.step, s_.to + " is healthy and within max_lag again, so the switch continues");
-        return true;
+        enter(s_.step, std::move(why));
     }
 
     bool take_step() {
@@ -257,6 +272,10 @@ class Walk {
     }
 
     bool run_or_pass() {
+        if (s_.step == SwitchStep::promote && s_.fence.voided) {
+            enter(SwitchStep::fence, "the fence may have been undone, so it runs again");
+            return true;
+        }
         out_.blockers = view_.gate(gate_step(s_.step));
         if (const Blocker* b = foremost(out_.blockers)) return stop_at(*b);
         const bool judges_data = s_.step >= SwitchStep::prepare && s_.step <= SwitchStep::failback &&
@@ -278,6 +297,7 @@ class Walk {
         expect(hook != Hook::Step::promote || !requires_fence(view_.service) || s_.from.empty() || s_.fence.done() ||
                    s_.fence.skipped(),
                "nothing is promoted without the required fence, unless an operator has skipped it");
+        expect(!promotes || !s_.fence.voided, "nothing is promoted on a fence that may have been undone");
         expect(!promotes || !s_.rollback, "a switch that is rolled back promotes nothing");
         hook_running_ = true;
         s_.progress_text.clear();
@@ -288,6 +308,7 @@ class Walk {
         const bool first_fence = hook == Hook::Step::fence && !s_.fence.begun();
         out_.changed |= first_fence || (promotes && !s_.promotion_begun);
         if (first_fence) s_.fence.state = Fence::State::begun;
+        if (hook == Hook::Step::unfence && s_.fence.done()) out_.changed |= !std::exchange(s_.fence.voided, true);
         s_.promotion_begun |= promotes;
         const std::string what = "the " + std::string(to_string(s_.step)) + " hook ";
         const bool locks = view_.needs_lock && hook != Hook::Step::preflight;
@@ -350,6 +371,20 @@ std::string as_clause(const HookResult& result) {
     return result.detail.substr(0, result.detail.size() - result.detail.ends_with('.'));
 }
 
+/// An order to switch the machine off stands even if the hook fails.
+Fence fence_after(const Fence& before, const HookResult& result, WallTime now) {
+    const bool powered_off = result.powered_off || before.powered_off;
+    if (result.ok)
+        return {.state = Fence::State::done,
+                .ended = now,
+                .powered_off = powered_off,
+                .delivered = result.delivered || (before.delivered && !result.stopped_primary)};
+    if (before.done() && !before.voided) return before;
+    return {.state = Fence::State::failed,
+            .failure = "the fence hook failed: " + as_clause(result),
+            .powered_off = powered_off};
+}
+
 /// Nothing that failed is repeated by itself. A planned switch is rolled back if it provably has promoted nothing.
 /// Otherwise an approval goes past a failed prepare, and runs any other hook again.
 void take_failure(Walk& walk, Switch& s, const HookResult& result, const RunbookView& view) {
@@ -365,6 +400,10 @@ void take_failure(Walk& walk, Switch& s, const HookResult& result, const Runbook
     if (ended == SwitchStep::failback && result.refused) { // it has rolled back by itself
         s.rollback = Rollback{std::move(what)};
         return walk.await_return("the failback hook has refused");
+    }
+    if (ended == SwitchStep::unfence && s.rollback->automatic) { // the last row of L17a
+        s.rollback.reset();
+        return walk.wait(SwitchStep::promote, {.text = std::move(what)});
     }
     if (s.no_loss() && !result.lost && can_roll_back(s, service)) {
         walk.give_up(std::move(what));
@@ -410,11 +449,8 @@ RunbookStep hook_ended(Switch& s, bool& hook_running, const HookResult& result, 
     ++s.progress;
     for (const std::string& warning : result.warnings)
         if (std::ranges::count(s.warnings, warning) == 0) s.warnings.push_back(warning);
-    if (fence && result.ok) 
-        s.fence = {.state = Fence::State::done,
- .ended = view.now.wall, .powered_off = result.powered_off || s.fence.powered_off};
-    if (fence && !s.fence.done())
-        s.fence = {.state = Fence::State::failed, .failure = "the fence hook failed: " + as_clause(result)};
+    if (fence) s.fence = fence_after(s.fence, result, view.now.wall);
+    if (fence && result.stopped_primary && s.source == Switch::Source::lost) s.source = Switch::Source::returned;
     Walk walk(s, hook_running, view);
     const std::string what = "the " + std::string(to_string(s.step)) + " hook ";
     add_to_trail(s, view.node, what + (result.ok ? "succeeded" : "failed: " + as_clause(result)),
@@ -461,6 +497,8 @@ void end_wait(Switch& s, const Service& service) {
                        s.step < SwitchStep::await_role;
     if (uncut && (s.by_positions() ? s.step != SwitchStep::promote : s.step == SwitchStep::catch_up))
         s.step = step_after(s, SwitchStep::prepare, service);
+    // The page has told an operator how to start the old primary.
+    s.fence.voided |= s.awaits_automatic_promotion();
     s.resumed_at = s.step;
     s.wait.reset();
 }
@@ -475,6 +513,7 @@ RunbookStep approve(Switch& s, bool& hook_running, const std::string& who, const
     if (owes_fence && two_primaries) s.fence.skip();
     if (owes_fence) s.step = two_primaries ? SwitchStep::promote : SwitchStep::fence;
     end_wait(s, view.service);
+    if (two_primaries && !s.rollback) s.fence.voided = false;
     s.approved = true;
     ++s.progress;
     s.operator_name = who;
@@ -492,11 +531,6 @@ RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view) {
     Walk walk(s, hook_running, view);
     walk.give_up(std::move(why));
     return std::move(walk).said();
-}
-
-bool should_turn_back(const Switch& s, const RunbookView& view) {
-    const bool reversible = !s.fence.powered_off && can_roll_back(s, view.service);
-    return reversible && view.source_returned && view.target_data != TargetData::complete;
 }
 
 } // namespace fairway::policies

@@ -10,9 +10,6 @@
 
 namespace fairway::policies {
 
-/// What the target has of the writes that are known of the fenced primary. The order is from the best.
-enum class TargetData : std::uint8_t { complete, lacks_writes, unknown };
-
 /// What the world looks like to a switch, as far as it matters for its next step.
 struct RunbookView {
     const Service& service;
@@ -34,9 +31,10 @@ struct RunbookView {
     std::string_view node{}; ///< in a cluster: this one's name, for the switch's trail
     bool needs_lock = false; ///< a hook waits for the database's lock in etcd before it starts
     bool starting = false;   ///< an answer has yet to move: that of a cold target (L16a), or a frozen one
-    /// These two are set while an automatic failover awaits its promotion (L17a).
-    bool source_returned = false;
-    TargetData target_data = TargetData::unknown;
+    /// These three are set while an automatic failover awaits its promotion (L17a).
+    bool source_writes = false; ///< its primary has accepted writes since the last step
+    bool reversible = false;    ///< `unfence` could start it again
+    bool misses_writes = false; ///< it has returned with writes that the target may lack
 };
 
 /// What a step of the runbook wants done.
@@ -72,8 +70,5 @@ void accept_two_primaries(Switch& s);
 
 /// Begins to undo the fence; can_roll_back() has to hold.
 RunbookStep roll_back(Switch& s, std::string why, const RunbookView& view);
-
-/// The failover turns back unless the last writes reach the target in time (L17a).
-bool should_turn_back(const Switch& s, const RunbookView& view);
 
 } // namespace fairway::policies

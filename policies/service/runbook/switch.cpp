@@ -6,6 +6,7 @@
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/data_risk.hpp"
+#include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/lock.hpp"
@@ -15,7 +16,6 @@
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/trigger.hpp"
-#include "policies/service/runbook/turn_back.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -86,7 +86,9 @@ class Stage {
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
+        replace_lost_target();
         watch_return();
+        if (s_.running) void_old_fence(c_.now.wall_at(s_.born));
         review_lag();
         const bool was_planned = waits() && d_.running->no_loss() && !d_.running->fence.begun();
         advance_runbook();
@@ -122,18 +124,46 @@ class Stage {
             return;
         const auto better = more_advanced_standby(running, s_, c_);
         if (!better) return;
-        const std::string from = std::exchange(running.to, c_.datacenter(*better));
-        if (c_.service.hooks.contains(Hook::Step::prepare)) running.step = SwitchStep::prepare;
-        begin_step("the database in " + running.to + " is ahead of the one in " + from +
-                   ", and is promoted instead");
+        change_target(*better, "the database in " + c_.datacenter(*better) + " is ahead of the one in " +
+                                   running.to + ", and is promoted instead");
+    }
+
+    /// The primary is fenced already, so no new failover would start at once (L17a).
+    void replace_lost_target() {
+        const Switch& w = *d_.running;
+        const auto to = c_.endpoint_in(w.to);
+        if (!to || !w.awaits_automatic_promotion() || d_.hook_running || !c_.service.follows_primary()) return;
+        if (!target_down(c_, *to) && !s_.endpoints[*to].excluded) return;
+        const auto other = best_standby(s_, c_);
+        if (other && other != to && !rpo_guard(s_, c_, *other, leeway_of(w, s_, c_)))
+            change_target(*other, c_.datacenter(*other) + " can take over, and " + w.to + " cannot any more");
+    }
+
+    void change_target(EndpointIndex to, const std::string& why) {
+        Switch& w = *d_.running;
+        w.to = c_.datacenter(to);
+        w.fence.delivered = false;
+        if (c_.service.hooks.contains(Hook::Step::prepare)) w.step = SwitchStep::prepare;
+        begin_step(why);
     }
 
     /// Neither a single probe of the lost datacenter nor a new position of the standby brings a turn (L17a).
     void watch_return() {
         Switch& w = *d_.running;
-        const bool fences = w.source == Switch::Source::lost && by_itself(w) && w.step <= SwitchStep::fence;
-        if (fences && returned_broken(w, c_)) w.source = Switch::Source::broken;
-        if (fences || w.awaits_automatic_promotion()) due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
+        const bool is_lost = w.source == Switch::Source::lost && w.is_automatic() && w.step <= SwitchStep::promote;
+        if (is_lost && w.fence.begun() && source_has_returned(w, c_)) {
+            w.source = Switch::Source::returned;
+            d_.durable = true;
+        }
+        if ((is_lost && !w.waits()) || w.awaits_automatic_promotion())
+            due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
+    }
+
+    /// The process that had the switch `until` then may have begun `unfence`, and that record may be lost.
+    void void_old_fence(WallTime until) {
+        Switch& w = *d_.running;
+        if (!w.awaits_automatic_promotion() || w.fence.powered_off || !can_roll_back(w, c_.service)) return;
+        if (until - w.fence.ended >= last_writes_arrive_within) d_.durable |= !std::exchange(w.fence.voided, true);
     }
 
     /// A restart forgets the lag and relies on `data_judged`, so that must not outlast a lag above `max_lag`.
@@ -141,7 +171,7 @@ class Stage {
         Switch& w = *d_.running;
         const auto to = c_.endpoint_in(w.to);
         if (!to || w.requested() || !w.operator_name.empty() || !w.fence.begun() || w.promotion_begun) return;
-        const bool at_risk = lag_exceeds(s_, c_, *to) && rpo_guard(s_, c_, *to);
+        const bool at_risk = lag_exceeds(s_, c_, *to) && rpo_guard(s_, c_, *to, leeway_of(w, s_, c_));
         const bool knows_lag = c_.now.at(w.started) >= s_.born && lag_of(s_, c_, *to);
         const bool judged = !at_risk && (w.data_judged || knows_lag);
         d_.durable |= judged != w.data_judged;
@@ -197,6 +227,7 @@ class Stage {
         if (interrupted && w.step == SwitchStep::promote && w.promotion_begun &&
             seat(s_, c_) == c_.endpoint_in(w.to))
             w.wait.reset();
+        void_old_fence(c_.now.wall);
         d_.hook_running = false;
         d_.durable = true;
         const std::string why = c_.votes->cluster.nodes[left->node].name + " had this switch and " +

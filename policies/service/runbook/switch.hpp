@@ -9,7 +9,6 @@ namespace fairway::policies {
 struct RunbookState {
     bool hook_running = false;          ///< hook_ended() clears it.
     std::string drill_held;             ///< The text says what a drill has not done for the service.
-    std::optional<Instant> turned_back; ///< A failover last turned back then (L17a).
 
     /// The switch that awaited the hook is gone.
     void forget_hook() { hook_running = false; }

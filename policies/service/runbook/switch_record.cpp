@@ -90,9 +90,14 @@ Wait wait_of(const SwitchRecord& r) {
 
 Fence fence_of(const SwitchRecord& r) {
     using State = Fence::State;
-    if (r.fenced) return {.state = State::done, .ended = *r.fenced, .powered_off = r.powered_off};
+    if (const auto ended = r.fenced ? r.fenced : r.voided_fence)
+        return {.state = State::done,
+                .ended = *ended,
+                .powered_off = r.powered_off,
+                .delivered = r.delivered,
+                .voided = !r.fenced};
     if (r.fence_begun && r.unfenced) return {.state = State::undone};
-    Fence fence{.failure = r.fence_failure};
+    Fence fence{.failure = r.fence_failure, .powered_off = r.powered_off};
     if (r.fence_begun) fence.state = r.fence_failure.empty() ? State::begun : State::failed;
     if (r.fence_skipped) fence.skip();
     return fence;
@@ -158,7 +163,11 @@ SwitchRecord record_of(const Switch& s) {
     r.fence_skipped = s.fence.skipped();
     r.fence_failure = s.fence.failure;
     r.powered_off = s.fence.powered_off;
-    if (s.fence.done()) r.fenced = s.fence.ended;
+    r.delivered = s.fence.delivered;
+    if (s.fence.done()) (s.fence.voided ? r.voided_fence : r.fenced) = s.fence.ended;
+    r.site_lost = s.source != Switch::Source::other;
+    r.site_returned = s.source == Switch::Source::returned;
+    r.automatic_rollback = s.rollback && s.rollback->automatic;
     r.unfenced = s.rolled_back() || s.fence.state == Fence::State::undone;
     if (s.rollback) r.given_up = s.rollback->why;
     r.no_loss = s.no_loss();
@@ -184,7 +193,8 @@ std::optional<Switch> switch_of(SwitchRecord record) {
     if (waits) s.wait = wait_of(record);
     if (record.no_loss) s.proof = record.by_positions ? Proof::positions : Proof::hooks;
     if (!record.given_up.empty() || s.step == SwitchStep::unfence)
-        s.rollback = Rollback{record.given_up, record.unfenced};
+        s.rollback = Rollback{record.given_up, record.unfenced, record.automatic_rollback};
+    if (record.site_lost) s.source = record.site_returned ? Switch::Source::returned : Switch::Source::lost;
     return s;
 }
 

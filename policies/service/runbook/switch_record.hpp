@@ -40,6 +40,10 @@ struct SwitchRecord {
     std::string wait_cause, wait_blocker, wait_node;
 
     bool powered_off = false; ///< format 7
+
+    // Format 10
+    std::optional<WallTime> voided_fence; ///< in place of `fenced`, so that no earlier version relies on it
+    bool delivered = false, site_lost = false, site_returned = false, automatic_rollback = false;
 };
 
 SwitchRecord record_of(const Switch& s);

@@ -3,11 +3,11 @@
 #include "policies/service/cold.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/runbook/data_risk.hpp"
+#include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/trigger.hpp"
-#include "policies/service/runbook/turn_back.hpp"
 #include "policies/service/unreadable.hpp"
 
 #include <algorithm>
@@ -67,12 +67,15 @@ bool primary_failed(const ServiceContext& c, EndpointIndex from) {
     return had && !(site.fresh && site.serves) && (site.ended() || target_down(c, from));
 }
 
-/// The old primary serves, by a probe that began after the last step.
-bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex from) {
+/// The old primary accepts writes, by a probe that began after the last step.
+bool source_writes(const Switch& running, const ServiceContext& c, EndpointIndex from) {
     const SiteClaim site = claim_of(from, c.bound[from], c.members, c.now.mono);
     const bool later = !running.stepped || site.latest_begun >= c.now.at(*running.stepped);
-    const bool writes = site.databases == 0 || (site.fresh && site.serves && !site.read_only && later);
-    return writes && !application_fails(c, from);
+    return site.databases == 0 || (site.fresh && site.serves && !site.read_only && later);
+}
+
+bool source_serves(const Switch& running, const ServiceContext& c, EndpointIndex from) {
+    return source_writes(running, c, from) && !application_fails(c, from);
 }
 
 /// A pair has no other standby. Its failover outlasts a failure of the target while the fence holds, and
@@ -115,7 +118,7 @@ bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex fr
 
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
     const bool paused = c.votes || running.fence.failed() || running.waits();
-    return paused && running.fence.begun() && !s.runbook.hook_running && running.step == SwitchStep::fence;
+    return paused && running.fence.begun() && !running.fence.voided && !s.runbook.hook_running && running.step == SwitchStep::fence;
 }
 
 Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c) {
@@ -223,14 +226,15 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     if (c.votes) view.node = c.model.node.name;
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
-    if (running.awaits_automatic_promotion()) {
-        view.source_returned = source_has_returned(running, s, c);
-        view.target_data = target_data(running, s, c);
+    // The end of such a switch would leave the primary stopped.
+    const bool holds_primary = running.awaits_automatic_promotion() && c.service.follows_primary();
+    if (holds_primary) {
+        view.source_writes = left && source_writes(running, c, *left);
+        view.reversible = is_reversible(running, c);
+        view.misses_writes = misses_last_writes(running, s, c);
     }
     if (to) {
-        // `unfence` needs only the target's database, to verify that it was not promoted.
-        const bool turns_back = should_turn_back(running, view) && !target_down(c, *to);
-        view.target_failed = target_failed(s, c, *to) && !turns_back && !awaits_only_standby(running, s, c) &&
+        view.target_failed = target_failed(s, c, *to) && !holds_primary && !awaits_only_standby(running, s, c) &&
                              !may_be_half_promoted(running, c, *to) && !is_tolerated(running, s, c, *to);
         view.lag = lag_of(s, c, *to);
     }

@@ -1,0 +1,25 @@
+// What an automatic failover does between its fence and its promotion: the table of L17a.
+#pragma once
+
+#include "policies/service/runbook/runbook.hpp"
+
+namespace fairway::policies {
+
+struct AfterFence {
+    enum class Action : std::uint8_t {
+        hold,    ///< nothing happens yet
+        unfence, ///< the first row
+        promote, ///< the second and the third row, which differ in the gate
+        page,    ///< the last row
+        end      ///< the old primary is back
+    };
+    Action action = Action::hold;
+    Blockers blockers{};              ///< their probes are awaited
+    std::optional<Blocker> refusal{}; ///< of the promotion
+    std::optional<WallTime> due{};
+};
+
+/// `s.awaits_automatic_promotion()` has to hold, and no hook may run.
+AfterFence decide_after_fence(const Switch& s, const RunbookView& view);
+
+} // namespace fairway::policies

@@ -1,0 +1,56 @@
+#include "policies/service/runbook/fence_evidence.hpp"
+
+#include "policies/service/runbook/site_data.hpp"
+#include "policies/service/runbook/steps.hpp"
+#include "policies/service/runbook/trigger.hpp"
+#include "policies/service/runbook/unobserved.hpp"
+#include "policies/timeouts.hpp"
+
+#include <algorithm>
+
+namespace fairway::policies {
+
+bool source_has_returned(const Switch& w, const ServiceContext& c) {
+    const auto from = c.endpoint_in(w.from);
+    if (!from) return false;
+    const auto has_passed = [began = c.now.at(w.started)](const MemberState& m) { return m.health.last_pass > began; };
+    const auto check_has_passed = [&](const BoundCheck& check) {
+        return !check.should_pass || check.members.empty() ||
+               std::ranges::any_of(check.members, [&](MemberSlot slot) { return has_passed(c.members[slot]); });
+    };
+    return c.any_member(*from, [&](const MemberState& m) { return m.health.claim.was_primary && has_passed(m); }) &&
+           std::ranges::all_of(c.bound[*from].application, check_has_passed);
+}
+
+bool is_reversible(const Switch& w, const ServiceContext& c) {
+    const auto from = c.endpoint_in(w.from);
+    if (!from || !c.service.follows_primary() || w.fence.powered_off || !can_roll_back(w, c.service)) return false;
+    // No hook reaches a silent datacenter. The fence may have reached it before any probe.
+    const auto is_outdated = [&](const MemberState& m) {
+        return looked_at(m) && m.health.last.begun < c.now.at(w.fence.ended);
+    };
+    return !site_is_silent(c, *from) || c.any_member(*from, is_outdated);
+}
+
+bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    const auto from = c.endpoint_in(w.from), to = c.endpoint_in(w.to);
+    if (w.source != Switch::Source::returned || w.fence.delivered || !from || !to) return false;
+    bool misses = false;
+    site_data(s, c, *to).each_counted([&](const MemberState& m, const SiteDatabase& database) {
+        if (m.synchronous || !database.max_lag) return;
+        // Only a fence that leaves the server running read-only lets a probe see its final position.
+        const bool is_final = follows_present_primary(s, m) && m.lag->sampled >= c.now.at(w.fence.ended);
+        misses |= !is_final || m.lag->at_least || m.lag->bytes > 0 || m.lag->time > 0s;
+    });
+    return misses;
+}
+
+Leeway leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+    const auto from = c.endpoint_in(w.from);
+    if (!from || !w.awaits_automatic_promotion()) return {};
+    const bool is_lost_and_off = w.source != Switch::Source::other && w.fence.powered_off;
+    return {.beyond_bound = is_lost_and_off ? std::optional(time_to_fence(s, c, *from) + slow_power_off) : std::nullopt,
+            .writes_ended = c.now.at(w.fence.ended)};
+}
+
+} // namespace fairway::policies
