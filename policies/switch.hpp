@@ -203,6 +203,8 @@ struct SwitchEnd {
     bool no_loss = false;     ///< as the switch was
     std::optional<LostWrites> lost_writes{}; ///< of_rejoin
     std::string promote_error{};             ///< It is that of the switch.
+    bool automatic = false;                  ///< It has fenced or promoted without an operator.
+    bool undone = false;                     ///< `unfence` has succeeded.
 };
 
 /// Ask to run one hook. The answer comes back as HookResult with the same switch id and step.

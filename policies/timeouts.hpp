@@ -65,6 +65,8 @@ inline constexpr Duration verdict_kept_for = 10min;
 inline constexpr Duration first_vote_within = 5s;
 /// So long the others may take to see what this node sees, before a person is asked.
 inline constexpr Duration others_catch_up = 10s;
+/// An automatic failover that has not helped the application is not repeated within this time.
+inline constexpr Duration failover_counts_for = 1h;
 /// A primary that has come and gone so often within so long is not left to the runbook alone.
 inline constexpr Duration losses_count_for = 10min;
 

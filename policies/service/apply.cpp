@@ -3,6 +3,7 @@
 #include "policies/service/provisional.hpp"
 #include "policies/service/runbook/superseded.hpp"
 #include "policies/service/runbook/switch_end.hpp"
+#include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/shared_claim.hpp"
 
 #include <algorithm>
@@ -101,6 +102,10 @@ void apply(Turn& t, FollowedSiteHealth&& d) {
     t.s.site_faults.unreadable = d.unreadable;
     t.noted |= d.site.losses != t.s.site.losses;
     t.s.site = std::move(d.site);
+    if (t.s.history.unproven && is_serving(t.s, t.c)) {
+        t.s.history.unproven = false;
+        t.noted = true;
+    }
 }
 
 void apply(Turn& t, SwitchDecision&& d) {

@@ -79,7 +79,7 @@ bool has_operations(const ServiceState& s, const ServiceContext& c) {
     if (s.running || s.rejoin || s.history.last || s.lost_writes || s.failed_promotion ||
         !s.history.ends.empty())
         return true;
-    if (!s.preflight.running.empty()) return true;
+    if (!s.preflight.running.empty() || s.history.failed_over || s.history.unproven) return true;
     if (!c.votes || (c.votes->switches.empty() && c.votes->rejoins.empty())) return false;
     const std::string title = c.service.title();
     return c.votes->switches.contains(title) || c.votes->rejoins.contains(title);

@@ -125,6 +125,8 @@ template<class A, Is<SwitchEnd> S> void describe(A& a, S& s) {
     a("no_loss", s.no_loss);
     a("lost_writes", s.lost_writes);
     a("promote_error", s.promote_error);
+    a("automatic", s.automatic);
+    a("undone", s.undone);
 }
 
 template<class A, Is<FailedPromotion> S> void describe(A& a, S& s) {
@@ -352,6 +354,8 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("kept", s.answer.kept);
     a("running", s.running);
     a("ends", s.history.ends);
+    a("failed_over", s.history.failed_over);
+    a("unproven", s.history.unproven);
     a("diverging_since", s.diverging_since);
     a("rejoin", s.rejoin);
     a.each("replaced", s.endpoints,

@@ -40,6 +40,7 @@ class Gate {
     std::string why_no_runner() const;
     void check_first_answer();
     void check_deletion();
+    void check_earlier_failovers();
     void check_standstill();
     void check_readiness();
     bool sees_no_leader(EndpointIndex e) const;

@@ -1,6 +1,7 @@
 // The gate: whether a switch begins by itself, or would after the loss of a datacenter (L15).
 #include "policies/health/dispute.hpp"
 #include "policies/service/commits.hpp"
+#include "policies/service/database.hpp"
 #include "policies/service/objects.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
@@ -13,6 +14,7 @@
 #include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/trigger.hpp"
 #include "policies/service/when.hpp"
+#include "policies/timeouts.hpp"
 
 namespace fairway::policies {
 
@@ -34,6 +36,7 @@ void Gate::check_start() {
             "the state cannot be written to disk, so a restart would lose the progress of the switch");
     if (const auto window = policies::hold_window(c_.model.rules, c_.now.wall, Held::failover))
         add(Blocker::Id::hold_window, asks, window->text()).due = c_.now.at(window->until);
+    if (follows()) check_earlier_failovers();
     if (e_.assumed) return check_readiness();
     check_frozen_followers();
     check_deletion();
@@ -69,6 +72,23 @@ void Gate::check_first_answer() {
     if (s_.endpoints[*from_].was_fit || c_.any_member(*from_, fails))
         add_if(outage_unproved, asks, mistyped(c_, *from_, SwitchCause::application_down));
     else add(outage_unproved, asks, "the application beside the primary in " + w_.from + " is recovering");
+}
+
+/// Under overload the application fails wherever the primary is, and a site that does not recover from an
+/// `unfence` would be fenced for ever.
+void Gate::check_earlier_failovers() {
+    for (const ServiceState* initiator : initiators_of(s_, c_)) {
+        const SwitchHistory& history = initiator->history;
+        if (history.unproven)
+            add(outage_unproved, asks,
+                "the primary in " + w_.from + " and its application have not passed since their fence was undone");
+        if (w_.cause != SwitchCause::application_down || !history.failed_over) continue;
+        if (const Instant until = *history.failed_over + failover_counts_for; c_.now.mono < until)
+            add(outage_unproved, asks,
+                "the database had an automatic failover at " + when(c_.now.wall_at(*history.failed_over), c_.now.wall) +
+                    ", and another one for its application may not help")
+                .due = until;
+    }
 }
 
 /// A deleted object takes the application away, and leaves the database as it is.

@@ -57,7 +57,14 @@ SwitchEnd end_of(const Switch& w, std::string reason, WallTime now) {
             .unfenced = w.step == SwitchStep::done && !fence_text(w).empty(),
             .powered_off = w.fence.powered_off,
             .no_loss = w.no_loss(),
-            .promote_error = w.promote_error};
+            .promote_error = w.promote_error,
+            .automatic = w.is_automatic() && (w.fence.begun() || w.promotion_begun),
+            .undone = w.fence.state == Fence::State::undone};
+}
+
+void SwitchHistory::remember_end(const SwitchEnd& end, Now now) {
+    if (end.automatic) failed_over = std::max(failed_over, std::optional(std::min(now.mono, now.at(end.at))));
+    if (end.undone || (end.done && !end.of_rejoin)) unproven = end.undone;
 }
 
 bool left_unfenced(const ServiceState& s, const std::string& datacenter) {
@@ -69,6 +76,7 @@ bool left_unfenced(const ServiceState& s, const std::string& datacenter) {
 
 void note_end(ServiceState& s, const ServiceContext& c, SwitchEnd end) {
     note_promotion_result(s, c, end);
+    if (c.service.follows_primary()) s.history.remember_end(end, c.now);
     const bool requested = end.cause >= SwitchCause::requested_failover;
     if (end.done || end.aborted || requested || !end.trail.empty()) s.history.untold.push_back(end);
     s.history.last = std::make_shared<SwitchEnd>(std::move(end));

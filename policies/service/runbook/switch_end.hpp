@@ -12,6 +12,11 @@ struct SwitchHistory {
     std::shared_ptr<const SwitchEnd> last; ///< note_end() writes it, or RecordSync for another node's switch.
     std::vector<SwitchEnd> ends;           ///< RecordSync keeps those of all nodes, oldest first.
     std::vector<SwitchEnd> untold; ///< Switches and rejoins append their ends, and RecordSync sends them.
+    /// remember_end() writes these two, which hold the next automatic failover back (L15).
+    std::optional<Instant> failed_over{}; ///< when the latest automatic failover ended
+    bool unproven = false;                ///< the fence was undone, and that site has not served since
+
+    void remember_end(const SwitchEnd& end, Now now);
 };
 
 /// Binds a new switch to the present term. In a cluster it also gets its instance.

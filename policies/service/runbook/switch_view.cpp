@@ -109,6 +109,14 @@ bool is_tolerated(const Switch& w, const ServiceState& s, const ServiceContext& 
 
 } // namespace
 
+bool is_serving(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed) return false;
+    const EndpointIndex e = s.followed->endpoint;
+    return source_writes({}, c, e) &&
+           assess(c.service, c.service.endpoints[e], c.bound[e], c.members, Measure::passing).application ==
+               Readiness::ready;
+}
+
 bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex from, SwitchCause cause) {
     const bool fails = application_fails(c, from) || group_fails(s.endpoints[from]);
     if (fails && (cause == SwitchCause::requested_failover || !c.service.follows_primary())) return false;

@@ -24,6 +24,9 @@ inline bool application_is_down(const EndpointState& e) {
 /// fails. Of a cold standby only the copy counts.
 bool target_failed(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 
+/// The followed primary accepts writes, and the application beside it passes.
+bool is_serving(const ServiceState& s, const ServiceContext& c);
+
 /// All databases there are down.
 bool target_down(const ServiceContext& c, EndpointIndex to);
 /// A database there passes, and is neither a primary nor a standby.
