@@ -374,6 +374,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     for (const std::string& why : {w.reason, current_wait_text(w, danger)})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
+    if (w.has_to_move()) add_sentence(stake.known, unreached_nodes_text(c));
     if (w.rollback) add_sentence(stake.known, "the switch is rolled back: " + w.rollback->why);
     if (w.rollback) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
     if (to && w.has_to_move() && danger.data().empty() &&

@@ -260,6 +260,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     if (!draft.no_loss() && c.service.hooks.contains(Hook::Step::promote))
         add_sentence(caveat, unobserved_writes(s, c, to));
     add_sentence(caveat, followers_text(s, c, dc));
+    add_sentence(caveat, unreached_nodes_text(c));
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
     s.runbook.forget_hook();
@@ -443,6 +444,7 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     const ServiceState& s = services[*index];
     if (std::string others = followers_text(s, c, draft.to); !others.empty())
         result.details.push_back(std::move(others));
+    if (const std::string away = unreached_nodes_text(c); !away.empty()) result.details.push_back(as_sentence(away));
     for (const Blocker& b : danger_of(s, c, draft, claims_of(s, c)).blockers) {
         if (b.id == Blocker::Id::old_primary && !b.first.empty())
             result.details.push_back("Before it promotes, it waits until you have stopped the database in " +

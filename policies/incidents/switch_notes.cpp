@@ -32,6 +32,17 @@ std::string switch_sentence(const SwitchNote& n, const std::string& services, Wa
            fence_clause(n) + ".";
 }
 
+/// The old primary starts as a primary. Only the rejoin hook stops it, and an unlinked node would answer with it.
+std::string precondition_of_power_on(const std::string& site, const Report& report) {
+    std::vector<std::string> unlinked;
+    if (report.cluster)
+        for (const ClusterReport::Node& node : report.cluster->nodes)
+            if (node.datacenter == site && !node.heard && !node.witness) unlinked.push_back(node.name);
+    if (!report.cluster || report.cluster->nodes.size() < 3) return {};
+    return "before that, restore the private network to " + site +
+           (unlinked.empty() ? "" : ", and wait until " + listed(unlinked) + " is connected");
+}
+
 } // namespace
 
 std::string some_names(const std::vector<std::string>& names, std::size_t most) {
@@ -95,6 +106,7 @@ std::string work_left(const std::set<SwitchNote>& notes, const Report& report) {
         if (is_off)
             line = "The last writes in " + n.from +
                    " may be lost. Its machine stays off until someone switches it on.";
+        if (is_off) add_sentence(line, precondition_of_power_on(n.from, report));
         add_sentence(line, s.rejoins ? std::string("The rejoin hook ") + (is_off ? "then " : "") +
                                            "makes the database in " + n.from + " a standby"
                                      : "Make the database in " + n.from + " a standby of " + n.to);

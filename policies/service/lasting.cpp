@@ -407,6 +407,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
     a("pair_sole", s.pair.basis == Basis::sole,
       [&](auto sole) { s.pair.basis = sole ? Basis::sole : s.pair.basis; });
     a("doubts_standby", s.pair.doubts_standby);
+    a("doubts_break", s.pair.doubts_break);
     if (!A::reads || s.start.warm()) describe_told(a, s);
 }
 

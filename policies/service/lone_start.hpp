@@ -1,5 +1,5 @@
-// A node of a cluster that has started without the others cannot know whether they have replaced the primary
-// beside it (L27).
+// A node of a cluster cannot know whether the others have replaced the primary beside it, if it has started
+// without them, or if that primary has stopped while the node was cut off (L27).
 #pragma once
 
 #include "config/message.hpp"

@@ -41,28 +41,6 @@ bool is_connected(const ServiceState& s, const ServiceContext& c) {
            (c.votes->peers[peer].since >= interrupted || c.now.mono - interrupted >= dead_link_noticed);
 }
 
-bool has_failed_as_primary(const MemberState& m) {
-    const Observation& last = m.health.last;
-    return m.health.claim.known == Role::primary && last.outcome == Outcome::fail && !last.inconclusive();
-}
-
-/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the
-/// same. A verdict that only rests on earlier probes is no break.
-bool is_broken(const SiteClaim& site, const ServiceContext& c) {
-    const auto has_failed_twice = [](const MemberState& m) {
-        const CheckTiming& timing = m.spec.check->timing;
-        return m.health.held && has_failed_as_primary(m) &&
-               m.health.last.begun - m.health.claim.claimed > timing.interval + timing.timeout / 2;
-    };
-    const auto is_primary = [&](const MemberState& m) {
-        const Observation& last = m.health.last;
-        return m.health.passed() && last.facts->role == Role::primary &&
-               c.now.mono - last.ended <= believed_for(m.spec.check->timing);
-    };
-    const bool has_ended = site.ended() && !c.any_member(site.endpoint, is_primary);
-    return has_ended || c.any_member(site.endpoint, site.fresh ? +has_failed_twice : has_failed_as_primary);
-}
-
 /// It claims the role with a higher epoch than the followed primary.
 bool is_promoted(const SiteClaim& site, const ServiceState& s) {
     return s.followed && site.fresh && !site.superseded && site.epoch > s.followed->epoch;
@@ -325,7 +303,7 @@ PairStanding after_reconnection(PairStanding standing, Instant now) {
 
 PairStanding after_accepted_claim(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     PairStanding next = s.pair;
-    next.doubts_standby = false;
+    next.doubts_standby = next.doubts_break = false;
     const auto sites = sites_of(c);
     if ((sites ? sites->own : site_in_larger_cluster(c)) == e) next.basis = Basis::sole;
     return next;

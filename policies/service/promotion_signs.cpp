@@ -1,11 +1,32 @@
 #include "policies/service/promotion_signs.hpp"
 
+#include "policies/health/readiness.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/runbook/standbys.hpp"
 
 #include <algorithm>
 
 namespace fairway::policies {
+
+static bool has_failed_as_primary(const MemberState& m) {
+    const Observation& last = m.health.last;
+    return m.health.claim.known == Role::primary && last.outcome == Outcome::fail && !last.inconclusive();
+}
+
+bool is_broken(const SiteClaim& site, const ServiceContext& c) {
+    const auto has_failed_twice = [](const MemberState& m) {
+        const CheckTiming& timing = m.spec.check->timing;
+        return m.health.held && has_failed_as_primary(m) &&
+               m.health.last.begun - m.health.claim.claimed > timing.interval + timing.timeout / 2;
+    };
+    const auto is_primary = [&](const MemberState& m) {
+        const Observation& last = m.health.last;
+        return m.health.passed() && last.facts->role == Role::primary &&
+               c.now.mono - last.ended <= believed_for(m.spec.check->timing);
+    };
+    const bool has_ended = site.ended() && !c.any_member(site.endpoint, is_primary);
+    return has_ended || c.any_member(site.endpoint, site.fresh ? +has_failed_twice : has_failed_as_primary);
+}
 
 bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const ServiceContext& c) {
     if (!site.ended()) return false;

@@ -10,4 +10,8 @@ bool is_seen_as_standby(const SiteClaim& site, const ServiceState& s, const Serv
 /// Only a hook can replace the primary without an operator.
 bool may_be_failed_over(const ServiceState& s, const ServiceContext& c);
 
+/// The claim has ended. An isolated node believes no timeout (L4), but here it has to: a fence looks the
+/// same. A verdict that only rests on earlier probes is no break.
+bool is_broken(const SiteClaim& site, const ServiceContext& c);
+
 } // namespace fairway::policies

@@ -12,6 +12,7 @@
 #include "policies/timeouts.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <tuple>
 
 namespace fairway::policies {
@@ -429,6 +430,15 @@ std::string may_run_elsewhere(const ServiceContext& c, std::string_view to) {
     if ((has_runbook(votes.self(), to, c) && !has_rival) || away == 0 || other_sole_runner(c, to)) return {};
     return (votes.is_pair() ? "the other name server of the pair" : "the name server with the runbook") +
            (" may run the same hooks" + unheard);
+}
+
+std::string unreached_nodes_text(const ServiceContext& c) {
+    if (!c.votes || c.votes->peers.size() < 3 || !c.service.follows_primary()) return {};
+    const NodeSet away = absent_nodes(*c.votes, false);
+    if (away == 0) return {};
+    return "the switch will not be known to " + c.votes->names(away) + " until " +
+           (std::has_single_bit(away) ? "it reaches" : "they reach") + " the other name servers" +
+           (c.votes->cluster.etcd ? " or etcd" : "");
 }
 
 std::string never_runs_hooks(const ServiceContext& c) {

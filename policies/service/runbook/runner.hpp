@@ -92,4 +92,7 @@ std::string may_run_elsewhere(const ServiceContext& c, std::string_view to);
 /// Why this node runs no hook of the service whatever is approved; empty: it may.
 std::string never_runs_hooks(const ServiceContext& c);
 
+/// Which of three or more nodes will not learn of a switch now; empty: all will.
+std::string unreached_nodes_text(const ServiceContext& c);
+
 } // namespace fairway::policies

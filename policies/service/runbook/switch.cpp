@@ -435,8 +435,10 @@ class Stage {
         d_.hook_running = false;
         d_.durable = true;
         const Switch& running = *d_.running;
-        const std::string text =
+        std::string text =
             wait.empty() ? running.reason : waiting_text(running, danger_of(s_, c_, running, claims_)).text();
+        if (const std::string away = unreached_nodes_text(c_); wait.empty() && !away.empty())
+            text = as_sentence(text) + " " + as_sentence(away);
         auto& said = d_.notes.say(c_, wait.empty() ? Change::switch_started : Change::switch_waiting,
                                   Severity::critical, text);
         said.subject = running.id;
