@@ -239,7 +239,11 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.coming_failover = coming_failover(s, c);
     r.moved_by_another = !s.running && moving_switch(s, c);
     r.stores_unreached = answers_unreached_stores(s, c);
-    r.unconfirmed = r.state == ServiceStatus::abstains || r.stores_unreached || is_only_out_of_reach(s, c);
+    r.database_times_out = r.state != ServiceStatus::abstains && s.followed && !s.endpoints[s.followed->endpoint].fit &&
+                           only_database_times_out(s, c);
+    r.minority_view = r.database_times_out && is_minority_view(s, c);
+    r.unconfirmed = r.state == ServiceStatus::abstains || r.stores_unreached || r.database_times_out ||
+                    is_only_out_of_reach(s, c);
     r.rejoins = c.service.hooks.contains(Hook::Step::rejoin);
     r.has_unlinked_servers = c.service.has_unlinked_servers;
     r.has_database = c.service.stateful.has_value();
@@ -374,6 +378,7 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     for (const std::string& why : {w.reason, current_wait_text(w, danger)})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
+    add_sentence(stake.known, danger.first_check);
     if (w.has_to_move()) add_sentence(stake.known, unreached_nodes_text(c));
     if (w.rollback) add_sentence(stake.known, "the switch is rolled back: " + w.rollback->why);
     if (w.rollback) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");

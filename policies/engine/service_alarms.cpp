@@ -101,7 +101,7 @@ class Alarms {
         if (s_.absence.no_primary || s_.absence.critical) {
             Alarm& a = add_outage(AlarmId::no_primary, reason_text(s_, c_),
                                   s_.absence.unclaimed_since.value_or(s_.answer.since));
-            if (s_.absence.critical) a.severity = Severity::critical;
+            if (s_.absence.critical && !is_minority_view(s_, c_)) a.severity = Severity::critical;
         }
         if (const auto since = s_.pair.abstains_since; since && c_.now.mono - *since >= abstention_may_pass)
             add(AlarmId::abstains, abstention_text(s_, c_), *since);
@@ -131,10 +131,12 @@ class Alarms {
                 add(AlarmId::not_started, start_text(s_, c_), *s_.endpoints[e].cold_start.since, dc(e));
             if (!is_starting(s_, c_)) a.severity = Severity::critical;
         }
-        if (s_.running && s_.running->waits())
-            add(AlarmId::approval,
-                waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
-                c_.now.at(s_.running->step_since), s_.running->to);
+        if (s_.running && s_.running->waits()) {
+            Alarm& a = add(AlarmId::approval,
+                           waiting_text(*s_.running, danger_of(s_, c_, *s_.running, claims_of(s_, c_))),
+                           c_.now.at(s_.running->step_since), s_.running->to);
+            if (!s_.running->requested() && is_minority_view(s_, c_)) a.severity = Severity::warning;
+        }
         overdue_fence();
         if (const auto rejoin = stalled_rejoin(s_, c_))
             add(AlarmId::rejoin,

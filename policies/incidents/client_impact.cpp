@@ -57,6 +57,7 @@ bool serves_unhealthy(const Report& r, const Alarm& a, const ServiceReport& s) {
 } // namespace
 
 bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {
+    if (s.minority_view) return false;
     if (a.id == AlarmId::endpoint_unfit || a.id == AlarmId::braked) return serves_unhealthy(r, a, s);
     if (a.id == AlarmId::dead_address) return a.severity == Severity::critical;
     if (!is_of_class(a, alarm_class::outage) || s.stores_unreached) return false;

@@ -143,7 +143,7 @@ std::string clock_time(WallTime t) { return fairway::to_string(t).substr(11, 8) 
 
 /// "Clients of shop are failing. www is served from west."
 std::string client_experience(const Report& r, const PageContent& c) {
-    std::vector<std::string> failing, unknown;
+    std::vector<std::string> failing, unknown, passing;
     std::map<std::string, std::vector<std::string>> served; // by their sites
     for (const ServiceReport* s : c.services) {
         std::vector<std::string> sites;
@@ -152,12 +152,16 @@ std::string client_experience(const Report& r, const PageContent& c) {
         // The new primary is seen one probe before it is followed.
         const auto& w = s->running;
         const bool is_fenced = w && !w->requested() && w->fence.done() && sites == std::vector{w->from};
-        if (s->unconfirmed && r.cluster) unknown.push_back(s->name);
+        if (s->database_times_out) passing.push_back(s->name);
+        else if (s->unconfirmed && r.cluster) unknown.push_back(s->name);
         else if (s->failing || is_down(*s) || is_fenced) failing.push_back(s->name);
         else if (!sites.empty()) served[some_names(sites, most_in_summary)].push_back(s->name);
     }
     std::string text;
     if (!failing.empty()) text = "Clients of " + some_names(failing, most_in_summary) + " are failing.";
+    if (!passing.empty())
+        add_sentence(text, "the application of " + some_names(passing, most_in_summary) +
+                               " passes, and only the probes of its database time out");
     if (!unknown.empty())
         text += (text.empty() ? "" : " ") + r.cluster->self + " cannot tell whether clients of " +
                 some_names(unknown, most_in_summary) + " are served.";

@@ -194,6 +194,8 @@ struct ServiceReport {
     bool failing = false;                 ///< its checks show that its clients are failing
     bool unconfirmed = false;             ///< other name servers may serve its clients, unknown to this one
     bool stores_unreached = false;        ///< only timeouts on a node without a majority make it `all_down`
+    bool database_times_out = false;      ///< its application passes, so it is `unconfirmed`
+    bool minority_view = false;           ///< that is so for a node without a majority
     bool store_stalled = false; ///< no member of its store commits (L14a)
     Severity trouble = Severity::info;    ///< of the worst one that is no planned work
     std::string incident{};               ///< that of the worst one; empty: it has no alarm

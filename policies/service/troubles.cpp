@@ -7,6 +7,7 @@
 #include "policies/service/ranking.hpp"
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/prospect.hpp"
+#include "policies/service/runbook/switch.hpp"
 #include "policies/service/runbook/trigger.hpp"
 #include "policies/service/steering.hpp"
 
@@ -104,8 +105,39 @@ bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c) {
     });
 }
 
+bool only_database_times_out(const ServiceState& s, const ServiceContext& c) {
+    if (!s.followed || !c.service.follows_primary()) return false;
+    const EndpointIndex e = s.followed->endpoint;
+    const auto has_targets = [](const BoundCheck& b) { return !b.members.empty(); };
+    if (std::ranges::none_of(c.bound[e].application, has_targets) || application_fails(c, e) ||
+        s.endpoints[e].assessment.application != Readiness::ready)
+        return false;
+    const auto is_former_primary = [](const MemberState& m) {
+        return m.spec.stateful && m.health.claim.known == Role::primary;
+    };
+    const auto responds = [&](const MemberState& m) {
+        return is_former_primary(m) && !is_silence(m.health.last.reason);
+    };
+    // The verdict outlasts the timeouts by the hold-down.
+    const auto recovers = [&](const MemberState& m) {
+        return is_former_primary(m) && m.health.passed() && m.health.last.facts->role == Role::primary;
+    };
+    if (!c.any_member(e, is_former_primary) || (c.any_member(e, responds) && !c.any_member(e, recovers)))
+        return false;
+    const Switch* w = moving_switch(s, c);
+    return !w || !w->fence.begun();
+}
+
+bool is_minority_view(const ServiceState& s, const ServiceContext& c) {
+    return c.votes && c.votes->peers.size() >= 3 && !c.votes->are_majority(c.votes->present()) &&
+           only_database_times_out(s, c);
+}
+
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
-    std::string text = is_only_out_of_reach(s, c)
+    std::string text = only_database_times_out(s, c)
+                           ? "The database in " + c.datacenter(s.followed->endpoint) +
+                                 " times out, while the application there passes."
+                       : is_only_out_of_reach(s, c)
                            ? c.model.node.name + " reaches no database that accepts writes."
                            : "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));

@@ -121,6 +121,7 @@ OperatorMessage waiting_text(const Switch& s, const Danger& danger) {
     for (const std::string& why : {s.reason, current_wait_text(s, danger)})
         if (text.find(as_sentence(why)) == text.npos) add_sentence(text, why);
     if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
+    add_sentence(text, danger.first_check);
     return {text, ways_on(s, danger)};
 }
 

@@ -16,6 +16,7 @@ struct Danger {
     bool frozen = false;      ///< a freeze holds the service
     std::string restart{};    ///< how to start the primary that an automatic failover has stopped
     std::string unfence{};    ///< the command that runs `unfence` for that; empty: there is no such hook
+    std::string first_check{}; ///< what an operator has to find out before an approval
 
     std::vector<std::string> two_primaries() const; ///< why promoting would make two
     std::vector<std::string> data() const;          ///< what would be lost, or is not known about it

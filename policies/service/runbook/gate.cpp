@@ -9,6 +9,7 @@
 #include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/unobserved.hpp"
+#include "policies/service/troubles.hpp"
 
 #include <algorithm>
 
@@ -119,6 +120,9 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     if (to && c.service.follows_primary() && !w.by_positions()) danger.loss = loss_of(s, c, *to);
     if (to) danger.read_only = nothing_is_promoted(c, *to);
     danger.fence_again = w.fence.failed() && fence_ahead(w, c.service);
+    if (!w.requested() && only_database_times_out(s, c))
+        danger.first_check = "first check from another network whether " + w.from +
+                             " still serves clients, and approve only if it does not";
     if (w.awaits_automatic_promotion() && w.waits_behind_fence() && c.service.follows_primary()) {
         const bool has_hook = can_roll_back(w, c.service);
         if (has_hook) danger.unfence = "fairwayctl switch " + c.service.title() + " --abort";
