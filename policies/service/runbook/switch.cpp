@@ -83,6 +83,7 @@ class Stage {
         go_on_with_records();
         go_on_with_peer();
         judge_waiting_anew();
+        end_outdated_request();
         if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
@@ -318,6 +319,17 @@ class Stage {
         const auto to = follows ? best_standby(s_, c_) : c_.endpoint_in(running.to);
         if (to && needs_operator(at_start(cause, *to)).empty())
             end_waiting("no approval is needed any more, so the switch is re-evaluated");
+    }
+
+    /// The command of a switchover has exited when it stopped for the lag. Nobody expects it to continue later,
+    /// and its request for approval would state a risk that is gone.
+    void end_outdated_request() {
+        if (!waits()) return;
+        const Switch& w = *d_.running;
+        const bool untouched = w.requested() && w.no_loss() && !w.fence.begun() && !w.promotion_begun;
+        if (!untouched || w.rollback || w.wait->blocker.id != BlockerId::data_at_risk) return;
+        if (is_still_blocked()) return due(c_.now.mono + 1s); // A falling lag brings no turn.
+        end_waiting(w.to + " has caught up. Nothing was fenced, so request the switch again");
     }
 
     /// The first step has conditions that the start has not, and a new switch would stop at the same one.
