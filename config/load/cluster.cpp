@@ -40,6 +40,9 @@ void read_cluster_node(const Node::Member& member, std::vector<ClusterNode>& nod
     const Mapping m(member.value, "cluster.nodes.*", b.problems);
     if (m.read("datacenter", node.datacenter)) plain_name(*m.get("datacenter"), b.problems);
     read_url(m, node);
+    m.read("etcd_host", node.etcd_host);
+    if (node.etcd_host.starts_with('[') && node.etcd_host.ends_with(']'))
+        node.etcd_host = node.etcd_host.substr(1, node.etcd_host.size() - 2);
     m.choose("role", node.witness, {{"full", false}, {"witness", true}});
     nodes.push_back(std::move(node));
 }
@@ -165,10 +168,15 @@ void review_places_of_etcd(const Mapping& m, const Cluster& c, Binding& b) {
         url.remove_prefix(url.rfind('/') + 1);
         const std::string_view host =
             url.starts_with('[') ? url.substr(1, url.find(']') - 1) : url.substr(0, url.find(':'));
-        const auto node = std::ranges::find(c.nodes, host, &ClusterNode::host);
+        const auto node = std::ranges::find_if(
+            c.nodes, [&](const ClusterNode& n) { return n.host == host || n.etcd_host == host; });
         ++members[node == c.nodes.end() ? std::string(host) : node->datacenter];
         b.model.cluster.etcd.hosts.push_back(node == c.nodes.end() ? std::nullopt : c.find(node->name));
     }
+    for (const ClusterNode& node : c.nodes)
+        if (!node.etcd_host.empty() && std::ranges::count(b.model.cluster.etcd.hosts, c.find(node.name)) == 0)
+            b.problems.warning(m.place(), "`etcd_host` of " + node.name + " is " + node.etcd_host +
+                                              ", which is the host of none of `cluster.etcd.endpoints`");
     for (const auto& [place, there] : members) {
         if (2 * there <= c.etcd.endpoints.size()) continue;
         b.problems.warning(

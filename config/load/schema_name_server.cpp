@@ -44,6 +44,9 @@ constexpr Key name_server_keys[] = {
     Key{"cluster.nodes.*.url", url, "",
         "The URL at which the other nodes reach this node: `https://HOST:PORT`."}
         .always(),
+    {"cluster.nodes.*.etcd_host", text, "the host of `url`",
+     "The address or name by which `cluster.etcd.endpoints` lists the member of etcd on this node's machine. "
+     "It tells Fairway which datacenter takes that member with it."},
     Key{"cluster.nodes.*.role", word, "full", "A `witness` probes targets and votes, but serves no DNS."}
         .one_of("full | witness"),
     Key{"cluster.tls", mapping, "",
