@@ -114,6 +114,8 @@ void Runbook::finish(std::size_t which, std::string wrong) {
                       ? job.program.cannot_fence
                       : "",
               .powered_off = (run.ok || driven) && run.cuts_power,
+              .stopped_primary = run.ok && run.stopped_primary,
+              .delivered = run.ok && run.delivered,
               .lost_writes = run.step == Hook::Step::rejoin ? job.program.lost_writes : std::nullopt});
 }
 

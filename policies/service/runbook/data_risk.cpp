@@ -135,9 +135,7 @@ std::optional<Instant> outlived_by_application(const MemberState& m, Duration li
     return std::nullopt;
 }
 
-} // namespace
-
-std::string at_risk(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
+std::string risk_of(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
                     const ServiceContext& c, const Leeway& leeway) {
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
     if (!database.max_lag) return "the data loss is unknown, because no max_lag is configured";
@@ -171,6 +169,13 @@ std::string at_risk(const MemberState& m, const SiteDatabase& database, const Se
     return m.lag->at_least ? unknown : "";
 }
 
+} // namespace
+
+std::string at_risk(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
+                    const ServiceContext& c) {
+    return risk_of(m, database, s, c, {});
+}
+
 bool follows_present_primary(const ServiceState& s, const MemberState& m) {
     // Each database of a datacenter counts its own epochs. That of another one is compared with its lag.
     const std::string& system = m.health.claim.system;
@@ -202,7 +207,7 @@ std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext
     data.each_counted([&](const MemberState& m, const SiteDatabase& database) {
         const auto lag = m.lag ? std::optional(m.lag->time) : std::nullopt;
         if ((limited && !database.max_lag) || (risk && lag <= worst)) return;
-        if (std::string why = at_risk(m, database, s, c, leeway); !why.empty()) risk = std::move(why), worst = lag;
+        if (std::string why = risk_of(m, database, s, c, leeway); !why.empty()) risk = std::move(why), worst = lag;
     });
     return risk;
 }

@@ -111,7 +111,7 @@ void ClientJudge::look() {
             else misdirected_.erase(server->name + s.drawn.label);
         }
     for (const DrawnService& s : setup.services)
-        if (has_three_nodes && s.follows && stage_.story.stepped)
+        if (has_three_nodes && s.follows && stage_.database_of(s) && stage_.story.stepped)
             judge_pages(s, writers[s.label] == stage_.servers.size());
 }
 

@@ -113,7 +113,9 @@ class ServiceDraw {
         s_.cold = !standby.empty() && standby != "warm";
         if (!standby.empty()) key("standby: " + standby);
         const std::string failover = word(r_, {"automatic", "automatic", "{mode: auto}", "approval"});
-        key("failover: " + (standby == "backup" ? "approval" : failover));
+        const bool waits = number_ == 0 && setup_.failover_after > 0s && failover != "approval";
+        const std::string delayed = "{mode: automatic, after: " + fairway::to_string(setup_.failover_after) + "}";
+        key("failover: " + (standby == "backup" ? "approval" : waits ? delayed : failover));
         key(maybe(r_, 0.3,
                   "on_no_primary: " + word(r_, {"hold", s_.cold ? "hold" : "standby", "on_all_down"})));
         key("no_primary_hold: " + fairway::to_string(setup_.no_primary_hold));
@@ -345,6 +347,7 @@ void draw_nodes(Random r, Setup& s, const SetupWishes& wishes) {
 void draw_surroundings(Random r, Setup& s, const SetupWishes& wishes) {
     if (wishes.cluster && !wishes.same_view && r.chance(0.5))
         s.shipped_fence = {.connect_timeout = 2s, .power_off_takes = r.between(200ms, 2s)};
+    if (r.chance(wishes.as_printed ? 0.6 : 0.15)) s.failover_after = wishes.as_printed ? 30s : 12s;
     if (!wishes.as_printed) return;
     s.fence_timeout = 60s;
     s.shipped_fence = {.power_off_takes = r.chance(0.6) ? r.between(500ms, 4s) : r.between(8s, 20s),
