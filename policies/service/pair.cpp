@@ -66,7 +66,7 @@ bool is_promotion_in_doubt(const ServiceState& s, const ServiceContext& c,
     if (claims[*to].fresh && !continues(claims[*to], s.followed) && is_in_contact(s, c)) return false;
     const Switch& w = *replacing_switch(s, c);
     const Instant fenced = c.now.at(w.fence.ended);
-    const bool is_lost_from_sight = w.waits() && !claims[*to].answers;
+    const bool is_lost_from_sight = (w.waits() || claims[*to].mute) && !claims[*to].answers;
     const SiteClaim& old = claims[s.followed->endpoint];
     return (old.fresh && old.latest_begun >= fenced) || fenced < s.pair.interrupted ||
            (to == sites_of(c)->own && is_lost_from_sight);
