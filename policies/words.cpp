@@ -57,7 +57,8 @@ std::string fence_text(const Switch& s) {
                " the primary in " + s.from + " for a failover, which cannot continue";
     if (!s.fence.failed() && !s.fence.skipped()) return {};
     return "the fence of " + s.from + (s.fence.skipped() ? " was skipped" : " failed") +
-           ", so the database there may still accept writes";
+           ", so the database there may still accept writes" +
+           (s.fence.powered_off ? ". Its machine may yet be switched off" : "");
 }
 
 std::string_view to_string(Change c) {

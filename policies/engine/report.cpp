@@ -239,7 +239,8 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     r.coming_failover = coming_failover(s, c);
     r.moved_by_another = !s.running && moving_switch(s, c);
     r.stores_unreached = answers_unreached_stores(s, c);
-    r.database_times_out = r.state != ServiceStatus::abstains && s.followed && !s.endpoints[s.followed->endpoint].fit &&
+    r.database_times_out = r.state != ServiceStatus::abstains && s.followed &&
+                           (s.absence.no_primary || !s.endpoints[s.followed->endpoint].fit) &&
                            only_database_times_out(s, c);
     r.minority_view = r.database_times_out && is_minority_view(s, c);
     r.unconfirmed = r.state == ServiceStatus::abstains || r.stores_unreached || r.database_times_out ||

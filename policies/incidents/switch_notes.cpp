@@ -39,7 +39,7 @@ std::string precondition_of_power_on(const std::string& site, const Report& repo
         for (const ClusterReport::Node& node : report.cluster->nodes)
             if (node.datacenter == site && !node.heard && !node.witness) unlinked.push_back(node.name);
     if (!report.cluster || report.cluster->nodes.size() < 3) return {};
-    return "before that, restore the private network to " + site +
+    return "Before that, restore the private network to " + site +
            (unlinked.empty() ? "" : ", and wait until " + listed(unlinked) + " is connected");
 }
 

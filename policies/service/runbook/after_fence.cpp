@@ -53,4 +53,18 @@ AfterFence decide_after_fence(const Switch& s, const RunbookView& view) {
     return {foremost(forward) ? Action::hold : Action::promote, forward};
 }
 
+bool has_unended_fence(const Switch& s) {
+    return s.is_automatic() && s.step == SwitchStep::fence && s.fence.state == Fence::State::begun;
+}
+
+AfterFence decide_after_interruption(const Switch& s, const RunbookView& view) {
+    if (s.waits() && !s.waits_for(Wait::Cause::blocker)) return {};
+    const Blockers forward = view.gate(GateStep::fence);
+    if (const auto refusal = refusal_in(forward, false); refusal && view.reversible) {
+        const Blockers back = view.gate(GateStep::unfence);
+        if (!refusal_in(back, false)) return {foremost(back) ? Action::hold : Action::unfence, back, refusal};
+    }
+    return {s.waits() && foremost(forward) ? Action::hold : Action::promote, forward};
+}
+
 } // namespace fairway::policies

@@ -22,4 +22,11 @@ struct AfterFence {
 /// `s.awaits_automatic_promotion()` has to hold, and no hook may run.
 AfterFence decide_after_fence(const Switch& s, const RunbookView& view);
 
+/// The fence of an automatic failover has begun, and has no result. It may have stopped the primary.
+bool has_unended_fence(const Switch& s);
+
+/// The same table for such a fence, once it has been interrupted. `promote` then means that the fence runs
+/// again, and the gate of that step pages if it has to.
+AfterFence decide_after_interruption(const Switch& s, const RunbookView& view);
+
 } // namespace fairway::policies

@@ -102,7 +102,7 @@ std::optional<Instant> receives_nothing_since(const MemberState& m) {
 
 /// Whether the failed primary may have acknowledged more than `max_lag` of writes that no probe has seen, and
 /// that a standby with broken replication has not received.
-bool may_have_missed_writes(const MemberState& m, Duration max_lag, Instant writes_ended, EndpointIndex from,
+bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointIndex from,
                             const ServiceContext& c) {
     const auto cut = receives_nothing_since(m);
     const auto fault = primary_lost(c, from);
@@ -112,15 +112,14 @@ bool may_have_missed_writes(const MemberState& m, Duration max_lag, Instant writ
         // A stopping primary responds, so the replication has not ended with it.
         if (seen.stopping >= *fault && seen.stopping - *cut > max_lag) return true;
         const Instant until = seen.unsampled == primary.health.last.ended ? c.now.mono : seen.unsampled;
-        return seen.unsampled >= *fault && *cut < m.lag->sampled &&
-               std::min(until, writes_ended) - m.lag->reached() > max_lag;
+        return seen.unsampled >= *fault && *cut < m.lag->sampled && until - m.lag->reached() > max_lag;
     });
 }
 
 /// The end of the standby's data, if the primary is unreachable and its application has passed for longer than
 /// `limit` since. That primary may have been cut off from the name server and the standby alone.
-std::optional<Instant> outlived_by_application(const MemberState& m, Duration limit, Instant writes_ended,
-                                               EndpointIndex from, const ServiceContext& c) {
+std::optional<Instant> outlived_by_application(const MemberState& m, Duration limit, EndpointIndex from,
+                                               const ServiceContext& c) {
     const auto& testimony = m.replication->testimony;
     const Instant data_ends = std::max(m.lag->sampled, testimony ? testimony->after : Instant{}) - m.lag->time;
     const bool silent = c.any_member(from, [](const MemberState& primary) {
@@ -130,13 +129,13 @@ std::optional<Instant> outlived_by_application(const MemberState& m, Duration li
     for (const BoundCheck& check : c.bound[from].application)
         for (const MemberSlot slot : check.members)
             if (const MemberState& page = c.members[slot];
-                looked_at(page) && page.health.passes.covered(data_ends, writes_ended, *page.spec.check) > limit)
+                looked_at(page) && page.health.passes.covered(data_ends, c.now.mono, *page.spec.check) > limit)
                 return data_ends;
     return std::nullopt;
 }
 
 std::string risk_of(const MemberState& m, const SiteDatabase& database, const ServiceState& s,
-                    const ServiceContext& c, const Leeway& leeway) {
+                    const ServiceContext& c, std::optional<Duration> leeway) {
     if (m.synchronous) return {}; // what was acknowledged is there (L12)
     if (!database.max_lag) return "the data loss is unknown, because no max_lag is configured";
     std::string unknown = "the replication lag of " + m.spec.target_text() + " is unknown";
@@ -145,24 +144,24 @@ std::string risk_of(const MemberState& m, const SiteDatabase& database, const Se
         return m.spec.target_text() + " has not been seen replicating from the current primary";
     const auto from = seat(s, c);
     const auto fault = from ? primary_lost(c, *from) : std::nullopt;
-    if (!current_lag(m, s, c)) {
+    if (!leeway && !current_lag(m, s, c)) {
         const std::string lost = from ? partial_loss(c, *from) : "";
         return "the replication lag of " + standby_name(m, c) + " has been unknown since " +
                when(c.now.wall_at(m.lag->sampled), c.now.wall) + (lost.empty() ? "" : ", and " + lost);
     }
     const std::string limit = " (max_lag is " + brief(*database.max_lag) + ")";
     const Duration bound = *database.max_lag + believed_for(m.spec.check->timing); // G2
-    const Duration allowed = leeway.beyond_bound ? bound + *leeway.beyond_bound : *database.max_lag;
-    if (m.lag->time > allowed) return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
+    if (m.lag->time > (leeway ? bound + *leeway : *database.max_lag))
+        return loss_text(standby_name(m, c), m, !fault, c.now) + limit;
+    if (leeway) return m.lag->at_least ? unknown : "";
     const std::string or_earlier = m.lag->at_least ? " or earlier" : "";
     // Fairway's own wait does not make the lag unknown.
-    const Duration waited = from && !leeway.beyond_bound && site_gone(c, *from) ? failover_delay(s, c) : 0s;
-    if (from && may_have_missed_writes(m, allowed + waited, leeway.writes_ended, *from, c))
+    const Duration waited = from && site_gone(c, *from) ? failover_delay(s, c) : 0s;
+    if (from && may_have_missed_writes(m, *database.max_lag + waited, *from, c))
         return standby_name(m, c) + " has received nothing since " +
                when(c.now.wall_at(*receives_nothing_since(m)), c.now.wall) + or_earlier +
                ", and the primary may have written since" + limit;
-    const Duration tolerated = std::max(bound, allowed);
-    if (const auto seen = fault ? outlived_by_application(m, tolerated, leeway.writes_ended, *from, c) : std::nullopt)
+    if (const auto seen = fault ? outlived_by_application(m, bound, *from, c) : std::nullopt)
         return "the application in " + c.datacenter(*from) +
                " passed while its database was unreachable. Any writes since " +
                when(c.now.wall_at(*seen), c.now.wall) + or_earlier + " would be lost" + limit;
@@ -187,7 +186,7 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m) {
 }
 
 std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                     const Leeway& leeway) {
+                                     std::optional<Duration> leeway) {
     if (c.service.standby == Service::Standby::backup) return restore_loss(c, to);
     if (is_replaced(s, c, to))
         return "the database in " + c.datacenter(to) +

@@ -5,15 +5,10 @@
 
 namespace fairway::policies {
 
-/// What a successful fence changes in the judgement of the data (L17a).
-struct Leeway {
-    std::optional<Duration> beyond_bound{}; ///< The lag may exceed G2's bound by so much. Unset: `max_lag` applies.
-    Instant writes_ended = Instant::max();
-};
-
 /// Why promoting `to` by itself would put data at risk (L16); empty: it would not, or nothing reports a lag.
+/// With `leeway` only the lag counts, and may exceed G2's bound by so much (L17a).
 std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                     const Leeway& leeway = {});
+                                     std::optional<Duration> leeway = {});
 /// The standby's lag was measured against the primary that is followed now.
 bool follows_present_primary(const ServiceState& s, const MemberState& m);
 /// What promoting `to` would lose, as far as it is known, whoever decides it; empty: nothing worth a word.

@@ -1,5 +1,6 @@
 #include "policies/service/runbook/fence_evidence.hpp"
 
+#include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/site_data.hpp"
 #include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/trigger.hpp"
@@ -45,12 +46,11 @@ bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceCon
     return misses;
 }
 
-Leeway leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c) {
+std::optional<Duration> leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from);
-    if (!from || !w.awaits_automatic_promotion()) return {};
     const bool is_lost_and_off = w.source != Switch::Source::other && w.fence.powered_off;
-    return {.beyond_bound = is_lost_and_off ? std::optional(time_to_fence(s, c, *from) + slow_power_off) : std::nullopt,
-            .writes_ended = c.now.at(w.fence.ended)};
+    if (!from || !w.awaits_automatic_promotion() || !is_lost_and_off) return std::nullopt;
+    return time_to_fence(s, c, *from) + slow_power_off;
 }
 
 } // namespace fairway::policies

@@ -1,7 +1,6 @@
 // What the probes show of an automatic failover between its fence and its promotion (L17a).
 #pragma once
 
-#include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/service.hpp"
 
 namespace fairway::policies {
@@ -15,7 +14,7 @@ bool is_reversible(const Switch& w, const ServiceContext& c);
 /// Whether the datacenter has returned, and its final position has not been seen on the target.
 bool misses_last_writes(const Switch& w, const ServiceState& s, const ServiceContext& c);
 
-/// What the switch may lose beyond `max_lag`, because its fence has switched a lost primary off.
-Leeway leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c);
+/// What the switch may lose beyond G2's bound. Unset unless its fence has switched a lost primary off.
+std::optional<Duration> leeway_of(const Switch& w, const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

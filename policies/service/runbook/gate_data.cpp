@@ -1,5 +1,6 @@
 // The gate: whether the target has the data, and can take over (L16, G1, G2).
 #include "policies/service/cold.hpp"
+#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
@@ -25,7 +26,7 @@ constexpr Duration catch_up_probed_every = 500ms;
 void Gate::check_target(Blocker::Hold unverified) {
     if (!to_ || !follows() || w_.promotion_begun) return;
     const EndpointState& target = s_.endpoints[*to_];
-    const bool fenced = w_.awaits_automatic_promotion();
+    const bool fenced = w_.awaits_automatic_promotion() || has_unended_fence(w_);
     if (fenced && target.excluded) add(not_ready, asks, w_.to + " is out of rotation");
     if (!c_.service.has_cold_standbys()) {
         if (fenced && target_down(c_, *to_)) add(not_ready, asks, "the database in " + w_.to + " is down");

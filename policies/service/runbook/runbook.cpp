@@ -42,7 +42,9 @@ class Walk {
         wake_after(approval_lasts);
         out_.changed = true;
         const Danger danger = view_.danger();
-        std::string text = danger.text();
+        std::string text = danger.restart.empty() ? "" : as_sentence(fence_text(s_));
+        add_sentence(text, danger.restart);
+        add_sentence(text, danger.text());
         if (text.find(as_sentence(s_.wait->text)) == text.npos) add_sentence(text, s_.wait->text);
         add_sentence(text, to_go_on(s_, danger));
         say(Change::switch_waiting, Severity::critical, std::move(text));
@@ -109,16 +111,17 @@ class Walk {
                                                     "possible. The failover rules apply instead");
         if (s_.by_positions() && lost_its_primary()) return skip_catch_up();
         if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
-        if (s_.awaits_automatic_promotion()) return after_fence();
+        if (s_.awaits_automatic_promotion()) return follow(decide_after_fence(s_, view_));
+        if (has_unended_fence(s_) && view_.service.follows_primary())
+            return follow(decide_after_interruption(s_, view_));
         if (rolls_back && s_.rollback->automatic && s_.waits_for(Wait::Cause::blocker) &&
             !foremost(view_.gate(GateStep::unfence)))
             resume("the fence can be undone now");
         return take_step();
     }
 
-    /// The table of L17a.
-    bool after_fence() {
-        const AfterFence next = decide_after_fence(s_, view_);
+    /// Carries out a row of L17a.
+    bool follow(const AfterFence& next) {
         out_.blockers = next.blockers;
         out_.due = next.due;
         switch (next.action) {

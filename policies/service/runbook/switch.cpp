@@ -5,6 +5,7 @@
 #include "policies/service/pair.hpp"
 #include "policies/service/provisional.hpp"
 #include "policies/service/roles.hpp"
+#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/followers.hpp"
@@ -156,7 +157,7 @@ class Stage {
             w.source = Switch::Source::returned;
             d_.durable = true;
         }
-        if ((is_lost && !w.waits()) || w.awaits_automatic_promotion())
+        if ((is_lost && !w.waits()) || w.awaits_automatic_promotion() || has_unended_fence(w))
             due(c_.now.mono + (w.waits() ? 1000ms : 250ms));
     }
 
@@ -390,7 +391,8 @@ class Stage {
         if (promoted_for_another(s_, c_)) return;
         probe_site();
         const Outage o = outage_of(s_, c_, claims_);
-        if (o.kind == Outage::Kind::none) return;
+        // Another node may see the primary before this node's own probe has returned.
+        if (o.kind == Outage::Kind::none || (o.loses_primary() && s_.claims.claimed)) return;
         auto to = best_standby(s_, c_);
         if (!to && o.loses_primary()) to = doubtful_standby(s_, c_);
         if (!to || left_to_another_node(s_, c_, *to)) return; // it goes where the primary is then

@@ -2,6 +2,7 @@
 
 #include "policies/service/cold.hpp"
 #include "policies/service/pair.hpp"
+#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fence_evidence.hpp"
 #include "policies/service/runbook/followers.hpp"
@@ -235,7 +236,8 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
     view.needs_lock = c.votes && c.votes->cluster.etcd && !running.alone();
     view.repeats_fence = repeats_fence(running, s, c);
     // The end of such a switch would leave the primary stopped.
-    const bool holds_primary = running.awaits_automatic_promotion() && c.service.follows_primary();
+    const bool holds_primary =
+        (running.awaits_automatic_promotion() || has_unended_fence(running)) && c.service.follows_primary();
     if (holds_primary) {
         view.source_writes = left && source_writes(running, c, *left);
         view.reversible = is_reversible(running, c);
