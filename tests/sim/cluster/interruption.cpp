@@ -72,36 +72,34 @@ TEST_CASE("L17a: it also turns back for a loss within max_lag") {
     CHECK(s.hooks_run() == turned_back);
 }
 
-TEST_CASE("L17a: it promotes if the last writes arrive in time") {
+TEST_CASE("L17a: the last sampled position is no proof that a returned site has no more") {
     PairStory s(false);
     interrupt(s);
     s.runs(2s);
     last_writes_arrive(s);
-    s.runs(10s);
-    CHECK(s.both_answer("west"));
-    REQUIRE(s.runbook().promotions().size() == 1);
-    CHECK(s.runbook().promotions().front().lost == 0s);
+    s.runs(20s);
+    CHECK(s.hooks_run() == turned_back);
 }
 
-TEST_CASE("L17a: it turns back once in ten minutes") {
-    for (const Duration pause : {2min, 11min}) {
-        PairStory s(false);
+TEST_CASE("L17a: it turns back as often as the links fail") {
+    PairStory s(false);
+    for (const std::string& hooks_so_far : {turned_back, turned_back + ", " + turned_back}) {
         interrupt(s);
-        s.runs(pause);
-        interrupt(s);
-        s.runs(20s);
-        CHECK(s.hooks_run() == turned_back + ", " + (pause > 10min ? turned_back : "fence east"));
+        s.runs(2min);
+        CHECK(s.hooks_run() == hooks_so_far);
+        CHECK(s.both_answer("east"));
     }
 }
 
-TEST_CASE("L17a: it does not turn back to a site whose application is broken") {
+TEST_CASE("L17a: it turns back to a broken application, and then asks") {
     PairStory s(false);
     s.links(false, false);
     s.target(web_east, saying::status(503));
     interrupt(s);
-    s.runs(20s);
-    CHECK(s.hooks_run() == "fence east");
-    CHECK(s.waiting_switch(s.away) != "");
+    s.runs(5min);
+    CHECK(s.hooks_run() == turned_back);
+    CHECK(s.database(s.home).takes_writes());
+    CHECK(mentions(s.alarm("ns2", "approval"), "have not passed since their fence was undone"));
 }
 
 TEST_CASE("L17a: it turns back if the fence has come before any response of the application") {
@@ -117,9 +115,11 @@ TEST_CASE("L17a: without an unfence hook it waits, and continues when the standb
     PairStory s(false, without_unfence);
     interrupt(s);
     s.runs(20s);
-    CHECK(s.alarm("ns2", "approval").starts_with("Fairway has fenced the primary in east"));
+    CHECK(s.alarm("ns2", "approval").starts_with(
+        "Fairway has stopped the primary in east for a failover, which cannot continue. To start it again, undo"));
     last_writes_arrive(s);
-    s.runs(10s);
+    s.runs(20s);
+    CHECK(s.hooks_run().starts_with("fence east, fence east, promote west"));
     CHECK(s.both_answer("west"));
 }
 
@@ -132,7 +132,7 @@ TEST_CASE("L17a: a lag that a restart has forgotten does not end the wait") {
     CHECK(s.waiting_switch(s.away) != "");
 }
 
-TEST_CASE("L17a, G2: a short restart before the turn back does not promote a standby beyond max_lag") {
+TEST_CASE("L17a, G2: it turns back after a restart") {
     PairStory s(false);
     interrupt(s);
     s.runs(3s);
@@ -140,8 +140,7 @@ TEST_CASE("L17a, G2: a short restart before the turn back does not promote a sta
     s.runs(500ms);
     s.start_node("ns2");
     s.runs(1min);
-    CHECK(s.hooks_run() == "fence east");
-    CHECK(s.waiting_switch(s.away) != "");
+    CHECK(s.hooks_run() == turned_back);
 }
 
 TEST_CASE("L17a: it turns back although the application fails while commits wait for the standby") {
@@ -155,19 +154,14 @@ TEST_CASE("L17a: it turns back although the application fails while commits wait
     CHECK(s.hooks_run() == turned_back);
 }
 
-TEST_CASE("L17a: it waits for the application of the target, and continues when that has recovered") {
-    const std::string web_west = "10.2.0.1:8080";
+TEST_CASE("L17a: behind a fence that cannot be undone, the application of the target counts as passing") {
     PairStory s(false);
     s.runbook().programs[Step::fence].takes = 9s;
     s.lose_power(s.home);
     s.run_until_hook(Step::fence);
-    s.target(web_west, saying::status(503));
-    s.runs(30s);
-    CHECK(s.hooks_run() == "fence east");
-    CHECK(mentions(s.alarm("ns2", "approval"), "application in west is unhealthy"));
-    s.world().target(web_west).says.reset();
-    s.runs(1min);
-    CHECK(s.answer(s.away) == "west");
+    s.target("10.2.0.1:8080", saying::status(503));
+    s.runs(20s);
+    CHECK(s.hooks_run() == "fence east, promote west");
 }
 
 TEST_CASE("L17a: it turns back although the application of the target fails") {

@@ -335,7 +335,7 @@ TEST_CASE("L1a: the fence explains an error with an open cause") {
     const auto lose_target_briefly = [&] {
         s.target(db_west, saying::refused());
         s.runs(30s);
-        REQUIRE_FALSE(s.report("shop").running);
+        REQUIRE(s.answers("shop") == "east");
         s.runbook().programs[Hook::Step::promote].failure.clear();
         s.target_works(db_west);
     };

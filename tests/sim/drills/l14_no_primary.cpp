@@ -104,7 +104,7 @@ TEST_CASE("L14: no takeover is promised for a database that times out while its 
     s.runs(30s);
     const std::string text = alarm_text(s, "no_primary");
     CAPTURE(text);
-    CHECK(text.find("west could take over.") != std::string::npos);
+    CHECK(text.find("west could take over, but not without approval.") != std::string::npos);
 }
 
 TEST_CASE("L14: the hold ends in time after a reload, although no check changes any more") {

@@ -236,7 +236,7 @@ TEST_CASE(
         s.runs(10min);
         CHECK(s.runbook().text() == "fence east");
         CHECK(s.answers("shop") == "east");
-        CHECK_FALSE(s.waiting_switch("shop").empty());
+        CHECK_FALSE(s.report("shop").running); // The old primary serves (L17a).
     }
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration write_interval = 1s;
 /// An answer may wait for the disk, and a node that has just connected for the records of the others.
-constexpr Duration news_arrive = 3s;
+constexpr Duration answer_follows = 3s;
 
 bool is_online(const Site& site) { return site.alive && site.reachable && site.uplink; }
 
@@ -67,7 +67,7 @@ void ClientJudge::judge_replaced(const Subject& s, const Database& d) {
     const DatabaseHistory& history = stage_.history(s.drawn);
     const Database* successor = d.cluster().primary();
     if (history.risked || history.by_hand > long_ago || stage_.state_lost || successor->site() == d.site()) return;
-    if (s.drawn.yaml.find("required: false") != s.drawn.yaml.npos || stage_.freezes.within(now, news_arrive)) return;
+    if (s.drawn.yaml.find("required: false") != s.drawn.yaml.npos || stage_.freezes.within(now, answer_follows)) return;
     const Replaced& old = replaced_.at(&d);
     if (*old.returned - old.stopped < setup.detection()) return; // No probe need have seen the break.
     ++stage_.counts["G4: a client reaches a replaced primary"];
@@ -77,7 +77,7 @@ void ClientJudge::judge_replaced(const Subject& s, const Database& d) {
     const bool outside = stage_.story.eye(node).home->name != d.site();
     if (alone && outside) return void(stage_.excused(Excuse::unlinked_node));
     if (alone && setup.acts_without_quorum) return void(stage_.excused(Excuse::acts_alone));
-    if (now - misdirected_.try_emplace(node + s.drawn.label, now).first->second > news_arrive)
+    if (now - misdirected_.try_emplace(node + s.drawn.label, now).first->second > answer_follows)
         stage_.violated("G4", s.answers() + ", and its clients write to the replaced primary");
 }
 

@@ -83,7 +83,9 @@ bool FenceJudge::is_loss_allowed(const Stop& stop, const DrawnService& s) {
     const Duration lost = missing_writes(stage_, s, stop.fence), resolution = lag_resolution(setup);
     if (lost + resolution <= max_lag || lost == 0s) return true;
     const auto is_off = [&](const std::string& name) { return stage_.target(name).database->powered_off(); };
-    const Duration limit = max_lag + resolution + setup.detection() + setup.failover_after;
+    const DrawnService& first = setup.services.front();
+    const bool waits = first.database == s.database && first.yaml.find("after: ") != std::string::npos;
+    const Duration limit = max_lag + resolution + setup.detection() + (waits ? setup.failover_after : 0s);
     return stop.site_was_lost && stop.data_was_current && lost + resolution <= limit + 20s &&
            std::ranges::all_of(s.places[stage_.site_of(stop.fence.from)].servers, is_off);
 }

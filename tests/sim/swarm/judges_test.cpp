@@ -178,6 +178,12 @@ TEST_CASE("swarm: the judges of the guarantees find hooks that lie") {
     check_finds(runbook_world({isolation}), lies(Step::fence), "G3", "accepts writes");
 }
 
+TEST_CASE("swarm: Fenced finds a stopped primary that is neither replaced nor started") {
+    Event isolation = loss_of_east;
+    isolation.kind = Kind::site_isolation;
+    check_finds(runbook_world({isolation}), lies(Step::promote), "Fenced", "no database accepts writes");
+}
+
 TEST_CASE("swarm: the judges of the guarantees find hooks without a cause") {
     check_finds(runbook_world(), at(1min, runs(Step::prepare)), "G8", "has no cause");
     check_finds(runbook_world(), at(30s, secretly(switchover)), "G8", "no operator's order");

@@ -6,7 +6,7 @@ namespace fairway::sim::swarm {
 namespace {
 
 /// A standby's stream is an old connection, and resumes only with its next retransmission.
-void stall_streams(Stage& stage, bool stalled) {
+void stall_all_streams(Stage& stage, bool stalled) {
     for (Cluster& database : stage.story.world().clusters()) {
         for (Database& server : database.servers()) server.stream_stalls = stalled;
         database.settle();
@@ -28,10 +28,10 @@ void cut_link(Happening& h, bool is_public, Duration from, Duration to) {
         stage.hold(is_public ? stage.public_uplink_faults : stage.isolations, lasts);
         for (auto& [name, s] : stage.servers)
             if (!stage.setup.cluster || stage.story.eye(name).home == &site) stage.impair(s, lasts, true);
-        if (!is_public) stall_streams(stage, true);
+        if (!is_public) stall_all_streams(stage, true);
     });
     stage.after(to, [set] { set(true); });
-    if (!is_public) stage.after(to + h.random.between(0s, 15s), [&stage] { stall_streams(stage, false); });
+    if (!is_public) stage.after(to + h.random.between(0s, 15s), [&stage] { stall_all_streams(stage, false); });
 }
 
 } // namespace

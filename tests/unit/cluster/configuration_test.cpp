@@ -149,6 +149,17 @@ TEST_CASE("a check has one name on all nodes, whatever its rhythm, files and acc
     CHECK(tls_check == name("{type: https, name: a, tls: {ca: pem}}"));
 }
 
+TEST_CASE("etcd_host locates a member of etcd that has another address than its node") {
+    const auto with_host = [](const std::string& host) {
+        return with("{name: ns1}", three + node("ns3", "east", ", etcd_host: '" + host + "'"),
+                    "  etcd: {endpoints: ['https://ns1.example.net:2379', 'https://10.2.0.9:2379', "
+                    "'https://[2001:db8::9]:2379']}\n");
+    };
+    for (const char* host : {"10.2.0.9", "2001:db8::9", "[2001:db8::9]"})
+        CHECK(with_host(host).told().find("loses its quorum if east is lost") != std::string::npos);
+    CHECK(with_host("10.2.0.8").told().find("`etcd_host` of ns3 is 10.2.0.8") != std::string::npos);
+}
+
 TEST_CASE("a cluster is warned of missing references, an etcd in one place, and too many probes") {
     const auto warns = [](const Loaded& l, const char* words) {
         REQUIRE_MESSAGE(l.model, l.told());

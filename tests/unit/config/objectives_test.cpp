@@ -47,6 +47,18 @@ TEST_CASE("objectives that no state of the world could keep to are said when the
     CHECK_FALSE(warns(with("    objectives: {rto: 60s}\n", "active_passive"), "waits for an operator"));
 }
 
+TEST_CASE("failover.after is at most 2m, needs a followed primary, and counts against the rto") {
+    const auto following = [](const std::string& keys) {
+        return with("    stateful: db\n" + keys, "{type: active_passive, follow: primary}");
+    };
+    const Loaded l = following("    failover: {mode: automatic, after: 30s}\n    objectives: {rto: 35s}\n");
+    REQUIRE(l.model);
+    CHECK(l.model->services[0].failover_after == 30s);
+    CHECK(warns(l, "is less than `failover.after` (30s)"));
+    CHECK_FALSE(following("    failover: {after: 121s}\n").model);
+    CHECK(warns(with("    failover: {after: 30s}\n", "active_passive"), "only a service with `follow: primary`"));
+}
+
 namespace {
 
 /// With a check of each kind that is asked about load.

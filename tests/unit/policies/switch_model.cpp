@@ -1,5 +1,6 @@
 #include "tests/unit/policies/switch_model.hpp"
 
+#include "policies/service/runbook/after_fence.hpp"
 #include "policies/service/service.hpp"
 #include "tests/unit/policies/builders.hpp"
 
@@ -23,9 +24,17 @@ std::string key_of(const Switch& s) {
                     letter(s.fence.state),
                     letter(s.proof),
                     letter(s.promotion_begun),
-                    s.rollback ? letter(s.rollback->done) : '-'};
+                    s.rollback ? letter(s.rollback->done + 2 * s.rollback->automatic) : '-',
+                    letter(s.source),
+                    letter(s.fence.voided + 2 * s.fence.delivered + 4 * s.fence.powered_off)};
     for (const Waiver& waiver : s.waivers) key += letter(waiver.id);
     return key;
+}
+
+bool has_failed_hook(const Switch& s) {
+    using enum HookRun::Result;
+    return s.awaits_automatic_promotion() && s.waits() && s.last_hook &&
+           (s.last_hook->result == failed || s.last_hook->result == lost);
 }
 
 } // namespace
@@ -55,9 +64,8 @@ std::string SwitchState::key() const {
                             w.loss_accepted,
                             w.rollback_approved,
                             w.proved,
-                            w.source_returned,
-                            w.powered_off,
-                            running->fence.powered_off,
+                            has_failed_hook(*running),
+                            has_failed_hook(*running) && running->last_hook->step == SwitchStep::unfence,
                             running->operator_name.empty() && !running->requested(),
                             hook.has_value(),
                             hook && hook->first_fence,
@@ -83,9 +91,10 @@ class SwitchModel::Run {
         result.switch_id = request.switch_id;
         result.step = request.step;
         result.first_fence = request.first_fence;
-        result.powered_off =
-            setup_.site_may_return && request.step == Step::fence && result.ok && !world().source_reachable;
-        world().powered_off |= result.powered_off;
+        const bool reports = setup_.site_may_return && request.step == Step::fence && result.ok;
+        result.powered_off = reports && !world().source_reachable;
+        result.stopped_primary = reports && found_primary_;
+        result.delivered = result.stopped_primary && !world().target_behind;
         call([&] { return hook_ended(s(), hook_running_, result, view()); });
     }
 
@@ -102,6 +111,7 @@ class SwitchModel::Run {
             w.promoted = true;
             w.target_behind = w.may_yet_promote = false;
         }
+        found_primary_ = w.source_runs && w.source_reachable;
         if (fences || hook.step == Step::unfence) {
             w.source_fenced = fences;
             w.source_runs = !fences;
@@ -143,13 +153,9 @@ class SwitchModel::Run {
     }
 
     SwitchState turn() && {
-        SwitchWorld& w = world();
-        w.source_returned |= setup_.site_may_return && w.source_runs && w.source_reachable;
         if (state_.running) call([&] { return advance(s(), hook_running_, view()); });
         if (state_.running) s().started = s().step_since = at(0s).wall;
-        if (state_.running && s().awaits_automatic_promotion() && s().waits_for(Wait::Cause::blocker) &&
-            s().wait->blocker.id == BlockerId::data_at_risk && !foremost(gate(GateStep::promote)))
-            violate("L17a: it still waits for a standby that has caught up");
+        if (state_.running && s().awaits_automatic_promotion() && s().waits()) judge_last_row();
         return std::move(state_);
     }
 
@@ -162,16 +168,15 @@ class SwitchModel::Run {
 
     template<class F> void call(const F& function) {
         const std::string before = key_of(s());
-        const bool was_fenced = s().awaits_automatic_promotion(), waited = s().waits();
+        const bool was_fenced = s().awaits_automatic_promotion(), could_be_undone = was_fenced && is_first_row();
         RunbookStep step;
         try {
             step = function();
         } catch (const Mistake& mistake) { return violate(to_string(mistake)); }
-        if (was_fenced && s().rollback && !world().rollback_approved &&
-            (!can_turn_back() || now_.wall == at(0s).wall))
+        if (was_fenced && s().rollback && s().rollback->automatic && (!could_be_undone || now_.wall == at(0s).wall))
             violate("L17a: it turns back without its conditions");
-        if (was_fenced && !waited && can_turn_back() && !s().rollback && s().waits_for(Wait::Cause::blocker))
-            violate("L17a: it waits without a primary, although it could turn back");
+        if (could_be_undone && s().is_automatic() && s().promotion_begun)
+            violate("L17a: it promotes, although the first row applies");
         if (!step.changed && key_of(s()) != before) violate("a change is not stored");
         if (s().waits()) world().proved = false;
         if (!hook_running_ && state_.hook && state_.hook->step == Step::preflight) state_.hook.reset();
@@ -180,12 +185,31 @@ class SwitchModel::Run {
         const SwitchWorld& w = world();
         if (must_keep_writes() && w.source_fenced && w.source_reachable && !w.promoted && w.target_behind)
             violate("G1: it leaves the primary fenced, so that a failover loses writes");
+        if (was_fenced && w.source_fenced && !w.promoted && !s().rollback)
+            violate("G10: it ends, and leaves the primary stopped");
         state_.running.reset();
     }
 
-    bool can_turn_back() {
-        const SwitchWorld& w = world();
-        return setup_.unfence && w.source_returned && w.source_reachable && w.target_behind && !w.powered_off;
+    bool holds_primary() { return s().awaits_automatic_promotion() || has_unended_fence(s()); }
+
+    bool is_reversible() {
+        return can_roll_back(s(), service()) && !s().fence.powered_off && world().source_reachable;
+    }
+
+    bool misses_writes() { return s().source == Switch::Source::returned && !s().fence.delivered; }
+
+    /// Apart from its 10 s.
+    bool is_first_row() {
+        const bool refuses = world().target_behind || (world().source_runs && world().source_reachable);
+        return is_reversible() && world().target_runs && !world().promoted && (refuses || misses_writes());
+    }
+
+    void judge_last_row() {
+        if (has_failed_hook(s()) || s().waits_for(Wait::Cause::lock)) return;
+        if (is_first_row() && now_.wall > at(0s).wall)
+            violate("L17a: it waits without a primary, although it could turn back");
+        if (!is_first_row() && !foremost(gate(GateStep::promote)))
+            violate("L17a: it still waits, although the gate passes");
     }
 
     bool must_keep_writes() { return setup_.planned && !world().loss_accepted; }
@@ -248,6 +272,7 @@ class SwitchModel::Run {
                             (s().cause != SwitchCause::requested_failover || s().fence.begun());
         if (w.target_behind && !proves) add(all, {data_at_risk, asks, "it is behind"});
         if (!w.target_runs) add(all, {target_unseen, waits, "it does not respond"});
+        if (!w.target_runs && holds_primary()) add(all, {not_ready, asks, "it is down"});
         if (step == GateStep::catch_up && w.target_behind) add(all, {not_caught_up, waits, "it catches up"});
         world().proved |= step == GateStep::catch_up && !foremost(all);
         return all;
@@ -265,7 +290,7 @@ class SwitchModel::Run {
                 .gate = [this](GateStep step) { return gate(step); },
                 .danger = danger,
                 .cause_holds = s().requested() || !left_well,
-                .target_failed = !w.target_runs,
+                .target_failed = !w.target_runs && !holds_primary(),
                 .role_arrived = w.followed,
                 .source_well = left_well,
                 .source_failed = !left_well,
@@ -273,16 +298,19 @@ class SwitchModel::Run {
                 .source_serves = left_well,
                 .still_there = serves && !w.followed,
                 .now = now_,
-                .repeats_fence = s().fence.begun() && !hook_running_ && s().step == SwitchStep::fence,
+                .repeats_fence = s().fence.begun() && !s().fence.voided && !hook_running_ &&
+                                 s().step == SwitchStep::fence,
                 .needs_lock = true,
-                .source_returned = w.source_returned && w.source_reachable,
-                .target_data = w.target_behind ? TargetData::lacks_writes : TargetData::complete};
+                .source_writes = serves,
+                .reversible = is_reversible(),
+                .misses_writes = misses_writes()};
     }
 
     const SwitchSetup& setup_;
     const Model& model_;
     SwitchState state_;
     bool hook_running_ = state_.hook.has_value();
+    bool found_primary_ = false; ///< the hook did, when it acted
     Now now_ = at(0s);
 };
 
@@ -301,6 +329,7 @@ SwitchState SwitchModel::first() const {
                       .running = new_switch(service, setup_.cause, "e1", "east", "west", "a reason",
                                             setup_.needs_approval ? "it needs approval" : "", at(0s))};
     if (setup_.planned) plan_switch(*state.running, service, setup_.positions);
+    if (setup_.site_may_return) state.running->source = Switch::Source::lost;
     return Run(*this, std::move(state)).turn();
 }
 
@@ -322,6 +351,8 @@ std::vector<SwitchMove> SwitchModel::moves(const SwitchState& from) const {
     // An operator stops the primary if no fence does.
     change("the primary stops", Kind::repair, true, &SwitchWorld::source_runs, false);
     change("the primary starts", Kind::repair, !w.source_fenced, &SwitchWorld::source_runs, true);
+    change("an operator undoes the fence, as the page says", Kind::other,
+           s.awaits_automatic_promotion() && s.waits(), &SwitchWorld::source_fenced, false);
     change("east falls silent", Kind::other, true, &SwitchWorld::source_reachable, false);
     change("east responds", Kind::repair, true, &SwitchWorld::source_reachable, true);
     change("the target fails", Kind::other, true, &SwitchWorld::target_runs, false);

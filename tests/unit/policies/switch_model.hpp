@@ -36,8 +36,6 @@ struct SwitchWorld {
     bool loss_accepted = false;
     bool rollback_approved = false; ///< by an operator, who vouches that the target is no primary
     bool proved = false;            ///< the standby has been seen to catch up since the switch last waited
-    bool source_returned = false;   ///< the lost datacenter has passed a probe since
-    bool powered_off = false;       ///< by a fence
 };
 
 struct SwitchState {
