@@ -19,6 +19,12 @@ def _run_fence_test(scenario: "Scenario", site: str, reply: str) -> tuple[int, s
     return result.returncode, result.stdout.strip().rpartition("\n")[2], switched_off
 
 
+def await_fence_test(scenario: "Scenario", site: str, seconds: float) -> None:
+    """After a switchover, the check of a cold standby may not have probed its new copy yet."""
+    scenario.expect("PROOF", f"the conditions of the fence test of {site} are met",
+                    lambda: "Not confirmed" in _run_fence_test(scenario, site, reply="no")[1], seconds, needed=True)
+
+
 def test_fence(scenario: "Scenario", site: str) -> None:
     status, line, switched_off = _run_fence_test(scenario, site, reply=site)
     scenario.expect("PROOF", f"the fence test of {site} succeeds ({line})", lambda: status == 0, 0, needed=True)

@@ -245,6 +245,7 @@ class Scenario:
             proof.decline_fence_test(self, standby)
         for site in (standby, self.serving):
             if not self.short:
+                proof.await_fence_test(self, site, RECOVERY)
                 proof.test_fence(self, site)
             self._move(site)
         self._check("")
