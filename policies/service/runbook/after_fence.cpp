@@ -64,7 +64,9 @@ AfterFence decide_after_interruption(const Switch& s, const RunbookView& view) {
         const Blockers back = view.gate(GateStep::unfence);
         if (!refusal_in(back, false)) return {foremost(back) ? Action::hold : Action::unfence, back, refusal};
     }
-    return {s.waits() && foremost(forward) ? Action::hold : Action::promote, forward};
+    // The gate does not ask for the reason of a switch that waits.
+    const bool waits_on = s.waits() && (foremost(forward) || s.wait->blocker.id == BlockerId::reason_unconfirmed);
+    return {waits_on ? Action::hold : Action::promote, forward};
 }
 
 } // namespace fairway::policies

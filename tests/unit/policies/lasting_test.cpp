@@ -139,7 +139,8 @@ TEST_CASE("every field that lasts is stored and read back") {
     Model m = world(3);
     serve(m, "www", in_order(3));
     ServiceState s = eventful(m);
-    s.pair.doubts_standby = true;
+    s.pair.doubts_standby = s.pair.doubts_break = s.history.unproven = true;
+    s.history.failed_over = at(1s).mono;
     std::string unset; // The two fields of a pair exclude each other.
     SUBCASE("unbroken") { s.pair.basis = PairStanding::Basis::unbroken, unset = "pair_sole"; }
     SUBCASE("sole") { s.pair.basis = PairStanding::Basis::sole, unset = "pair_unbroken"; }

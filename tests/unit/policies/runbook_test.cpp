@@ -294,7 +294,8 @@ TEST_CASE("L16: data found at risk after the fence holds the promotion") {
     CHECK(w.order() == Steps{Step::fence});
     CHECK(w.s.waits());
     w.approved();
-    CHECK(w.order() == Steps{Step::fence, Step::promote});
+    w.hook(Step::fence, true); // An operator may have started the primary since the page (L17a).
+    CHECK(w.order() == Steps{Step::fence, Step::fence, Step::promote});
 }
 
 TEST_CASE("the role turning up elsewhere leaves a switch nothing to do") {
