@@ -398,7 +398,8 @@ void take_failure(Walk& walk, Switch& s, const HookResult& result, const Runbook
     if (ended == SwitchStep::preflight) return (void)walk.fall_short(std::move(what));
     walk.failed(what);
     const bool promotes = ended == SwitchStep::promote || ended == SwitchStep::failback;
-    if (promotes && result.refused) s.promotion_begun = false;
+    // A hook that refuses speaks only for its own run, and L17a would undo the fence without an operator.
+    if (promotes && result.refused) s.promotion_begun = s.is_automatic() && s.last_hook->follows_unended;
     if (promotes && !result.refused) s.promote_error = what;
     if (ended == SwitchStep::failback && result.refused) { // it has rolled back by itself
         s.rollback = Rollback{std::move(what)};
