@@ -17,7 +17,7 @@ struct ClusterNode {
     std::string datacenter; ///< where it stands; one that no service answers with is as good
     std::string host;       ///< of its url: an address or a name
     std::uint16_t port = 0;
-    bool witness = false; ///< probes and votes, and answers no queries
+    bool witness = false;    ///< probes and votes, and answers no queries
     std::string etcd_host{}; ///< of the member of etcd on its machine; empty: `host`
     bool operator==(const ClusterNode&) const = default;
 };

@@ -259,8 +259,9 @@ static void review_service_of_pair(const Binding& b, const Service& s, const Pla
                            "a pair cannot distinguish a network partition from the loss of a site. With "
                            "`failover: automatic`, an interruption of " +
                                (s.failover_after > 10s ? to_string(s.failover_after) : "about ten seconds") +
-                               " can fence a healthy primary and lose its last writes. Set `failover: approval`, or add a name server "
-                           "in a third location. Otherwise only synchronous replication avoids the loss");
+                               " can fence a healthy primary and lose its last writes. Set `failover: "
+                               "approval`, or add a name server "
+                               "in a third location. Otherwise only synchronous replication avoids the loss");
     for (const Endpoint& e : s.endpoints) {
         const std::string& datacenter = b.model.datacenters[e.datacenter].name;
         if (std::ranges::count(b.model.cluster.nodes, datacenter, &ClusterNode::datacenter) > 0) continue;

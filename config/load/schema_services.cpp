@@ -151,7 +151,8 @@ constexpr Key services_keys[] = {
     Key{"services.*.no_primary_hold", duration, "60s",
         "With `follow: primary`: the delay of a failover when the primary database, or the application in "
         "its datacenter, fails and may still recover. A failover from a datacenter that is lost as a whole "
-        "waits for `failover.after` instead. After this time without a primary, the alarm `no_primary` is critical and "
+        "waits for `failover.after` instead. After this time without a primary, the alarm `no_primary` is "
+        "critical and "
         "`on_no_primary` applies. It also limits the wait for a promoted database to become primary."}
         .within(0, 86400),
     {"services.*.standby", mapping, "",

@@ -85,7 +85,8 @@ void read_detail(policies::HookResult& result) {
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
     for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))
         result.cannot_fence = why.empty() ? "an unreachable machine cannot be fenced" : why;
-    if (!result.ok && result.step == Hook::Step::fence) erase_marked_lines(result.detail, "FAIRWAY_POWERED_OFF=");
+    if (!result.ok && result.step == Hook::Step::fence)
+        erase_marked_lines(result.detail, "FAIRWAY_POWERED_OFF=");
     if (!result.ok && result.step == Hook::Step::preflight) // Its detail becomes the text of a page.
         for (const char* marker : {"FAIRWAY_WARNING=", "FAIRWAY_PROMOTES=", "FAIRWAY_CANNOT_FENCE="})
             erase_marked_lines(result.detail, marker);

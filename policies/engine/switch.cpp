@@ -444,7 +444,8 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
     const ServiceState& s = services[*index];
     if (std::string others = followers_text(s, c, draft.to); !others.empty())
         result.details.push_back(std::move(others));
-    if (const std::string away = unreached_nodes_text(c); !away.empty()) result.details.push_back(as_sentence(away));
+    if (const std::string away = unreached_nodes_text(c); !away.empty())
+        result.details.push_back(as_sentence(away));
     for (const Blocker& b : danger_of(s, c, draft, claims_of(s, c)).blockers) {
         if (b.id == Blocker::Id::old_primary && !b.first.empty())
             result.details.push_back("Before it promotes, it waits until you have stopped the database in " +
@@ -528,8 +529,10 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         return refused("switch " + id + " cannot be aborted: " + *why);
     const bool untouched = !past_return(*s.running, s.runbook.hook_running);
     const ServiceContext c = context(*index, now);
-    const bool restarts_primary = rolls_back && s.running->awaits_automatic_promotion() && c.service.follows_primary();
-    if (!s.running->requested() && !s.frozen && !restarts_primary && runbook_view(s, c, claims_of(s, c)).cause_holds)
+    const bool restarts_primary =
+        rolls_back && s.running->awaits_automatic_promotion() && c.service.follows_primary();
+    if (!s.running->requested() && !s.frozen && !restarts_primary &&
+        runbook_view(s, c, claims_of(s, c)).cause_holds)
         return refused("switch " + id + " would restart at once, because its cause persists: " +
                        as_sentence(s.running->reason) +
                        (s.running->waits() ? " It does nothing without your approval." : "") +

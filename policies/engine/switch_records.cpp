@@ -37,7 +37,8 @@ void RecordSync::take_ends(ServiceIndex index, const SharedDocument& document) {
         rename(end.from, engine_.other_names), rename(end.to, engine_.other_names);
         if (!keep_end(s.history.ends, end)) continue;
         if (end.lost_writes) note_lost_writes(s, *end.lost_writes);
-        if (end.serial >= latest && model_.services[index].follows_primary()) s.history.remember_end(end, now_);
+        if (end.serial >= latest && model_.services[index].follows_primary())
+            s.history.remember_end(end, now_);
         if (!end.of_rejoin && end.serial >= latest) s.history.last = std::make_shared<SwitchEnd>(end);
         Transition& t = add_transition(out_.transitions, context(index), Change::switch_recorded,
                                        Severity::info, account_of(end));

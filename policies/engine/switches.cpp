@@ -22,8 +22,8 @@ std::string gist(const ServiceState& service) {
     return s->id + ' ' + std::string(step_text(*s)) + ' ' + std::string(to_string(s->step)) +
            (s->approved ? " approved " : " ") + (s->fence.begun() ? "fenced " : "") +
            (s->source == Switch::Source::returned ? "returned " : "") + (s->data_judged ? "judged " : "") +
-           (s->fence.voided ? "voided " : "") + (s->promotion_begun ? "promoted " : "") + s->to + s->wait_text() + s->instance +
-           (s->trail.empty() ? "" : s->trail.back()) + s->progress_text;
+           (s->fence.voided ? "voided " : "") + (s->promotion_begun ? "promoted " : "") + s->to +
+           s->wait_text() + s->instance + (s->trail.empty() ? "" : s->trail.back()) + s->progress_text;
 }
 
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {

@@ -217,7 +217,8 @@ std::map<std::string, std::string> fenced_primaries(const PageContent& c) {
     std::map<std::string, std::string> sentences;
     for (const ServiceReport* s : c.services) {
         if (!s->running || !s->running->waits_behind_fence()) continue;
-        sentences.emplace(as_sentence(fence_text(*s->running)), s->stake ? as_sentence(s->stake->restart) : "");
+        sentences.emplace(as_sentence(fence_text(*s->running)),
+                          s->stake ? as_sentence(s->stake->restart) : "");
     }
     return sentences;
 }

@@ -32,7 +32,8 @@ std::string switch_sentence(const SwitchNote& n, const std::string& services, Wa
            fence_clause(n) + ".";
 }
 
-/// The old primary starts as a primary. Only the rejoin hook stops it, and an unlinked node would answer with it.
+/// The old primary starts as a primary. Only the rejoin hook stops it, and an unlinked node would answer with
+/// it.
 std::string precondition_of_power_on(const std::string& site, const Report& report) {
     std::vector<std::string> unlinked;
     if (report.cluster)

@@ -96,7 +96,8 @@ void Databases::regroup(const Model& model, const Binding& binding) {
     std::map<std::string_view, ServiceIndex> first_of_name;
     for (ServiceIndex s = 0; s < model.services.size(); ++s) {
         all_[s].services.insert(s);
-        if (const Duration after = model.services[s].failover_after; after > 0s) all_[s].delays.emplace(after, s);
+        if (const Duration after = model.services[s].failover_after; after > 0s)
+            all_[s].delays.emplace(after, s);
         for (const std::uint32_t target : binding.databases[s])
             merge(first_of_target.try_emplace(target, s).first->second, s);
         if (const std::string& name = model.services[s].database; !name.empty())

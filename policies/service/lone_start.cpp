@@ -29,9 +29,10 @@ LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& 
     const bool may_be_unlinked = votes.added_by_reload && !votes.informed;
     if (!s.followed || s.followed->endpoint != own || votes.acts() || may_be_unlinked) return {next};
     // A node that has just started believes the first node that it reaches.
-    const bool has_break = is_cut_off(votes) && !only_played(c, own) &&
-                           (s.pair.doubts_break || is_broken(claims[own], c));
-    if (votes.informed && !has_break) { // The records of the others arrive after the connection, and may await a probe.
+    const bool has_break =
+        is_cut_off(votes) && !only_played(c, own) && (s.pair.doubts_break || is_broken(claims[own], c));
+    if (votes.informed &&
+        !has_break) { // The records of the others arrive after the connection, and may await a probe.
         if (is_cut_off(votes)) next.basis = s.pair.basis; // An operator's --accept-claim lasts that long.
         const bool opening_is_over = !votes.was_away || next.reviewed >= votes.asks_until;
         const bool has_waited = next.abstains_since && opening_is_over;
@@ -43,7 +44,8 @@ LoneStartDecision judge_lone_start(const ServiceState& s, const ServiceContext& 
     const auto may_be_promoted = [&](const SiteClaim& site) {
         return site.endpoint != own && !is_seen_as_standby(site, s, c);
     };
-    const bool has_missed_time = has_break || votes.was_away || s.pair.doubts_standby || now >= votes.asks_until;
+    const bool has_missed_time =
+        has_break || votes.was_away || s.pair.doubts_standby || now >= votes.asks_until;
     const bool abstains = has_missed_time && next.basis != PairStanding::Basis::sole &&
                           std::ranges::any_of(claims, may_be_promoted) && may_be_failed_over(s, c);
     next.doubts_break = abstains && has_break;

@@ -24,7 +24,7 @@ struct PairStanding {
     bool follows_peer = false;                    ///< the primary is in the peer's datacenter
     bool promoted_here = false;  ///< this process has seen its own standby promoted, and no break since
     bool doubts_standby = false; ///< a standby may have been promoted while this node was down
-    bool doubts_break = false;   ///< or while it was cut off from a larger cluster, and its primary had stopped
+    bool doubts_break = false; ///< or while it was cut off from a larger cluster, and its primary had stopped
     /// The ids of the switch and of the rejoin that may continue without the peer.
     std::string cleared_switch{}, cleared_rejoin{};
     Instant reviewed{};

@@ -134,12 +134,11 @@ bool is_minority_view(const ServiceState& s, const ServiceContext& c) {
 }
 
 std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
-    std::string text = only_database_times_out(s, c)
-                           ? "The database in " + c.datacenter(s.followed->endpoint) +
-                                 " times out, while the application there passes."
-                       : is_only_out_of_reach(s, c)
-                           ? c.model.node.name + " reaches no database that accepts writes."
-                           : "No database accepts writes.";
+    std::string text =
+        only_database_times_out(s, c) ? "The database in " + c.datacenter(s.followed->endpoint) +
+                                            " times out, while the application there passes."
+        : is_only_out_of_reach(s, c) ? c.model.node.name + " reaches no database that accepts writes."
+                                     : "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
     add_sentence(text, s.running ? switch_progress(*s.running) : who_could_take_over(s, c));
     return text;

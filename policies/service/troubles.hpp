@@ -51,7 +51,8 @@ Offer end_abstention_offer(std::string condition, const ServiceState& s, const S
 /// that. A network partition looks the same, and the clients would not notice that.
 bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c);
 
-/// The followed database only times out while the application beside it passes, so clients may well be served.
+/// The followed database only times out while the application beside it passes, so clients may well be
+/// served.
 bool only_database_times_out(const ServiceState& s, const ServiceContext& c);
 /// The same, on a node that lacks a majority of three or more. The others report what is wrong.
 bool is_minority_view(const ServiceState& s, const ServiceContext& c);

@@ -53,9 +53,9 @@ struct Run {
     bool ok = false;
     bool no_loss = false, superseded = false;
     std::string node;
-    bool interrupted = false; ///< it ended with its node
-    bool cuts_power = false;  ///< a fence that has used the power switch
-    bool took_effect = false; ///< It has done its work, whatever it has reported.
+    bool interrupted = false;     ///< it ended with its node
+    bool cuts_power = false;      ///< a fence that has used the power switch
+    bool took_effect = false;     ///< It has done its work, whatever it has reported.
     bool stopped_primary = false; ///< a shipped fence has logged in, and has stopped a running primary
     bool delivered = false;       ///< and the standby in the target has its final position
 };

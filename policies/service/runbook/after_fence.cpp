@@ -8,7 +8,8 @@ using Action = AfterFence::Action;
 
 WallTime later(WallTime t, Duration by) { return t + std::chrono::ceil<WallTime::duration>(by); }
 
-/// The foremost blocker that no probe or lock is about to clear. One that is awaited counts once it is overdue.
+/// The foremost blocker that no probe or lock is about to clear. One that is awaited counts once it is
+/// overdue.
 std::optional<Blocker> refusal_in(Blockers all, bool overdue) {
     std::erase_if(all, [&](const Blocker& b) {
         const bool is_finding = b.id == BlockerId::unknown_site || b.id == BlockerId::target_unseen;
@@ -65,7 +66,8 @@ AfterFence decide_after_interruption(const Switch& s, const RunbookView& view) {
         if (!refusal_in(back, false)) return {foremost(back) ? Action::hold : Action::unfence, back, refusal};
     }
     // The gate does not ask for the reason of a switch that waits.
-    const bool waits_on = s.waits() && (foremost(forward) || s.wait->blocker.id == BlockerId::reason_unconfirmed);
+    const bool waits_on =
+        s.waits() && (foremost(forward) || s.wait->blocker.id == BlockerId::reason_unconfirmed);
     return {waits_on ? Action::hold : Action::promote, forward};
 }
 

@@ -116,12 +116,13 @@ bool may_have_missed_writes(const MemberState& m, Duration max_lag, EndpointInde
     });
 }
 
-/// The end of the standby's data, if the primary is unreachable and its application has passed for longer than
-/// `limit` since. That primary may have been cut off from the name server and the standby alone.
+/// The end of the standby's data, if the primary is unreachable and its application has passed for longer
+/// than `limit` since. That primary may have been cut off from the name server and the standby alone.
 std::optional<Instant> outlived_by_application(const MemberState& m, Duration limit, EndpointIndex from,
                                                const ServiceContext& c) {
     const auto& testimony = m.replication->testimony;
-    const Instant data_ends = std::max(m.lag->sampled, testimony ? testimony->after : Instant{}) - m.lag->time;
+    const Instant data_ends =
+        std::max(m.lag->sampled, testimony ? testimony->after : Instant{}) - m.lag->time;
     const bool silent = c.any_member(from, [](const MemberState& primary) {
         return primary.health.claim.was_primary && !primary.health.last.heard();
     });
@@ -129,7 +130,8 @@ std::optional<Instant> outlived_by_application(const MemberState& m, Duration li
     for (const BoundCheck& check : c.bound[from].application)
         for (const MemberSlot slot : check.members)
             if (const MemberState& page = c.members[slot];
-                looked_at(page) && page.health.passes.covered(data_ends, c.now.mono, *page.spec.check) > limit)
+                looked_at(page) &&
+                page.health.passes.covered(data_ends, c.now.mono, *page.spec.check) > limit)
                 return data_ends;
     return std::nullopt;
 }
@@ -206,7 +208,8 @@ std::optional<std::string> rpo_guard(const ServiceState& s, const ServiceContext
     data.each_counted([&](const MemberState& m, const SiteDatabase& database) {
         const auto lag = m.lag ? std::optional(m.lag->time) : std::nullopt;
         if ((limited && !database.max_lag) || (risk && lag <= worst)) return;
-        if (std::string why = risk_of(m, database, s, c, leeway); !why.empty()) risk = std::move(why), worst = lag;
+        if (std::string why = risk_of(m, database, s, c, leeway); !why.empty())
+            risk = std::move(why), worst = lag;
     });
     return risk;
 }

@@ -14,18 +14,23 @@ namespace fairway::policies {
 bool source_has_returned(const Switch& w, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from);
     if (!from) return false;
-    const auto has_passed = [began = c.now.at(w.started)](const MemberState& m) { return m.health.last_pass > began; };
+    const auto has_passed = [began = c.now.at(w.started)](const MemberState& m) {
+        return m.health.last_pass > began;
+    };
     const auto check_has_passed = [&](const BoundCheck& check) {
         return !check.should_pass || check.members.empty() ||
-               std::ranges::any_of(check.members, [&](MemberSlot slot) { return has_passed(c.members[slot]); });
+               std::ranges::any_of(check.members,
+                                   [&](MemberSlot slot) { return has_passed(c.members[slot]); });
     };
-    return c.any_member(*from, [&](const MemberState& m) { return m.health.claim.was_primary && has_passed(m); }) &&
-           std::ranges::all_of(c.bound[*from].application, check_has_passed);
+    return c.any_member(*from, [&](const MemberState& m) {
+        return m.health.claim.was_primary && has_passed(m);
+    }) && std::ranges::all_of(c.bound[*from].application, check_has_passed);
 }
 
 bool is_reversible(const Switch& w, const ServiceContext& c) {
     const auto from = c.endpoint_in(w.from);
-    if (!from || !c.service.follows_primary() || w.fence.powered_off || !can_roll_back(w, c.service)) return false;
+    if (!from || !c.service.follows_primary() || w.fence.powered_off || !can_roll_back(w, c.service))
+        return false;
     // No hook reaches a silent datacenter. The fence may have reached it before any probe.
     const auto is_outdated = [&](const MemberState& m) {
         return looked_at(m) && m.health.last.begun < c.now.at(w.fence.ended);

@@ -81,11 +81,13 @@ void Gate::check_earlier_failovers() {
         const SwitchHistory& history = initiator->history;
         if (history.unproven)
             add(outage_unproved, asks,
-                "the primary in " + w_.from + " and its application have not passed since their fence was undone");
+                "the primary in " + w_.from +
+                    " and its application have not passed since their fence was undone");
         if (w_.cause != SwitchCause::application_down || !history.failed_over) continue;
         if (const Instant until = *history.failed_over + failover_counts_for; c_.now.mono < until)
             add(outage_unproved, asks,
-                "the database had an automatic failover at " + when(c_.now.wall_at(*history.failed_over), c_.now.wall) +
+                "the database had an automatic failover at " +
+                    when(c_.now.wall_at(*history.failed_over), c_.now.wall) +
                     ", and another one for its application may not help")
                 .due = until;
     }

@@ -134,7 +134,8 @@ class Stage {
     void replace_lost_target() {
         const Switch& w = *d_.running;
         const auto to = c_.endpoint_in(w.to);
-        if (!to || !w.awaits_automatic_promotion() || d_.hook_running || !c_.service.follows_primary()) return;
+        if (!to || !w.awaits_automatic_promotion() || d_.hook_running || !c_.service.follows_primary())
+            return;
         if (!target_down(c_, *to) && !s_.endpoints[*to].excluded) return;
         const auto other = best_standby(s_, c_);
         if (other && other != to && !rpo_guard(s_, c_, *other, leeway_of(w, s_, c_)))
@@ -152,7 +153,8 @@ class Stage {
     /// Neither a single probe of the lost datacenter nor a new position of the standby brings a turn (L17a).
     void watch_return() {
         Switch& w = *d_.running;
-        const bool is_lost = w.source == Switch::Source::lost && w.is_automatic() && w.step <= SwitchStep::promote;
+        const bool is_lost =
+            w.source == Switch::Source::lost && w.is_automatic() && w.step <= SwitchStep::promote;
         if (is_lost && w.fence.begun() && source_has_returned(w, c_)) {
             w.source = Switch::Source::returned;
             d_.durable = true;
@@ -165,7 +167,8 @@ class Stage {
     void void_old_fence(WallTime until) {
         Switch& w = *d_.running;
         if (!w.awaits_automatic_promotion() || w.fence.powered_off || !can_roll_back(w, c_.service)) return;
-        if (until - w.fence.ended >= last_writes_arrive_within) d_.durable |= !std::exchange(w.fence.voided, true);
+        if (until - w.fence.ended >= last_writes_arrive_within)
+            d_.durable |= !std::exchange(w.fence.voided, true);
     }
 
     /// A restart forgets the lag and relies on `data_judged`, so that must not outlast a lag above `max_lag`.
@@ -322,8 +325,8 @@ class Stage {
             end_waiting("no approval is needed any more, so the switch is re-evaluated");
     }
 
-    /// The command of a switchover has exited when it stopped for the lag. Nobody expects it to continue later,
-    /// and its request for approval would state a risk that is gone.
+    /// The command of a switchover has exited when it stopped for the lag. Nobody expects it to continue
+    /// later, and its request for approval would state a risk that is gone.
     void end_outdated_request() {
         if (!waits()) return;
         const Switch& w = *d_.running;

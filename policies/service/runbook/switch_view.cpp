@@ -127,7 +127,8 @@ bool is_planned(const ServiceState& s, const ServiceContext& c, EndpointIndex fr
 
 bool repeats_fence(const Switch& running, const ServiceState& s, const ServiceContext& c) {
     const bool paused = c.votes || running.fence.failed() || running.waits();
-    return paused && running.fence.begun() && !running.fence.voided && !s.runbook.hook_running && running.step == SwitchStep::fence;
+    return paused && running.fence.begun() && !running.fence.voided && !s.runbook.hook_running &&
+           running.step == SwitchStep::fence;
 }
 
 Instant counts_from(const Switch& running, const MemberState& m, const ServiceContext& c) {
@@ -244,8 +245,9 @@ RunbookView view_of(const Switch& running, const ServiceState& s, const ServiceC
         view.misses_writes = misses_last_writes(running, s, c);
     }
     if (to) {
-        view.target_failed = target_failed(s, c, *to) && !holds_primary && !awaits_only_standby(running, s, c) &&
-                             !may_be_half_promoted(running, c, *to) && !is_tolerated(running, s, c, *to);
+        view.target_failed = target_failed(s, c, *to) && !holds_primary &&
+                             !awaits_only_standby(running, s, c) && !may_be_half_promoted(running, c, *to) &&
+                             !is_tolerated(running, s, c, *to);
         view.lag = lag_of(s, c, *to);
     }
     if (left) {

@@ -21,7 +21,8 @@ bool confirms_every_commit(const MemberState& standby, EndpointIndex from, const
 Duration time_to_fence(const ServiceState& s, const ServiceContext& c, EndpointIndex from);
 
 /// Whether the silence has lasted longer than the ordinary loss of a datacenter takes to be noticed, plus
-/// `failover.after` and the data loss that G2 allows. The time until the end of the switch's latest hook does not count.
+/// `failover.after` and the data loss that G2 allows. The time until the end of the switch's latest hook does
+/// not count.
 bool is_unobserved_too_long(const Switch& w, const ServiceState& s, const ServiceContext& c,
                             EndpointIndex to);
 

@@ -42,7 +42,8 @@ TEST_CASE("L17a: a returned site is replaced only if the fence has seen its fina
         ThreeLocations s;
         return_during_login(s, delivered);
         s.pager.runs(30s);
-        CHECK(s.runbook().text() == (delivered ? "fence east, promote west, rejoin east" : "fence east, unfence east"));
+        CHECK(s.runbook().text() ==
+              (delivered ? "fence east, promote west, rejoin east" : "fence east, unfence east"));
         CHECK(s.serves());
         for (const Promotion& p : s.runbook().promotions()) CHECK(p.lost == 0s);
     }
@@ -59,9 +60,9 @@ TEST_CASE("L17a: a machine that is off allows a lag of up to the limit of an iso
         s.pager.runs(90s);
         INFO(s.pager.log());
         CHECK(s.west().takes_writes() == (power_off_takes == 15s));
-        CHECK(s.has_paged("critical", "Fairway has switched off the primary in east for a failover, which cannot "
-                                      "continue. To start it again, switch its machine on.") ==
-              (power_off_takes == 50s));
+        CHECK(s.has_paged("critical",
+                          "Fairway has switched off the primary in east for a failover, which cannot "
+                          "continue. To start it again, switch its machine on.") == (power_off_takes == 50s));
     }
 }
 
@@ -169,7 +170,8 @@ TEST_CASE("L27, G4: a node that is cut off abstains once the primary beside it h
     s.pager.runs(1min);
     INFO(s.pager.log());
     CHECK(mentions(s.journal(), "The switch will not be known to ns1"));
-    CHECK(s.has_paged("warning", "Before that, restore the private network to east, and wait until ns1 is connected"));
+    CHECK(s.has_paged("warning",
+                      "Before that, restore the private network to east, and wait until ns1 is connected"));
     s.east_links(true, false);
     s.east().recover();
     s.pager.runs(2min);

@@ -115,8 +115,9 @@ TEST_CASE("L17a: without an unfence hook it waits, and continues when the standb
     PairStory s(false, without_unfence);
     interrupt(s);
     s.runs(20s);
-    CHECK(s.alarm("ns2", "approval").starts_with(
-        "Fairway has stopped the primary in east for a failover, which cannot continue. To start it again, undo"));
+    CHECK(s.alarm("ns2", "approval")
+              .starts_with("Fairway has stopped the primary in east for a failover, which cannot continue. "
+                           "To start it again, undo"));
     last_writes_arrive(s);
     s.runs(20s);
     CHECK(s.hooks_run().starts_with("fence east, fence east, promote west"));

@@ -90,8 +90,9 @@ TEST_CASE("pages: a waiting switch says first that the primary is fenced") {
     p.story.kill("east");
     p.pager.runs(1min);
     INFO(p.pages());
-    CHECK(mentions(p.pages(),
-                   "critical: Fairway has switched off the primary in east for a failover, which cannot continue."));
+    CHECK(mentions(
+        p.pages(),
+        "critical: Fairway has switched off the primary in east for a failover, which cannot continue."));
 }
 
 TEST_CASE("pages: with approval, a machine that cannot be fenced is a warning") {

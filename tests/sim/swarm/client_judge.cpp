@@ -40,7 +40,8 @@ void ClientJudge::promoted(const Promotion& p) {
     replaced_.erase(p.promoted);
     if (!p.old_primary) return;
     const std::vector<Write> writes = std::exchange(writes_[p.old_primary], {});
-    replaced_[p.old_primary] = {stage_.truth(*stage_.setup.find(p.run.service), stage_.site_of(p.run.from)).primary.changed, {}};
+    replaced_[p.old_primary] = {
+        stage_.truth(*stage_.setup.find(p.run.service), stage_.site_of(p.run.from)).primary.changed, {}};
     const DrawnService& s = *stage_.setup.find(p.run.service);
     const DatabaseHistory& history = stage_.history(s);
     if (history.commanded || history.risked || history.by_hand > long_ago) return;
@@ -50,9 +51,10 @@ void ClientJudge::promoted(const Promotion& p) {
         first_hook = run.step == Hook::Step::unfence ? p.run.begun : std::min(first_hook, run.begun);
     }
     const std::uint64_t kept = p.promoted->position(stage_.now());
-    const Duration lost = write_interval * std::ranges::count_if(writes, [&](const Write& w) {
-                              return w.position > kept && w.at < first_hook && w.seen_by.contains(p.run.node + s.label);
-                          });
+    const Duration lost =
+        write_interval * std::ranges::count_if(writes, [&](const Write& w) {
+            return w.position > kept && w.at < first_hook && w.seen_by.contains(p.run.node + s.label);
+        });
     ++stage_.counts["G2: the writes of clients are counted"];
     const CheckTiming& t = stage_.setup.timing;
     // The first and the last probe of the application each see only a part of their interval.
@@ -66,13 +68,18 @@ void ClientJudge::judge_replaced(const Subject& s, const Database& d) {
     const Moment now = stage_.now();
     const DatabaseHistory& history = stage_.history(s.drawn);
     const Database* successor = d.cluster().primary();
-    if (history.risked || history.by_hand > long_ago || stage_.state_lost || successor->site() == d.site()) return;
-    if (s.drawn.yaml.find("required: false") != s.drawn.yaml.npos || stage_.freezes.within(now, answer_follows)) return;
+    if (history.risked || history.by_hand > long_ago || stage_.state_lost || successor->site() == d.site())
+        return;
+    if (s.drawn.yaml.find("required: false") != s.drawn.yaml.npos ||
+        stage_.freezes.within(now, answer_follows))
+        return;
     const Replaced& old = replaced_.at(&d);
     if (*old.returned - old.stopped < setup.detection()) return; // No probe need have seen the break.
     ++stage_.counts["G4: a client reaches a replaced primary"];
     const std::string& node = s.server.name;
-    const auto is_linked = [&](const auto& peer) { return peer.first != node && stage_.story.linked(node, peer.first); };
+    const auto is_linked = [&](const auto& peer) {
+        return peer.first != node && stage_.story.linked(node, peer.first);
+    };
     const bool alone = std::ranges::none_of(stage_.servers, is_linked) && !stage_.story.reaches_etcd(node);
     const bool outside = stage_.story.eye(node).home->name != d.site();
     if (alone && outside) return void(stage_.excused(Excuse::unlinked_node));
@@ -91,15 +98,18 @@ void ClientJudge::judge_pages(const DrawnService& s, bool served) {
     if (!fact.held_for(stage_.now(), recovery) || stage_.story.world().site(primary->site()).vpn) return;
     ++stage_.counts["Pages: only the database of a served service times out"];
     for (const Server* server : stage_.running())
-        for (const auto& [uid, page] : policies::page_texts(stage_.report(*server), policies::Figures::omitted))
-            if (const auto end = page.summary.find(" are failing."); end != page.summary.npos && page.summary.find(s.name()) < end)
+        for (const auto& [uid, page] :
+             policies::page_texts(stage_.report(*server), policies::Figures::omitted))
+            if (const auto end = page.summary.find(" are failing.");
+                end != page.summary.npos && page.summary.find(s.name()) < end)
                 stage_.violated("Pages", server->name + " pages: " + page.summary);
 }
 
 void ClientJudge::look() {
     const Setup& setup = stage_.setup;
     const bool has_three_nodes = setup.cluster && !setup.pair;
-    std::erase_if(replaced_, [](const auto& r) { return r.first->role() == Role::standby && !r.first->fenced(); });
+    std::erase_if(replaced_,
+                  [](const auto& r) { return r.first->role() == Role::standby && !r.first->fenced(); });
     for (auto& [d, old] : replaced_)
         if (d->takes_writes() && !old.returned) old.returned = stage_.now();
     std::map<std::string, std::size_t> writers;

@@ -51,7 +51,8 @@ const std::vector<Omission> omitted_keys{
      "PostgreSQL is the only simulated store, and push the only report. tests/unit/policies covers the "
      "others."},
     {{"checks.*.role=standby"}, "It is compared with the reported role as primary is."},
-    {{"cluster.nodes.*.etcd_host"}, "The loader turns it into the same location of a member as a node's url."},
+    {{"cluster.nodes.*.etcd_host"},
+     "The loader turns it into the same location of a member as a node's url."},
     {{"cluster.nodes.*.role=full"}, "It is the default, which the simulated cluster does not write out."},
     {{"checks.*.quorum"}, "PostgreSQL reports no quorum."},
 };

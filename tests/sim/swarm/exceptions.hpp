@@ -25,7 +25,7 @@ struct Exception {
     std::string_view quote;
 };
 
-std::span<const Exception> exceptions(); ///< in the order of Excuse
+std::span<const Exception> exceptions();  ///< in the order of Excuse
 std::string title_of(const Exception& e); ///< of its count
 
 } // namespace fairway::sim::swarm

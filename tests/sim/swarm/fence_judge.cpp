@@ -14,8 +14,10 @@ Duration missing_writes(Stage& stage, const DrawnService& s, const Run& run) {
     for (const std::string& from : s.places[stage.site_of(run.from)].servers)
         for (const std::string& to : s.places[stage.site_of(run.to)].servers) {
             const Database &old = *stage.target(from).database, &standby = *stage.target(to).database;
-            if (&old.cluster() != &standby.cluster() || (old.role() != Role::primary && !old.fenced())) continue;
-            worst = std::max(worst, old.time_beyond(standby.continues(old) ? standby.position(stage.now()) : 0));
+            if (&old.cluster() != &standby.cluster() || (old.role() != Role::primary && !old.fenced()))
+                continue;
+            worst =
+                std::max(worst, old.time_beyond(standby.continues(old) ? standby.position(stage.now()) : 0));
         }
     return worst;
 }
@@ -68,7 +70,8 @@ bool FenceJudge::has_runner(const Run& fence, const DrawnService& s) {
         const Server& server = stage_.servers.at(n.node);
         const std::string& home = stage_.story.eye(n.node).home->name;
         if (!stage_.story.controller(n.node) || server.impaired.within(now) || n.witness) return false;
-        if (!stage_.story.model(n.node).find_titled(fence.service) && s.yaml.find("hooks") != s.yaml.npos) return false;
+        if (!stage_.story.model(n.node).find_titled(fence.service) && s.yaml.find("hooks") != s.yaml.npos)
+            return false;
         if (!stage_.story.world().connected(home, fence.to)) return false;
         if (setup.etcd) return home != fence.from && stage_.story.reaches_etcd(n.node);
         // A node of a pair that has started since the fence needs its peer (L30).

@@ -300,7 +300,8 @@ void HookJudge::promoted(const Promotion& p) {
     const Duration bound = 10s + 2 * t.interval + t.timeout;
     if (stage_.isolations.ever() || stage_.votes_failed) {
         ++stage_.counts["G2: the loss of an isolated primary is bounded"];
-        if (p.lost > bound + unobserved_at_most(p, bound + stage_.setup.detection() + stage_.setup.failover_after))
+        if (p.lost >
+            bound + unobserved_at_most(p, bound + stage_.setup.detection() + stage_.setup.failover_after))
             stage_.violated("G2", what);
         return;
     }
@@ -329,7 +330,8 @@ void HookJudge::site_dies(std::size_t site) {
             // docs/guarantees.md, "Time to resume writes", without the TTL.
             const auto& fence = setup.shipped_fence;
             const Duration limit = setup.detection() + 2 * setup.timing.interval + 3 * setup.hooks_take +
-                                   setup.failover_after + (fence ? fence->connect_timeout + fence->power_off_takes : 0s) +
+                                   setup.failover_after +
+                                   (fence ? fence->connect_timeout + fence->power_off_takes : 0s) +
                                    2 * setup.timing.timeout + 1s + (s.cold ? cold_start : 0s);
             stage_.note(server->name + " reports that automatic failover of " + s.label + " is ready");
             promises_.push_back({&s, site, now, now + limit});

@@ -32,7 +32,8 @@ void judge_resumption(Trial& trial) {
             const auto pages = [&](const policies::Alarm& a) {
                 return a.service == s.title() && a.severity == policies::Severity::critical;
             };
-            if (!trial.fences.needs_operator(stage.database_of(s.drawn)) || std::ranges::none_of(report.alarms, pages))
+            if (!trial.fences.needs_operator(stage.database_of(s.drawn)) ||
+                std::ranges::none_of(report.alarms, pages))
                 stage.violated("Interruption", s.answers() + ", and writes have not resumed");
         }
     }

@@ -31,7 +31,8 @@ void cut_link(Happening& h, bool is_public, Duration from, Duration to) {
         if (!is_public) stall_all_streams(stage, true);
     });
     stage.after(to, [set] { set(true); });
-    if (!is_public) stage.after(to + h.random.between(0s, 15s), [&stage] { stall_all_streams(stage, false); });
+    if (!is_public)
+        stage.after(to + h.random.between(0s, 15s), [&stage] { stall_all_streams(stage, false); });
 }
 
 } // namespace

@@ -147,8 +147,10 @@ class ScheduleDraw {
     void short_interruption() {
         Event& e = add(interruption, 25s, 30s);
         e.at_primary = true;
-        e.lasts = r_.chance(0.3) ? r_.between(5s, 30s)
-                                 : std::max<Duration>(s_.setup.detection() + s_.setup.failover_after + r_.between(0s, 5s), 5s);
+        e.lasts =
+            r_.chance(0.3)
+                ? r_.between(5s, 30s)
+                : std::max<Duration>(s_.setup.detection() + s_.setup.failover_after + r_.between(0s, 5s), 5s);
         if (s_.setup.sections.find("references") == std::string::npos) s_.setup.sections += with_references;
     }
 
@@ -161,7 +163,7 @@ class ScheduleDraw {
             e.at_primary = true;
             e.lasts = e.kind == application ? s_.setup.no_primary_hold + r_.between(10s, 30s)
                       : r_.chance(0.3)      ? r_.between(5s, 2min)
-                                            : s_.setup.detection() + s_.setup.failover_after + r_.between(0s, 20s);
+                                       : s_.setup.detection() + s_.setup.failover_after + r_.between(0s, 20s);
             from += e.lasts + one_of<Duration>(r_, {15s, 1min, 4min});
         }
         using enum Hook::Step;
@@ -264,9 +266,9 @@ Schedule draw(const Script& script) {
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
                          theme >= standby_site_isolated ||
                          (script.pair && theme != different_views && random.chance(0.6));
-    Schedule s{draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook,
-                                          script.without, script.pair, theme == shared_database,
-                                          theme == flapping_links})};
+    Schedule s{
+        draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook, script.without,
+                                   script.pair, theme == shared_database, theme == flapping_links})};
     s.seed = random.next();
     ScheduleDraw events(random.fork(), s);
     switch (theme) {

@@ -87,7 +87,8 @@ class ServiceDraw {
         const bool slow = setup_.etcd && (step == "rejoin" || step == "failback") &&
                           Random(setup_.hooks_take.count()).chance(0.5);
         const Duration timeout = slow ? 130s : step == "fence" ? setup_.fence_timeout : 8s;
-        return step + ": {exec: [/srv/" + step + "], timeout: " + std::to_string(timeout / 1s) + "s" + more + "}";
+        return step + ": {exec: [/srv/" + step + "], timeout: " + std::to_string(timeout / 1s) + "s" + more +
+               "}";
     }
 
     /// The same for all services of the database. A cold standby cannot be in a group.
@@ -114,7 +115,8 @@ class ServiceDraw {
         if (!standby.empty()) key("standby: " + standby);
         const std::string failover = word(r_, {"automatic", "automatic", "{mode: auto}", "approval"});
         const bool waits = number_ == 0 && setup_.failover_after > 0s && failover != "approval";
-        const std::string delayed = "{mode: automatic, after: " + fairway::to_string(setup_.failover_after) + "}";
+        const std::string delayed =
+            "{mode: automatic, after: " + fairway::to_string(setup_.failover_after) + "}";
         key("failover: " + (standby == "backup" ? "approval" : waits ? delayed : failover));
         key(maybe(r_, 0.3,
                   "on_no_primary: " + word(r_, {"hold", s_.cold ? "hold" : "standby", "on_all_down"})));

@@ -64,7 +64,7 @@ struct Setup {
     bool pair = false, etcd = false, acts_without_quorum = false;
     CheckTiming timing;
     Duration no_primary_hold{}, hooks_take{};
-    Duration failover_after{};   ///< of the first service; others of its database may have less
+    Duration failover_after{}; ///< of the first service; others of its database may have less
     Duration fence_timeout = 8s;
     std::optional<ShippedFence> shipped_fence{}; ///< unset: the fence is a custom one
     bool nodes_use_vpn = false;
@@ -94,7 +94,7 @@ struct SetupWishes {
     std::set<std::string> without; ///< labels of services, "groups", "rules", "joins"
     bool pair = false;             ///< the cluster is one
     bool shared = false;           ///< at least two services follow a primary
-    bool as_printed = false;       ///< its fence is the shipped one, with a timeout that outlasts an interruption
+    bool as_printed = false; ///< its fence is the shipped one, with a timeout that outlasts an interruption
 };
 
 /// What `without` leaves out changes nothing of the rest.

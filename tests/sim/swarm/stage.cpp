@@ -260,14 +260,17 @@ void Stage::count_skipped_judges() {
         return std::ranges::any_of(histories_, [&](const auto& entry) { return holds(entry.second); });
     };
     const std::pair<bool, const char*> causes[] = {
-        {votes_failed, "faults of name servers have overlapped: parts of G4, G5, G8 and L15, and equal answers"},
+        {votes_failed,
+         "faults of name servers have overlapped: parts of G4, G5, G8 and L15, and equal answers"},
         {state_lost, "a disk or a node is lost for good: L12, and parts of G4 and G8"},
         {probe_errors.ever(), "a database has rejected probes: the bound of G2, and G4 by answers"},
         {hook_faults.ever(), "a hook was faulty: the cause of a hook (G8)"},
         {drills.ever(), "a drill has run: the cause of a hook (G8)"},
-        {any_database([](auto& h) { return h.commanded; }), "an operator has commanded a switch: G2, G5 and Fenced"},
+        {any_database([](auto& h) { return h.commanded; }),
+         "an operator has commanded a switch: G2, G5 and Fenced"},
         {any_database([](auto& h) { return h.risked; }), "an operator has accepted a risk: G1 to G4, and G8"},
-        {any_database([](auto& h) { return h.by_hand > long_ago; }), "a role was changed by hand: G1 to G4, and G8"}};
+        {any_database([](auto& h) { return h.by_hand > long_ago; }),
+         "a role was changed by hand: G1 to G4, and G8"}};
     for (const auto& [applies, what] : causes)
         counts["skipped for the rest of a world, because " + std::string(what)] += applies ? 1 : 0;
 }

@@ -307,7 +307,8 @@ void measure(Happening& h) {
 void start_database(Stage& stage, Database& d) {
     bool held = false;
     for (const Run& run : stage.story.runbook().runs())
-        if (run.from == d.site() && (run.ok || run.cuts_power) && stage.database_of(*stage.setup.find(run.service)))
+        if (run.from == d.site() && (run.ok || run.cuts_power) &&
+            stage.database_of(*stage.setup.find(run.service)))
             held = run.step == Hook::Step::fence ||
                    (held && run.step != Hook::Step::unfence && run.step != Hook::Step::rejoin);
     if (!held || d.role() != Role::primary || d.cluster().primary()) d.recover();

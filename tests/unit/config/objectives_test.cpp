@@ -56,7 +56,8 @@ TEST_CASE("failover.after is at most 2m, needs a followed primary, and counts ag
     CHECK(l.model->services[0].failover_after == 30s);
     CHECK(warns(l, "is less than `failover.after` (30s)"));
     CHECK_FALSE(following("    failover: {after: 121s}\n").model);
-    CHECK(warns(with("    failover: {after: 30s}\n", "active_passive"), "only a service with `follow: primary`"));
+    CHECK(warns(with("    failover: {after: 30s}\n", "active_passive"),
+                "only a service with `follow: primary`"));
 }
 
 namespace {

@@ -168,12 +168,14 @@ class SwitchModel::Run {
 
     template<class F> void call(const F& function) {
         const std::string before = key_of(s());
-        const bool was_fenced = s().awaits_automatic_promotion(), could_be_undone = was_fenced && is_first_row();
+        const bool was_fenced = s().awaits_automatic_promotion(),
+                   could_be_undone = was_fenced && is_first_row();
         RunbookStep step;
         try {
             step = function();
         } catch (const Mistake& mistake) { return violate(to_string(mistake)); }
-        if (was_fenced && s().rollback && s().rollback->automatic && (!could_be_undone || now_.wall == at(0s).wall))
+        if (was_fenced && s().rollback && s().rollback->automatic &&
+            (!could_be_undone || now_.wall == at(0s).wall))
             violate("L17a: it turns back without its conditions");
         if (could_be_undone && s().is_automatic() && s().promotion_begun)
             violate("L17a: it promotes, although the first row applies");
@@ -298,8 +300,8 @@ class SwitchModel::Run {
                 .source_serves = left_well,
                 .still_there = serves && !w.followed,
                 .now = now_,
-                .repeats_fence = s().fence.begun() && !s().fence.voided && !hook_running_ &&
-                                 s().step == SwitchStep::fence,
+                .repeats_fence =
+                    s().fence.begun() && !s().fence.voided && !hook_running_ && s().step == SwitchStep::fence,
                 .needs_lock = true,
                 .source_writes = serves,
                 .reversible = is_reversible(),
