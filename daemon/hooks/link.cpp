@@ -78,15 +78,16 @@ std::optional<policies::LostWrites> lost_writes(const std::vector<std::string>& 
 void read_detail(policies::HookResult& result) {
     result.warnings = marked_lines(result.detail, "FAIRWAY_WARNING=");
     std::erase(result.warnings, "");
-    result.powered_off = !marked_lines(result.detail, "FAIRWAY_POWERED_OFF=").empty();
+    constexpr std::string_view ordered = "FAIRWAY_POWER_OFF_ORDERED=";
+    result.powered_off = !marked_lines(result.detail, "FAIRWAY_POWERED_OFF=").empty() ||
+                         !marked_lines(result.detail, ordered).empty();
+    erase_marked_lines(result.detail, ordered);
     result.stopped_primary = !marked_lines(result.detail, "FAIRWAY_STOPPED_PRIMARY=").empty();
     result.delivered = !marked_lines(result.detail, "FAIRWAY_DELIVERED=").empty();
     result.lost_writes = lost_writes(marked_lines(result.detail, "FAIRWAY_LOST_COMMITS="));
     result.promotes = marked_lines(result.detail, "FAIRWAY_PROMOTES=");
     for (const std::string& why : marked_lines(result.detail, "FAIRWAY_CANNOT_FENCE="))
         result.cannot_fence = why.empty() ? "an unreachable machine cannot be fenced" : why;
-    if (!result.ok && result.step == Hook::Step::fence)
-        erase_marked_lines(result.detail, "FAIRWAY_POWERED_OFF=");
     if (!result.ok && result.step == Hook::Step::preflight) // Its detail becomes the text of a page.
         for (const char* marker : {"FAIRWAY_WARNING=", "FAIRWAY_PROMOTES=", "FAIRWAY_CANNOT_FENCE="})
             erase_marked_lines(result.detail, marker);

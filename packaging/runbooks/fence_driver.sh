@@ -72,8 +72,8 @@ run_cut_off() {
 # ---- The failover. These functions work on the variables of drive_failover.
 
 # A hook that is killed, or whose output is long, must not hide that the machine may be off. So this precedes the first order, and is
-# repeated at the end.
-report_power_off() { [[ ! $is_powering_off ]] || echo "FAIRWAY_POWERED_OFF=$from"; }
+# repeated at the end. Only a fence that succeeds prints FAIRWAY_POWERED_OFF, on which scripts may rely to skip a machine.
+report_power_off() { [[ ! $is_powering_off ]] || echo "FAIRWAY_POWER_OFF_ORDERED=$from"; }
 
 begin_power_off() {
     [[ ! $is_powering_off ]] || return 0
@@ -83,7 +83,7 @@ begin_power_off() {
 
 end_fence() { # COMMAND... that prints the last line
     stop_jobs
-    report_power_off
+    if [[ $is_powering_off && $1 != fail ]]; then echo "FAIRWAY_POWERED_OFF=$from"; else report_power_off; fi
     is_powering_off=''
     "$@"
     exit 0

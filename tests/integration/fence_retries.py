@@ -14,7 +14,7 @@ from world import Lab, check, equal, story, tell, wait_until
 from lab.manual import Page
 from lab.runbook import Runbook
 
-POWERED_OFF = "FAIRWAY_POWERED_OFF=east\n"
+POWERED_OFF, ORDERED = "FAIRWAY_POWERED_OFF=east\n", "FAIRWAY_POWER_OFF_ORDERED=east\n"
 RETAINED = 4096  # bytes of a hook's output that the daemon keeps
 
 
@@ -105,16 +105,18 @@ def _(w: World) -> None:
 
 @story("a fence that has begun an order or cut_off reports that, also if it fails or is killed, and after a long output")
 def _(w: World) -> None:
-    w.fence(w.agent("a", FAILS), 1, POWERED_OFF, seconds=6)
+    w.fence(w.agent("a", FAILS), 1, ORDERED, seconds=6)
     verbose = "seq 5000"
     for command, status in ((verbose, 0), (f"{verbose}; false", 1)):
-        check(POWERED_OFF in w.hooks.run("fence", "east", "west", status, more=w.cut_off(command))[-RETAINED:], f"no marker after {command}")
+        output = w.hooks.run("fence", "east", "west", status, more=w.cut_off(command))
+        check((ORDERED if status else POWERED_OFF) in output[-RETAINED:], f"no marker after {command}")
+        check((POWERED_OFF in output) == (status == 0), "a failed fence claims that the machine is off")
     for settings, number in ((w.agent("a", f"touch begun; {HANGS}"), signal.SIGKILL), (w.cut_off(f"{verbose}; touch begun; sleep 200"), signal.SIGTERM)):
         w.reset()
         hook = w.hooks.start("fence", "east", "west", settings)
         wait_until("the power-off begins", (w.state / "begun").exists, 20)
         os.killpg(hook.pid, number)
-        check(POWERED_OFF in hook.communicate(timeout=20)[0][-RETAINED:], f"no marker after {number.name}")
+        check(ORDERED in hook.communicate(timeout=20)[0][-RETAINED:], f"no marker after {number.name}")
         w.await_end()
 
 
