@@ -375,7 +375,8 @@ double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share
 
 Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) {
     const Danger danger = danger_of(s, c, w, claims_of(s, c));
-    Stake stake{.loss = danger.text(), .first = danger.act()};
+    Stake stake{.loss = danger.text(), .first = danger.act(), .restart = danger.restart};
+    if (!stake.restart.empty()) stake.known = as_sentence(fence_text(w)) + " " + as_sentence(stake.restart);
     for (const std::string& why : {w.reason, current_wait_text(w, danger)})
         if (stake.loss.find(as_sentence(why)) == std::string::npos) add_sentence(stake.known, why);
     const auto to = c.endpoint_in(w.to);
@@ -390,10 +391,11 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (auto ways = ways_on(w, danger); ways.size() > 1) stake.choices = std::move(ways);
     const auto silence = std::ranges::find(danger.blockers, BlockerId::unobserved_writes, &Blocker::id);
     if (silence != danger.blockers.end()) stake.unobserved = silence->text;
-    stake.restart = danger.restart;
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
     stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : freeze_option(c));
+    if (!stake.restart.empty() && danger.bars_approval())
+        stake.command = danger.unfence.empty() ? "fairwayctl status " + c.service.title() : danger.unfence;
     return stake;
 }
 

@@ -114,6 +114,7 @@ void apply(Turn& t, SwitchDecision&& d) {
     expect(d.hooks.empty() || t.s.start.served(), "no hook begins before the service is decided");
     apply(t, std::move(d.notes));
     t.out.hooks.insert(t.out.hooks.end(), d.hooks.begin(), d.hooks.end());
+    if (d.ended && d.ended->undone) t.due(t.c.now.mono + 1ms); // The site may serve already.
     if (d.ended) note_end(t.s, t.c, std::move(*d.ended));
     t.s.running = std::move(d.running);
     t.s.runbook.hook_running = d.hook_running;

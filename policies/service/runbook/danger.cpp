@@ -28,7 +28,7 @@ std::vector<Offer> ways_from_fence(const Switch& s, const Danger& danger, const 
         ways.push_back({s.fence.powered_off ? "If the old primary does not start with its machine"
                                             : "To start the old primary again",
                         danger.unfence + (danger.frozen ? " --while-frozen" : "")});
-    if (std::ranges::count(danger.blockers, BlockerId::not_ready, &Blocker::id) == 0)
+    if (!danger.bars_approval())
         ways.push_back({"To promote " + s.to + " instead", approval, !danger.flags().empty()});
     return ways;
 }
@@ -71,6 +71,10 @@ std::string Danger::act() const {
 
 bool Danger::needs(Blocker::Flag flag) const {
     return std::ranges::count(blockers, flag, &Blocker::flag) > 0;
+}
+
+bool Danger::bars_approval() const {
+    return std::ranges::count(blockers, BlockerId::not_ready, &Blocker::id) > 0;
 }
 
 std::string Danger::flags() const {

@@ -27,6 +27,7 @@ struct Danger {
     /// The next right act: "stop the database in east"; empty: there is none.
     std::string act() const;
     bool needs(Blocker::Flag flag) const;
+    bool bars_approval() const; ///< the target is down or excluded
     /// What the command needs so that it covers all of this: " --accept-two-primaries".
     std::string flags() const;
 };

@@ -85,6 +85,7 @@ TEST_CASE("L17a: after its page, the switch fences again before it promotes") {
     s.pager.runs(1min);
     CHECK(s.alarm("ns2", "approval").starts_with("Fairway has switched off the primary in east"));
     CHECK_FALSE(mentions(s.alarm("ns2", "approval"), "fairwayctl approve"));
+    CHECK_FALSE(s.has_paged("critical", "fairwayctl approve"));
     s.west().recover();
     s.pager.runs(1min);
     CHECK(s.runbook().text() == "fence east, fence east, promote west");
