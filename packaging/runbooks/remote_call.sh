@@ -114,12 +114,12 @@ run_on_machine() { # NAME HOST SECONDS FILES SETTINGS FUNCTION [ARGUMENT...]
         fact[status]=1
     fi
     if [[ ${fact[error]:-} ]]; then
-        outcome=${fact[outcome]} problem="$1: $(without_passwords "${fact[error]}")"
+        outcome=${fact[outcome]:-failed} problem="$1: $(without_passwords "${fact[error]}")"
         said+=${said:+$'\n'}$problem
     elif [[ $outcome != failed || ! ${fact[reached]:-} ]]; then
         said=${problem%.}
     fi
     case $outcome in unreachable) return "$SILENT" ;; hung) return "$HUNG" ;; esac
     [[ ${fact[reached]:-} ]] || return 1
-    return "${fact[status]}"
+    return "${fact[status]:-1}" # The time may end between the error and the status.
 }

@@ -131,4 +131,15 @@ def _(w: World) -> None:
     equal(markers(output, "east"), ["STOPPED_PRIMARY", "DELIVERED"], f"{output}\nthe markers")
 
 
+@story("a fence succeeds although the time of the comparison ends between the target's error and its exit status")
+def _(w: World) -> None:
+    east, west = w.pair()
+    w.agents.reset()
+    west.link.flowing.clear()
+    Writer(east)
+    slow = f'slow() {{ {w.remote} "$@"; status=$?; [[ $1 != *west* ]] || sleep 4; return $status; }}; remote=(slow)'
+    output = w.end_fence(w.begin_fence(slow))
+    equal(markers(output, "east"), ["STOPPED_PRIMARY"], f"{output}\nthe markers")
+
+
 tell(World)
