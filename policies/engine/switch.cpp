@@ -529,8 +529,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         return refused("switch " + id + " cannot be aborted: " + *why);
     const bool untouched = !past_return(*s.running, s.runbook.hook_running);
     const ServiceContext c = context(*index, now);
-    const bool restarts_primary =
-        rolls_back && s.running->awaits_automatic_promotion() && c.service.follows_primary();
+    const bool restarts_primary = rolls_back && s.running->is_automatic() && c.service.follows_primary();
     if (!s.running->requested() && !s.frozen && !restarts_primary &&
         runbook_view(s, c, claims_of(s, c)).cause_holds)
         return refused("switch " + id + " would restart at once, because its cause persists: " +
@@ -543,7 +542,13 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         RunbookStep step =
             roll_back(*s.running, who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
+        const Blockers in_the_way = blockers(GateStep::unfence, *s.running, {s, c, claims_of(s, c)});
         update(s, out, now);
+        const Blocker* b = foremost(in_the_way);
+        if (b && b->hold == Blocker::Hold::asks)
+            return {.accepted = true,
+                    .message = "switch " + id + " is to be rolled back, but " + b->text +
+                               ". To run the unfence hook anyway: fairwayctl approve " + id};
         return {.accepted = true,
                 .message =
                     "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};

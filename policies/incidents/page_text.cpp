@@ -175,6 +175,9 @@ std::string client_experience(const Report& r, const PageContent& c) {
 
 /// Whether a failover will start, and when. Empty: the service needs none.
 std::string prospect_of(const ServiceReport& s, Now now) {
+    if (s.running && s.running->rollback && s.running->is_automatic())
+        return "to " + s.running->to + " is being rolled back" +
+               (s.running->waits() ? ", which needs approval" : "");
     if (s.running)
         return "to " + s.running->to + (s.running->waits() ? " needs approval" : " is in progress");
     if (const auto& next = s.coming_failover)

@@ -71,9 +71,10 @@ void review_lone_start(Turn& t, EndpointIndex own) {
 }
 
 OperatorMessage lone_start_text(const ServiceState& s, const ServiceContext& c, EndpointIndex own) {
-    const char* why = s.pair.doubts_break
-                          ? "that database has stopped while this node reached no majority and no etcd"
-                          : "it has reached no other name server since it started";
+    const char* why =
+        s.pair.doubts_break
+            ? "that database has failed its probes while this node reached no majority and no etcd"
+            : "it has reached no other name server since it started";
     OperatorMessage message{c.model.node.name + " abstains, and returns SERVFAIL for " + c.service.title() +
                             ". It cannot know whether the primary is still in " + c.datacenter(own) +
                             ", because " + why + ". Resolvers use the others if they run"};

@@ -105,6 +105,17 @@ bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c) {
     });
 }
 
+/// For this node, or else for another one, which may outvote this one. A vote lasts through its hold-down.
+static bool times_out(const MemberState& m, const ServiceContext& c) {
+    if (!c.votes || !m.health.passed()) return is_silence(m.health.last.reason);
+    const std::vector<Cast>& casts = c.votes->polls[&m - c.members.data()].casts;
+    for (NodeIndex n = 0; n < casts.size(); ++n)
+        if (const Cast& k = casts[n];
+            c.votes->hears(n) && (k.vote == Vote::silent || (k.failing && k.vote != Vote::refused)))
+            return true;
+    return false;
+}
+
 bool only_database_times_out(const ServiceState& s, const ServiceContext& c) {
     if (!s.followed || !c.service.follows_primary()) return false;
     const EndpointIndex e = s.followed->endpoint;
@@ -115,15 +126,8 @@ bool only_database_times_out(const ServiceState& s, const ServiceContext& c) {
     const auto is_former_primary = [](const MemberState& m) {
         return m.spec.stateful && m.health.claim.known == Role::primary;
     };
-    const auto responds = [&](const MemberState& m) {
-        return is_former_primary(m) && !is_silence(m.health.last.reason);
-    };
-    // The verdict outlasts the timeouts by the hold-down.
-    const auto recovers = [&](const MemberState& m) {
-        return is_former_primary(m) && m.health.passed() && m.health.last.facts->role == Role::primary;
-    };
-    if (!c.any_member(e, is_former_primary) || (c.any_member(e, responds) && !c.any_member(e, recovers)))
-        return false;
+    const auto responds = [&](const MemberState& m) { return is_former_primary(m) && !times_out(m, c); };
+    if (!c.any_member(e, is_former_primary) || c.any_member(e, responds)) return false;
     const Switch* w = moving_switch(s, c);
     return !w || !w->fence.begun();
 }

@@ -123,6 +123,9 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     if (!w.requested() && only_database_times_out(s, c))
         danger.first_check = "first check from another network whether " + w.from +
                              " still serves clients, and approve only if it does not";
+    if (danger.fence_again && w.is_automatic() && can_roll_back(w, c.service) && c.service.follows_primary())
+        danger.first_check =
+            "the fence may also have stopped the primary. To start it again, use `switch --abort`";
     if (w.awaits_automatic_promotion() && w.waits_behind_fence() && c.service.follows_primary()) {
         const bool has_hook = can_roll_back(w, c.service);
         if (has_hook) danger.unfence = "fairwayctl switch " + c.service.title() + " --abort";
