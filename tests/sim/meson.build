@@ -1,6 +1,6 @@
 # The simulated world, with one name server or with several.
 sim_lib = static_library('sim_world',
-  'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'prober.cpp', 'shipped_fence.cpp', 'store.cpp', 'story.cpp', 'teams.cpp', 'timeline.cpp', 'world.cpp',
+  'answers.cpp', 'database.cpp', 'hooks.cpp', 'load.cpp', 'offered.cpp', 'prober.cpp', 'shipped_fence.cpp', 'store.cpp', 'story.cpp', 'teams.cpp', 'timeline.cpp', 'world.cpp',
   dependencies: [controller_dep, push_dep])
 no_doctest = '-DDOCTEST_CONFIG_DISABLE' # cluster.hpp includes it for the scenarios
 sim_cluster_lib = static_library('sim_cluster', 'net.cpp', 'cluster.cpp', 'etcd.cpp', 'cluster_invariants.cpp', 'store_story.cpp',
@@ -17,7 +17,8 @@ swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library(
   'swarm/outage_judge.cpp', 'swarm/preview_judge.cpp', 'swarm/recovery.cpp', 'swarm/routine.cpp', 'swarm/schedule.cpp', 'swarm/served.cpp',
   'swarm/pair_faults.cpp', 'swarm/rolling_restart.cpp', 'swarm/pair_judge.cpp', 'swarm/frozen_addresses.cpp', 'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
   'swarm/database_judge.cpp', 'swarm/interruption.cpp', 'swarm/different_views.cpp', 'swarm/ranking_judge.cpp', 'swarm/store_worlds.cpp',
-  'swarm/client_judge.cpp', 'swarm/fence_judge.cpp', 'swarm/link_faults.cpp',
+  'swarm/client_judge.cpp', 'swarm/fence_judge.cpp', 'swarm/link_faults.cpp', 'swarm/operator.cpp', 'swarm/surprise_judge.cpp',
+  'swarm/truth_judge.cpp',
   cpp_args: no_doctest, dependencies: sim_dep))
 
 # One scenario a file, named by the rule or the situation that it shows.

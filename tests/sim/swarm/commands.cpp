@@ -132,6 +132,11 @@ std::optional<Order> dry_run_of(Order order) {
     return std::visit(set_flag, order) ? std::optional(order) : std::nullopt;
 }
 
+bool foretells_refusal(const policies::CommandResult& preview) {
+    const auto names_it = [](const std::string& line) { return line.find("would be refused") != line.npos; };
+    return !preview.accepted || std::ranges::any_of(preview.details, names_it);
+}
+
 /// The text from the first share on.
 std::string announced_shares(const std::string& message) {
     const std::size_t first = message.find('%'), last = message.rfind('%');
@@ -182,6 +187,7 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
     stage.note((result.accepted ? "  " : "  refused: ") + result.message);
     const bool may_apply = result.accepted || result.message.find("has not responded") != std::string::npos;
     for (const auto& [s, history] : before) {
+        if (may_apply && switches) surprises.commanded(*s, preview);
         if (!may_apply) stage.history(*s) = history;
         else if (aborts) stage.history(*s).risked |= waives_guarantees(order);
         if (result.accepted && aborts && !stage.setup.cluster) stage.history(*s).ordered = long_ago;
@@ -201,6 +207,8 @@ policies::CommandResult Trial::command(Server& server, const std::string& text, 
         set ? set->kind == Override::Kind::drain : std::holds_alternative<policies::Failover>(order);
     if (preview && rehearsed && (result.accepted ? !preview->accepted : preview->message != result.message))
         stage.violated("Preview", "the dry run of " + text + " has another result: " + preview->message);
+    if (preview && switches && foretells_refusal(*preview) == result.accepted && !drilled)
+        stage.violated("Way out", "the dry run of " + text + " does not foretell this: " + result.message);
     previews.commanded(server, order, result);
     return result;
 }
@@ -223,6 +231,8 @@ void give_command(Happening& h) {
         const std::string address = h.place().addresses[h.random.below(h.place().addresses.size())];
         return set_override(h, *server, {.scope = {.service = heads ? name : "", .address = address}});
     }
+    case Kind::lasting_override: return give_lasting_override(h, *server);
+    case Kind::planned_work: return fail_during_work(h, *server);
     case Kind::move: return request_move(h, *server);
     case Kind::approve: return approve_switch(h, *server);
     case Kind::abort:

@@ -164,18 +164,15 @@ void Trial::visit(Duration waited) {
     if (!busy && waited >= 30s) repair_databases(stage);
     for (const policies::Alarm& a : report.alarms) {
         const DrawnService* s = stage.setup.find(a.service);
-        if (a.id == "rejoin") command(server, "rejoin " + a.service, policies::RetryRejoin{a.service});
+        if (!a.next.empty() && (a.id == "rejoin" || a.id == "preflight" || a.id == "awaiting_failback"))
+            follow_offer(server, a.next);
         if (a.id == "promote_failed" && !busy) {
             ++stage.counts["G9: an operator completes a failed promotion"];
-            command(server, "end the alarm of " + a.service, policies::Abort{a.service, true});
+            follow_offer(server, a.offers.back().command);
         }
-        if (a.id == "preflight") command(server, "preflight " + a.service, policies::Preflight{a.service});
-        if (a.id == "awaiting_failback" && !a.next.empty())
-            command(server, "failback " + a.service, policies::Failback{a.service});
         if ((a.id == "stale_claim" || a.id == "another_history") && waited > 45s &&
             needs_operator(stage, *s) && disorder_of(*stage.database_of(*s), stage.now()).empty())
-            command(server, "accept the claim of " + a.datacenter,
-                    policies::Failover{a.service, a.datacenter, true});
+            follow_offer(server, a.offers.back().command);
     }
 }
 

@@ -187,6 +187,26 @@ class ScheduleDraw {
         }
     }
 
+    /// Overrides come before a fault, after it or during its fence. The fault ends first.
+    void overrides() {
+        if (s_.setup.sections.find("references") == std::string::npos) s_.setup.sections += with_references;
+        if (r_.chance(0.15)) {
+            add(planned_work, 0s, 5s).lasts = r_.between(1min, 3min);
+            return;
+        }
+        const Duration lasts = r_.between(4min, 5min);
+        Event& fault = add(one_of(r_, {site_loss, site_loss, application, application, application_everywhere, database}), 30s, 30s);
+        fault.at_primary = r_.chance(0.8), fault.lasts = lasts;
+        for (auto n = 1 + r_.below(2); n > 0; --n) {
+            const Duration from = one_of<Duration>(r_, {0s, 0s, 32s, 45s, 100s});
+            if (r_.chance(0.25)) during(Hook::Step::fence, lasting_override, 0s, s_.setup.hooks_take);
+            else add(lasting_override, from, from + 10s).at_primary = r_.chance(0.6);
+            s_.events.back().lasts = lasts + 4min;
+        }
+        if (r_.chance(0.5)) add(status_reading, 190s, 190s);
+        add(status_reading, lasts + 120s, lasts + 120s);
+    }
+
     /// The servers of an application restart one after the other, before or among the other events.
     void deployment() { add(rolling_restart, 0s, r_.chance(0.5) ? 0s : 2min); }
 
@@ -247,7 +267,8 @@ Schedule draw(const Script& script) {
         ordinary_days,
         shared_database,
         interruption,
-        flapping_links
+        flapping_links,
+        overrides
     };
     using enum Theme;
     Theme theme = script.cluster
@@ -262,9 +283,10 @@ Schedule draw(const Script& script) {
     if (script.seed % 6 == 2) theme = shared_database;
     if (script.seed % 12 == 10) theme = interruption;
     if (script.seed % 12 == 4) theme = flapping_links;
+    if (script.seed % 12 == 9) theme = overrides;
     if (script.cluster && script.seed % 6 == 5) theme = different_views;
     const bool runbook = random.chance(0.2) || theme == primary_site_dies || theme == fault_during_hook ||
-                         theme >= standby_site_isolated ||
+                         (theme == overrides ? script.seed % 36 != 9 : theme >= standby_site_isolated) ||
                          (script.pair && theme != different_views && random.chance(0.6));
     Schedule s{
         draw_setup(random.fork(), {script.cluster, script.cluster && theme == steady, runbook, script.without,
@@ -284,6 +306,7 @@ Schedule draw(const Script& script) {
     case shared_database: events.shared_database(); break;
     case interruption: events.short_interruption(); break;
     case flapping_links: events.flapping_links(); break;
+    case overrides: events.overrides(); break;
     }
     if (script.pair && theme != standby_site_isolated && theme < interruption && theme != different_views &&
         random.chance(0.3))

@@ -24,6 +24,8 @@ enum class Kind {
     restart, upgrade, reload, change_check, add_service, rename, add_node, remove_node, remove_service,
     // Commands (commands.cpp)
     exclude, force_up, freeze, drill, weight, partial_drain, address_drain, move, approve, abort, hook_command,
+    // Overrides that outlast a fault, and the operator who reads the status (operator.cpp)
+    lasting_override, planned_work, status_reading,
 };
 // clang-format on
 

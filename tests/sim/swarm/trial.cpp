@@ -11,6 +11,7 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
         s.started = stage.now(), s.has_objects = false;
         s.served.clear();
         answers.starts(s);
+        truths.starts(s);
     };
     story.published = [this](auto& node, auto& engine, auto index, auto n) {
         on_published(node, engine, index, n);
@@ -27,7 +28,8 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
     story.runbook().ended = [this](const Run& run) {
         for (const auto& all = stage.story.runbook().promotions(); promotions_ < all.size(); ++promotions_)
             hooks.promoted(all[promotions_]), answers.promoted(all[promotions_]),
-                pairs.promoted(all[promotions_]), clients.promoted(all[promotions_]);
+                pairs.promoted(all[promotions_]), clients.promoted(all[promotions_]),
+                surprises.promoted(all[promotions_]);
         hooks.ended(run);
         fences.ended(run);
         stage.refresh();
@@ -37,7 +39,9 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
         stage.changed = stage.now();
         stage.refresh();
     };
-    if (schedule.setup.fence_timeout > 8s && schedule.setup.cluster) story.stepped = [](auto&, auto) {};
+    const bool plans_work = std::ranges::count(schedule.events, Kind::planned_work, &Event::kind) > 0;
+    if ((schedule.setup.fence_timeout > 8s && schedule.setup.cluster) || plans_work)
+        story.stepped = [](auto&, auto) {};
     stage.after(15s, [this] {
         stage.etcd_backup = stage.story.etcd().backup();
         if (stage.changed > long_ago) return;
@@ -91,7 +95,7 @@ void Trial::look() {
             if (o.kind == policies::Override::Kind::freeze) stage.freezes.ended = now + 1s;
         }
         const std::vector<Subject> subjects = subjects_of(stage, *server);
-        for (const Subject& s : subjects) outages.look(s), answers.look(s);
+        for (const Subject& s : subjects) outages.look(s), answers.look(s), truths.look(s);
         std::ranges::for_each(subjects, judge_ranking);
         databases.look(subjects);
         if (now < next_audit_[server->name]) continue;
@@ -100,7 +104,7 @@ void Trial::look() {
         if (report.doubt) stage.doubts.ended = now, next_audit_[server->name] = now + 5s;
         answers.audit(*server, report);
         hooks.audit(*server, report);
-        for (const Subject& s : subjects) previews.audit(s, report_of(report, s.title()));
+        for (const Subject& s : subjects) previews.audit(s, report_of(report, s.title())), truths.audit(s, report);
     }
     hooks.look();
     pairs.look();
@@ -123,15 +127,18 @@ void Trial::on_published(const std::string& node, const policies::Engine& engine
     served.at = same ? before->at : stage.now();
     if (!same && !served.undecided && stage.now() > 15s)
         stage.note(node + " answers " + served.text + " for " + title);
-    if (const DrawnService* drawn = stage.setup.find(title))
-        answers.published({stage, server, engine, service, *drawn, served}, before ? &*before : nullptr,
-                          generation);
+    const DrawnService* drawn = stage.setup.find(title);
+    if (!drawn) return;
+    const Subject subject{stage, server, engine, service, *drawn, served};
+    answers.published(subject, before ? &*before : nullptr, generation);
+    truths.published(subject);
 }
 
 void Trial::on_hook(const Run& run) {
     hooks.begun(run);
     databases.begun(run);
     fences.begun(run);
+    surprises.begun(run);
     std::erase_if(awaiting_hook_, [&](const Event& e) {
         if (e.during != (run.step == Hook::Step::failback ? Hook::Step::promote : run.step)) return false;
         stage.after(e.at, [this, e, server = &stage.servers.at(run.node)] { happen(e, server); });
@@ -140,6 +147,7 @@ void Trial::on_hook(const Run& run) {
 }
 
 void Trial::happen(const Event& e, Server* of_hook) {
+    if (e.kind == Kind::status_reading) return follow_offers(*this);
     Random random(e.seed);
     const Setup& setup = stage.setup;
     const std::size_t present = setup.services.size() - (stage.wanted.has_extra ? 0 : 1);

@@ -6,6 +6,8 @@
 #include "tests/sim/swarm/fence_judge.hpp"
 #include "tests/sim/swarm/judges.hpp"
 #include "tests/sim/swarm/pair_judge.hpp"
+#include "tests/sim/swarm/surprise_judge.hpp"
+#include "tests/sim/swarm/truth_judge.hpp"
 
 namespace fairway::sim::swarm {
 
@@ -34,6 +36,8 @@ class Trial {
     DatabaseJudge databases{stage};
     FenceJudge fences{stage};
     ClientJudge clients{stage};
+    TruthJudge truths{stage};
+    SurpriseJudge surprises{stage};
     std::vector<Checkpoint> checkpoints;
     std::vector<policies::Command> commands; ///< all that were given, also as dry runs
 
@@ -43,6 +47,8 @@ class Trial {
     /// Gives a command on this node, after its dry run if it has one (commands.cpp).
     policies::CommandResult command(Server& server, const std::string& text, Order order,
                                     bool while_frozen = false);
+    /// Gives a command as the node has printed it (operator.cpp).
+    void follow_offer(Server& server, const std::string& line, bool must_be_accepted = false);
     /// Schedules the end of an event.
     void ends(const Event& e, const std::string& what, std::function<void()> repair);
     /// Stops the node, and starts it so much later.
@@ -104,5 +110,10 @@ void split_views(Happening& h);
 void judge_ranking(const Subject& s);
 void do_routine(Happening& h);
 void give_command(Happening& h);
+void give_lasting_override(Happening& h, Server& server);
+/// A site is drained or put under maintenance, and then its applications fail.
+void fail_during_work(Happening& h, Server& server);
+/// If an override prolongs an outage, the operator gives the offered commands that accept no risk.
+void follow_offers(Trial& trial);
 
 } // namespace fairway::sim::swarm
