@@ -183,7 +183,8 @@ std::optional<EndpointIndex> answered_during_start(const Turn& t) {
     if (!t.s.plan.undecided && has_left) return std::nullopt;
     // No client stays with a replaced primary that may accept writes (G4).
     const Switch* w = open_switch(t.s, t.c).is;
-    const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed());
+    // A machine that was switched off boots as a primary, and may do so between two probes.
+    const bool unfenced = w && (w->accepts_two_primaries() || w->fence.failed() || w->fence.powered_off);
     // In a pair, the old datacenter may have started again behind a partition.
     if (const Assembly* votes = t.c.votes; votes && votes->is_pair()) {
         const NodeIndex peer = votes->cluster.peer();

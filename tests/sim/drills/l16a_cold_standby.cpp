@@ -326,6 +326,18 @@ TEST_CASE("G4: no client stays with a replaced primary that comes back while the
     }
 }
 
+TEST_CASE("G4: no client waits in a site whose machine the fence has only switched off") {
+    Drill s{configured(Checks::volume)};
+    Deployment d(s);
+    d.starts_within = 4min;
+    s.runbook().power_switch = true;
+    s.runs(1min);
+    s.kill("east");
+    REQUIRE(promoted(s, d, "west"));
+    s.runs(20s);
+    CHECK(s.answers("shop") == "west");
+}
+
 TEST_CASE("G1: a switchover to a cold standby is rolled back if the promotion refuses") {
     for (const Checks checks : both_kinds) {
         Drill s{configured(checks)};
