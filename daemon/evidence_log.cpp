@@ -114,10 +114,14 @@ void EvidenceLog::stopped() {
 void EvidenceLog::happened(const policies::Transition& t) {
     if (t.change == Change::drill_started) begin_drill();
     if (t.change == Change::drill_ended) end_drill(t.severity != policies::Severity::info);
-    if (t.service.empty()) return;
-    if (t.drill && !t.subject.empty()) drill_switches_.insert(t.subject);
-    if (changed_.empty()) soon_ = parts_.loop.after(0s, [this] { review(); });
-    changed_.insert(t.service);
+    const bool was_idle = changed_.empty();
+    // A site that is forced up stays in rotation, so its failure is no transition of a service.
+    const auto forces_up = [](const policies::Override& o) { return o.kind == policies::Override::Kind::force_up; };
+    if (t.service.empty() && !t.datacenter.empty() && std::ranges::any_of(parts_.engine.overrides(), forces_up))
+        for (std::string& service : tracker_.served_from(t.datacenter)) changed_.insert(std::move(service));
+    if (!t.service.empty()) changed_.insert(t.service);
+    if (!t.service.empty() && t.drill && !t.subject.empty()) drill_switches_.insert(t.subject);
+    if (was_idle && !changed_.empty()) soon_ = parts_.loop.after(0s, [this] { review(); });
 }
 
 void EvidenceLog::published(std::span<const ServiceIndex> services) {

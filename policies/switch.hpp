@@ -119,7 +119,7 @@ struct Switch {
     Waivers waivers{};
     std::optional<Duration> shown_lag{}; ///< what the approval was given for: a greater one asks again
     bool approved = false;
-    bool while_frozen = false;    ///< asked for or approved under a freeze: goes on in spite of it
+    bool while_frozen = false;    ///< It passes a freeze: an operator has said so, or its fence came first.
     bool data_judged = false;     ///< the RPO guard let it pass (L16): stands, even if a restart forgets the lag
     bool promotion_begun = false; ///< promote or failback has begun, and has not refused
     bool overtaken = false;       ///< another node has moved the latch while a hook was requested
@@ -155,6 +155,9 @@ struct Switch {
     bool waits_behind_fence() const {
         return waits() && fence.done() && step <= SwitchStep::await_role && !waits_for(Wait::Cause::old_primary);
     }
+    /// Its hooks may have stopped the primary, and it continues without an operator.
+    bool is_past_fence() const { return (fence.begun() || promotion_begun) && !waits(); }
+    bool passes_freeze() const { return while_frozen && !waits(); }
     bool has_to_move() const { return !rollback && step < SwitchStep::after_failover; }
     bool accepts_two_primaries() const { return waivers.contains({BlockerId::old_primary}); }
     bool accepts_unknown() const { return waivers.contains({BlockerId::unknown_site}); }

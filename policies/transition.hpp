@@ -133,6 +133,8 @@ struct Alarm {
     std::string subject{};  ///< distinguishes alarms that differ in nothing but their text: a node, a store
     std::vector<Offer> offers{}; ///< `text` ends with them
     bool quiet = false;          ///< a warning that pages nobody yet
+    bool harms_clients = false;  ///< Some clients of its service fail because of it.
+    std::string muted_by{};      ///< The id of the override that keeps it out of all but the status.
 
     std::string prose() const; ///< `text` without the offers
 };

@@ -98,7 +98,8 @@ std::vector<Alert> incident_alerts(const policies::Report& report) {
     return all;
 }
 
-bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Alert> incidents, bool steady) {
+bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Alert> incidents, bool steady,
+                         std::span<const Alarm> muted) {
     using enum policies::IncidentPage::Delivery;
     bool news = false;
     std::vector<Alert> current = std::move(incidents);
@@ -126,14 +127,19 @@ bool AlarmLedger::update(std::span<const Alarm> alarms, Now now, std::vector<Ale
                                 [&](const auto& e) { return !e.second.ended && !there.contains(&e.second); });
     const bool abstains =
         std::ranges::any_of(alarms, [](const Alarm& a) { return a.id == policies::AlarmId::abstains; });
-    end_missing(there, now, steady, abstains);
+    end_missing(there, now, steady, abstains, muted);
     forget_oldest();
     return news;
 }
 
-void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bool steady, bool abstains) {
-    const std::string end =
-        abstains ? "This page has ended, but " + node_ + " still abstains. " : "This is over. ";
+void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bool steady, bool abstains,
+                              std::span<const Alarm> muted) {
+    const auto end_of = [&](const Alert::Fields& labels) -> std::string {
+        if (abstains) return "This page has ended, but " + node_ + " still abstains. ";
+        const auto site = labels.find("datacenter");
+        if (site == labels.end() || std::ranges::count(muted, site->second, &Alarm::datacenter) == 0) return "This is over. ";
+        return "This page has ended, because an override has taken " + site->second + " out of rotation. It is still unhealthy. ";
+    };
     std::set<std::string_view> open; // the incidents that still have a page
     for (const auto& [labels, entry] : entries_)
         if (is_page(labels) && current.contains(&entry)) open.insert(labels.at("incident_uid"));
@@ -150,6 +156,7 @@ void AlarmLedger::end_missing(const std::set<const Entry*>& current, Now now, bo
         entry.paused = false;
         if (!is_page(labels) || open.contains(labels.at("incident_uid"))) continue;
         std::string& summary = entry.annotations["summary"];
+        const std::string end = end_of(labels);
         const std::size_t gap = entry.resolution.find('\n');
         if (gap != std::string::npos) summary = end + entry.resolution.substr(0, gap);
         else summary = end + "The page was: " + (entry.first_summary.empty() ? summary : entry.first_summary);

@@ -46,9 +46,9 @@ class AlarmLedger {
         : node_(std::move(node)), accepted_(std::move(accepted)) {}
 
     /// The alarms and incidents there are now. True if one has begun or ended. `steady`: the Alertmanager has
-    /// accepted all messages for a while.
+    /// accepted all messages for a while. `muted` only explains why a page ends.
     bool update(std::span<const policies::Alarm> alarms, Now now, std::vector<Alert> incidents = {},
-                bool steady = true);
+                bool steady = true, std::span<const policies::Alarm> muted = {});
     /// Call it after update(), with the groups whose pages this Alertmanager lacks and is not sent. It would
     /// report the end of an earlier revision as the end of the incident.
     void drop_ends(const std::set<std::string>& groups);
@@ -75,7 +75,8 @@ class AlarmLedger {
         bool sure = true;       ///< other nodes may have delivered it
         std::string first_summary{}, resolution{};
     };
-    void end_missing(const std::set<const Entry*>& current, Now now, bool steady, bool abstains);
+    void end_missing(const std::set<const Entry*>& current, Now now, bool steady, bool abstains,
+                     std::span<const policies::Alarm> muted);
     void forget_oldest();
     std::string node_;
     AcceptedPages accepted_;

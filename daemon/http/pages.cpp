@@ -68,6 +68,7 @@ HttpResponse Pages::html(const HttpRequest& request) const {
     const std::string& path = request.path;
     if (path == "/") {
         remember(facts, {.limit = moments});
+        remember(facts, {.kind = JournalEntry::Kind::incident, .limit = moments});
         preview(facts, latest.report, page::decisions_shown(*latest.report));
         const page::Listing listing{
             request.argument("find"),
@@ -150,9 +151,10 @@ void Pages::preview(page::Facts& facts, const std::shared_ptr<const policies::Re
 
 void Pages::remember(page::Facts& facts, const JournalQuery& query) const {
     try {
-        facts.history = history_.read(query);
-        for (auto& line : facts.history) line = for_strangers(std::move(line));
-        facts.history_goes_on = std::ssize(facts.history) == query.limit;
+        auto& lines = query.kind == JournalEntry::Kind::incident ? facts.incidents : facts.history;
+        lines = history_.read(query);
+        for (auto& line : lines) line = for_strangers(std::move(line));
+        if (&lines == &facts.history) facts.history_goes_on = std::ssize(lines) == query.limit;
     } catch (const std::runtime_error& e) {
         facts.history_problem = std::string("The journal cannot be read: ") + e.what();
     }

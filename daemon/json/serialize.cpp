@@ -430,7 +430,10 @@ std::string to_json(const Report& r) {
         .field("doubt", r.doubt)
         .field("headline", headline(r));
     write_list(out, "incidents", r.incidents, r.at);
-    write_list(out, "alarms", r.alarms, r.at);
+    out.key("alarms").open('[');
+    for (const auto* alarms : {&r.alarms, &r.muted})
+        for (const Alarm& a : *alarms) write(out, a, r.at);
+    out.close(']');
     write_list(out, "datacenters", r.datacenters);
     out.field("drill", json(r.drill));
     write_list(out, "services", r.services, r.at);

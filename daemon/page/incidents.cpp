@@ -3,7 +3,7 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "daemon/page/status.hpp"
-#include "daemon/page/usable_commands.hpp"
+#include "daemon/page/service_groups.hpp"
 
 #include <algorithm>
 #include <map>
@@ -23,7 +23,7 @@ std::string alarm_item(const Facts& f, const policies::Alarm& a) {
                               (a.service.empty() || a.datacenter.empty() ? "" : " in ") +
                               link("datacenter", a.datacenter);
     return "<li>" + (where.empty() ? "" : where + ": ") + escape(a.prose()) +
-           offers(usable_offers(f.report, a)) + " <small>" +
+           offers(a.offers) + " <small>" +
            ago(f.report.at.wall_at(a.since), f.report.at.wall) + "</small></li>";
 }
 
@@ -41,49 +41,28 @@ bool is_trouble(const Incident& i) { return !i.planned && i.severity > Severity:
 
 /// The commands that an incident suggests. Approvals have a section of their own, with the possible data
 /// loss.
-std::string next_commands(const Facts& f, const Incident& i,
-                          const std::vector<const policies::Alarm*>& alarms) {
-    // Each command that is examined costs a pass over the report.
-    constexpr std::size_t most = 3, most_examined = 20;
+std::string next_commands(const Facts& f, const Incident& i) {
+    constexpr std::size_t most = 3;
     if (!is_trouble(i)) return "";
-    const auto usable = [&](const std::string& suggested) {
-        for (const policies::Alarm* a : alarms)
-            if (a->next == suggested || std::ranges::count(a->offers, suggested, &Offer::command) > 0)
-                return usable_command(f.report, *a, suggested);
-        return suggested;
-    };
     std::set<std::string_view> elsewhere;
     for (const ServiceReport& s : f.report.services)
         if (s.stake) elsewhere.insert(s.stake->command);
     for (const Offer& offer : i.offers) elsewhere.insert(offer.command);
-    std::vector<std::string> commands;
-    for (const std::string& next : i.next)
-        if (!elsewhere.contains(next) && commands.size() < most_examined) commands.push_back(usable(next));
-    std::erase(commands, "");
-    commands.resize(std::min(commands.size(), most));
     std::string html;
-    for (const std::string& next : commands) html += command(next);
+    std::size_t shown = 0;
+    for (const std::string& next : i.next)
+        if (!elsewhere.contains(next) && ++shown <= most) html += command(next);
     if (!i.waiting.empty()) return html;
-    for (const Offer& offer : i.offers)
-        if (const std::string next = usable(offer.command); !next.empty())
-            html += offers({{offer.condition, next}});
+    for (const Offer& offer : i.offers) html += offers({offer});
     return html;
-}
-
-/// `failing` waits for up to 35 s, and does not cover what this name server cannot see.
-bool clients_may_fail(const ServiceReport& s) {
-    const auto serves_unhealthy = [](const EndpointReport& e) {
-        return e.in_plan && e.share > 0 && e.application == Readiness::unready && !e.held_down;
-    };
-    return s.failing || is_down(s) || std::ranges::any_of(s.endpoints, serves_unhealthy);
 }
 
 std::string client_impact(const Report& r) {
     std::vector<std::string> failing, uncertain;
     bool is_certain = !r.doubt;
     for (const ServiceReport& s : r.services) {
-        if (s.failing && !s.unconfirmed) failing.push_back(s.name);
-        else if (clients_may_fail(s)) uncertain.push_back(s.name);
+        if (s.failing && s.impact == Impact::failing) failing.push_back(s.name);
+        else if (s.impact != Impact::served) uncertain.push_back(s.name);
         is_certain = is_certain && answers_normally(s.state) && s.trouble != Severity::critical;
     }
     const auto clients_of = [](const std::vector<std::string>& names) {
@@ -94,10 +73,27 @@ std::string client_impact(const Report& r) {
     return is_certain ? "No clients are failing." : "No clients are known to be failing.";
 }
 
+/// Whether the operator can leave the outage to Fairway. The result is empty if no failover waits or runs.
+std::string automatic_failovers(const Report& r) {
+    std::vector<const ServiceReport*> running, coming;
+    for (const ServiceReport& s : r.services)
+        if (attention_of(s) == Attention::failing_over) (s.coming_failover ? coming : running).push_back(&s);
+    const auto& named = running.empty() ? coming : running;
+    if (named.empty()) return {};
+    const ServiceReport& first = *named.front();
+    const std::string to = first.coming_failover ? first.coming_failover->to : first.running ? first.running->to : "";
+    const std::string what = "An automatic failover" + (named.size() > 1 ? " of " + counted(named.size(), "service") : to.empty() ? "" : " to " + to);
+    if (first.coming_failover)
+        return what + " starts at " + to_string(r.at.wall_at(first.coming_failover->starts)).substr(11, 8) + " UTC if this lasts.";
+    return what + (first.running && first.running->rollback ? " is being rolled back." : " is in progress.");
+}
+
 /// Without trouble, the report's headline already counts the services that are up.
 std::string page_headline(const Report& r) {
     if (r.services.empty() || std::ranges::none_of(r.incidents, is_trouble)) return headline(r);
-    return client_impact(r) + " " + headline(r);
+    std::string text = client_impact(r);
+    add_sentence(text, automatic_failovers(r));
+    return text + " " + headline(r);
 }
 
 /// Planned work stands among the overrides, with what ends it.
@@ -116,7 +112,7 @@ std::string incidents(const Facts& f) {
         if (is_override(i)) continue;
         const bool first = &i == &f.report.incidents.front() && is_trouble(i); // the headline tells it
         if (first) {
-            top = next_commands(f, i, of[i.id]) + folded(f, i.id, of[i.id]);
+            top = next_commands(f, i) + folded(f, i.id, of[i.id]);
             if (i.text.find(" since ") == i.text.npos) // else the headline tells it
                 begin = "<p class=\"lead\">It began at " +
                         begun(f.report.at.wall_at(i.since), f.report.at.wall) + ".</p>";
@@ -124,7 +120,7 @@ std::string incidents(const Facts& f) {
         else
             items += "<li class=\"" + std::string(i.planned ? "info" : to_string(i.severity)) +
                      "\"><strong>" + escape(as_sentence(i.text)) + "</strong> " + escape(i.outcome) +
-                     next_commands(f, i, of[i.id]) + folded(f, i.id, of[i.id]) + "</li>";
+                     next_commands(f, i) + folded(f, i.id, of[i.id]) + "</li>";
     }
     if (left > 0)
         items += "<li class=\"info\">and " + std::to_string(left) +

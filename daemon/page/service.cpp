@@ -4,7 +4,6 @@
 #include "config/sentence.hpp"
 #include "daemon/json/state_words.hpp"
 #include "daemon/page/status.hpp"
-#include "daemon/page/usable_commands.hpp"
 #include "policies/incidents/incidents.hpp"
 
 #include <algorithm>
@@ -63,14 +62,15 @@ std::string facts(const Facts& f, const ServiceReport& s) {
 /// What is wrong with it, the worst first. What waits for a person is told above, with its stake.
 std::string alarms(const Facts& f, const ServiceReport& s) {
     std::vector<const policies::Alarm*> all;
-    for (const policies::Alarm& a : f.report.alarms)
-        if (a.service == s.name && a.id != "approval") all.push_back(&a);
+    for (const auto* list : {&f.report.alarms, &f.report.muted})
+        for (const policies::Alarm& a : *list)
+            if (a.service == s.name && a.id != "approval") all.push_back(&a);
     std::ranges::stable_sort(all, std::greater<>(),
                              [](const policies::Alarm* a) { return std::pair(!a->planned, a->severity); });
     std::string items;
     for (const policies::Alarm* a : all)
         items += "<li class=\"" + std::string(a->planned ? "info" : to_string(a->severity)) + "\">" +
-                 escape(as_sentence(a->prose())) + offers(usable_offers(f.report, *a)) + " <small>" +
+                 escape(as_sentence(a->prose())) + offers(a->offers) + " <small>" +
                  since(f.report.at.wall_at(a->since), f.report.at.wall) + "</small></li>";
     return "<div id=\"alarms\" data-live>" + decision(f, s) +
            (items.empty() ? "" : "<ul class=\"alarms\" aria-label=\"Alarms\">" + items + "</ul>") + "</div>";

@@ -21,11 +21,13 @@ bool moved_from(const ServiceReport& s, const EndpointReport& e) {
 }
 
 Attention attention_of(const ServiceReport& s) {
-    if (waits_for_approval(s) || s.failing || s.trouble == Severity::critical)
-        return Attention::needs_operator;
+    if (waits_for_approval(s)) return Attention::needs_operator;
+    if (s.fails_over) return Attention::failing_over;
+    if (s.failing || s.trouble == Severity::critical) return Attention::needs_operator;
     // A switchover is briefly without a primary. If that lasts, the service is `failing`.
-    if (s.running || (s.switched_with && is_down(s))) return Attention::moved;
-    if (is_down(s)) return Attention::needs_operator;
+    const bool harmed = s.impact != Impact::served;
+    if (s.running || (s.switched_with && harmed)) return Attention::moved;
+    if (harmed) return Attention::needs_operator;
     if (std::ranges::any_of(s.endpoints, [&](const EndpointReport& e) { return moved_from(s, e); }))
         return Attention::moved;
     return mood_of(s) == Mood::good ? Attention::normal : Attention::warning;

@@ -10,7 +10,7 @@
 namespace fairway::daemon::page {
 
 /// A service belongs to the first group that applies.
-enum class Attention : std::uint8_t { needs_operator, moved, warning, normal };
+enum class Attention : std::uint8_t { needs_operator, failing_over, moved, warning, normal };
 
 struct AttentionGroup {
     Attention attention;
@@ -19,8 +19,9 @@ struct AttentionGroup {
     std::string_view title;
 };
 
-inline constexpr std::array<AttentionGroup, 4> attention_groups{
+inline constexpr std::array<AttentionGroup, 5> attention_groups{
     {{Attention::needs_operator, "operator", "Needs an operator"},
+     {Attention::failing_over, "failover", "Failing over automatically"},
      {Attention::moved, "moved", "Moved"},
      {Attention::warning, "warning", "Not moved, with warnings"},
      {Attention::normal, "normal", "Normal"}}};

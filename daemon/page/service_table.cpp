@@ -73,7 +73,7 @@ std::string readiness(const ServiceReport& s) {
 
 std::string status_summary(const Facts& f, const ServiceReport& s, Attention attention) {
     const Now& now = f.report.at;
-    if (attention == Attention::needs_operator)
+    if (attention <= Attention::failing_over)
         return state(Mood::bad, state_word(s)) +
                (s.state_since ? " " + since(now.wall_at(*s.state_since), now.wall) : "") +
                detail_line(why(f, s));

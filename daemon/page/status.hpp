@@ -24,6 +24,7 @@ struct Facts {
     bool history_goes_on = false;     ///< there is more before it
     /// What `fairwayctl approve ID --dry-run` tells, by the id of each switch whose decision is shown.
     std::map<std::string, std::vector<std::string>> if_approved{};
+    std::vector<JournalLine> incidents{}; ///< These are the latest entries of incidents, the newest first.
 };
 
 /// Which services are asked for; what is empty asks for nothing.
@@ -56,6 +57,8 @@ std::string frame(const Facts& f, std::string_view title, const std::string& mai
                   const std::string& tab = {});
 /// The timeline's section, with at most so many moments. `each`: only switches are folded.
 std::string moments(const Facts& f, std::string_view title, std::size_t most, bool each = false);
+/// Incidents, switches and commands, with one entry each.
+std::string recent_events(const Facts& f);
 std::string incidents(const Facts& f);    ///< what is wrong, in a sentence and by its cause
 std::string sites(const Facts& f);        ///< a card for each datacenter
 std::string name_servers(const Facts& f); ///< of a cluster: who is heard, and who sees what

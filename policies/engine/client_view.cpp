@@ -1,6 +1,7 @@
 // Which datacenters of a service fail for its clients, and since when.
 #include "policies/engine/state.hpp"
 #include "policies/report/service_outage.hpp"
+#include "policies/service/impact.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fault.hpp"
 #include "policies/service/runbook/followers.hpp"
@@ -13,56 +14,6 @@
 namespace fairway::policies {
 
 namespace {
-
-/// Checks that began to fail within this time of each other have seen the same failure.
-constexpr Duration same_failure = 10s;
-
-/// The start of the member's current failure. Replication lag is no failure for clients.
-std::optional<Instant> member_failing_since(const MemberHealth& h) {
-    // A verdict of the cluster counts even if this node's own probes pass.
-    const auto fails = [](Readiness verdict, const Run& own) {
-        return verdict == Readiness::unready && (own.passes == 0 || own.verdict == Readiness::ready);
-    };
-    if (fails(h.verdict(), h.works)) return h.first_failed.value_or(h.since());
-    if (fails(h.met(), h.meets)) return h.meets.fails > 0 ? h.meets.begin : h.since();
-    return std::nullopt;
-}
-
-/// The tier failed with its latest member. One that had been down long before was not needed.
-std::optional<Instant> tier_failing_since(const ServiceContext& c, std::span<const BoundCheck> tier) {
-    std::vector<Instant> starts;
-    for (const BoundCheck& check : tier)
-        for (const MemberSlot slot : check.members)
-            if (const auto since = member_failing_since(c.members[slot].health)) starts.push_back(*since);
-    if (starts.empty()) return std::nullopt;
-    const Instant latest = std::ranges::max(starts);
-    std::erase_if(starts, [&](Instant start) { return latest - start > same_failure; });
-    return std::ranges::min(starts);
-}
-
-std::optional<Instant> application_failing_since(const ServiceState& s, const ServiceContext& c,
-                                                 EndpointIndex e) {
-    if (s.endpoints[e].assessment.application != Readiness::unready) return std::nullopt;
-    const bool outvoted = c.any_member(e, [](const MemberState& m) {
-        return m.health.verdict() == Readiness::unready && m.health.works.verdict == Readiness::ready;
-    });
-    if (!outvoted && !application_fails(c, e)) return std::nullopt;
-    return tier_failing_since(c, c.bound[e].application);
-}
-
-std::optional<Instant> database_failing_since(const ServiceState& s, const ServiceContext& c,
-                                              EndpointIndex e) {
-    if (s.cannot_commit && store_standstill(s, c)) return s.cannot_commit->since;
-    if (!c.service.follows_primary())
-        return s.endpoints[e].assessment.stateful == Readiness::unready
-                   ? tier_failing_since(c, c.bound[e].stateful)
-                   : std::nullopt;
-    if (s.absence.no_primary)
-        return primary_lost(c, e).value_or(s.absence.unclaimed_since.value_or(c.now.mono));
-    if (!s.followed) return std::nullopt;
-    if (s.followed->endpoint != e) return primary_lost(c, e);
-    return !s.cannot_commit ? std::nullopt : std::optional(s.cannot_commit->since);
-}
 
 bool is_switched_over(const ServiceState& s, const ServiceContext& c) {
     const Switch* w = moving_switch(s, c);
@@ -102,18 +53,18 @@ Unobserved unobserved_writes(const ServiceState& s, const ServiceContext& c, End
 }
 
 ClientView::Site site_for_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
-    const Assessment& verdicts = s.endpoints[e].assessment;
-    const auto application = application_failing_since(s, c, e), database = database_failing_since(s, c, e);
+    const Eligibility::Observed& verdicts = s.endpoints[e].observed;
+    const auto failure = failure_for_clients(s, c, e);
+    const auto database = failure ? failure->database : std::nullopt;
     ClientView::Site site{
         .datacenter = c.datacenter(e),
         .answered = std::ranges::any_of(s.plan.choices, [&](const Choice& k) { return k.endpoint == e; }),
-        .undecided = s.endpoints[e].readiness == Readiness::undecided,
-        .failing_since = application ? application : database,
+        .undecided = verdicts.readiness == Readiness::undecided,
+        .failing_since = failure ? std::optional(failure->since) : std::nullopt,
         .passing_since = passing_since(c, e),
         .cause = database ? ServiceOutage::Cause::database : ServiceOutage::Cause::application,
         .unhealthy = verdicts.application == Readiness::unready || verdicts.stateful == Readiness::unready};
     if (!site.failing_since) return site;
-    if (database) site.failing_since = std::min(*site.failing_since, *database);
     // A primary whose application has failed keeps replicating until it is fenced.
     if (c.service.stateful && (database || !c.service.follows_primary()))
         site.data_loss = loss_if_left(s, c, e, database.value_or(*site.failing_since));
@@ -152,7 +103,7 @@ ClientView Engine::client_view(ServiceIndex index, Now now) const {
         if (moves_with(s, c, *mover) && mover->lost_writes &&
             (!view.lost_writes || mover->lost_writes->at > view.lost_writes->at))
             view.lost_writes = mover->lost_writes;
-    view.no_answer = (s.outage.all_down || s.outage.all_excluded) &&
+    view.no_answer = (s.outage.all_down || s.outage.all_excluded || (s.frozen && answer_is_error(s, c))) &&
                      std::ranges::none_of(view.sites, &ClientView::Site::answered);
     if (c.drill && !c.drill->with_hooks) {
         const ServiceIndex first = state_->leader_of(index);

@@ -5,6 +5,7 @@
 #include "policies/engine/state.hpp"
 #include "policies/service/majority.hpp"
 #include "policies/service/overrides.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/when.hpp"
 
@@ -114,13 +115,6 @@ static bool is_dry_run(const Command& command) {
     return std::visit(asks, command.what);
 }
 
-/// Whether the command begins or approves a switch.
-static bool moves_primary(const Command& command) {
-    if (const auto* failover = std::get_if<Failover>(&command.what)) return !failover->accept_claim;
-    return std::holds_alternative<Move>(command.what) || std::holds_alternative<Failback>(command.what) ||
-           std::holds_alternative<Approve>(command.what);
-}
-
 /// The command that the dry run of a drain or a failover stands for. Unset: this is no such dry run.
 static std::optional<Command> rehearsed(Command command) {
     auto* failover = std::get_if<Failover>(&command.what);
@@ -165,38 +159,35 @@ CommandResult Engine::rehearse(const Command& real, Now now) const {
 }
 
 /// Under a freeze operators act only if they say that they know of it.
-CommandResult Engine::State::refuse_frozen(const Command& command, Now now) {
-    using Kind = Override::Kind;
-    auto* set = std::get_if<SetOverride>(&command.what);
-    auto* end = std::get_if<EndOverride>(&command.what);
-    // A freeze, and a drill beside it, change no answer that is held.
-    const Kind kind = set ? set->kind : end ? end->kind : Kind::drain;
-    const bool of_freezes = kind == Kind::freeze || kind == Kind::drill;
-    if (command.while_frozen || of_freezes || is_dry_run(command)) return {.accepted = true};
-    for (ServiceIndex i : touched(command)) {
-        const std::string name = model->services[i].title();
-        const Override* f = services[i].frozen ? freezing_override(context(i, now)) : nullptr;
-        if (f) return refused(deed(*f, name, now.wall) + " To do this anyway, add --while-frozen.");
-        const auto& w = services[i].running;
-        if (!moves_primary(command) || (w && (w->fence.begun() || w->promotion_begun))) continue;
-        if (const ServiceState* other = frozen_follower(services[i], context(i, now)))
-            return refused(model->services[other->index].title() +
-                           " uses the same database, and is frozen. To move it too, add --while-frozen.");
-    }
-    return {.accepted = true};
+std::string Engine::State::refusal_by_freeze(const Command& command, Now now) const {
+    if (command.while_frozen || std::ranges::count(overrides, Override::Kind::freeze, &Override::kind) == 0) return {};
+    for (const ServiceIndex i : touched(command))
+        if (std::string why = freeze_refusal(command.what, services[i], context(i, now)); !why.empty()) return why;
+    return {};
 }
 
-/// What a freeze of these services means for the others of their databases. Empty: nothing.
+/// The dry runs of `approve`, `switch` and `weight` succeed in some states in which their commands do not.
+std::string Engine::State::foretold_refusal(const Command& dry_run, Now now) const {
+    std::string why = refusal_by_freeze(dry_run, now);
+    const auto* approval = std::get_if<Approve>(&dry_run.what);
+    for (const ServiceState& s : services)
+        if (why.empty() && approval && s.running && s.running->id == approval->switch_id)
+            why = refusal(*approval, s, context(s.index, now));
+    return why.empty() ? why : "As given, the command would be refused. " + as_sentence(why);
+}
+
+/// What a freeze of these services means for a switch, or for the others of their databases. Empty: nothing.
 std::string Engine::State::freeze_notice(std::span<const ServiceIndex> frozen, Now now) const {
     for (const ServiceIndex i : frozen) {
         const ServiceContext c = context(i, now);
-        const std::vector<ServiceIndex> others = followers_of(services[i], c);
+        if (const Switch* w = moving_switch(services[i], c); w && w->is_past_fence())
+            return "Switch " + w->id + " may already have stopped " + (c.service.stateful ? "the primary in " : "") +
+                   w->from + ", so it continues. The freeze takes effect for its services when it ends or needs an operator.";
+    }
+    for (const ServiceIndex i : frozen) {
+        const std::vector<ServiceIndex> others = followers_of(services[i], context(i, now));
         const auto other = std::ranges::find_if(others, [&](ServiceIndex o) { return !services[o].frozen; });
         if (other == others.end()) continue;
-        const Switch* w = moving_switch(services[i], c);
-        if (w && w->service != c.service.title() && w->has_to_move() && (w->fence.begun() || w->promotion_begun))
-            return "Switch " + w->id + " has already begun to move the database to " + w->to + ". Clients of " +
-                   c.service.title() + " cannot write until the freeze ends.";
         return "The freeze also holds the database of " + model->services[*other].title() +
                (others.size() > 1 ? " and others" : "") + ". Its failover needs approval, unless the whole datacenter is lost.";
     }
@@ -223,7 +214,8 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
     State& st = *state_;
     const Command command = st.for_initiator(given, now);
     if (const auto real = rehearsed(command)) return rehearse(*real, now);
-    if (CommandResult frozen = st.refuse_frozen(command, now); !frozen.accepted) return frozen;
+    if (const std::string why = is_dry_run(command) ? "" : st.refusal_by_freeze(command, now); !why.empty())
+        return refused(why);
     // An operator acts on what is real.
     auto* set = std::get_if<SetOverride>(&command.what);
     auto* end = std::get_if<EndOverride>(&command.what);
@@ -255,6 +247,8 @@ CommandResult Engine::obey(const Command& given, Effects& out, Now now) {
     }
     result.message = as_sentence(result.message);
     if (result.accepted) std::ranges::copy(stake, std::back_inserter(result.details));
+    if (result.accepted && is_dry_run(command))
+        if (std::string why = st.foretold_refusal(command, now); !why.empty()) result.details.push_back(std::move(why));
     const bool moves = std::holds_alternative<Failover>(command.what) || std::holds_alternative<Move>(command.what) ||
                        std::holds_alternative<Failback>(command.what);
     // The others follow a database by their own probes, and must not run the hooks again.

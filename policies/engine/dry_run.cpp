@@ -4,7 +4,6 @@
 #include "policies/choose/sampled.hpp"
 #include "policies/engine/report_parts.hpp"
 #include "policies/engine/state.hpp"
-#include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/steps.hpp"
 
@@ -41,7 +40,7 @@ std::vector<std::string> failover_outlook(const ServiceState& s, const ServiceCo
     };
     add(danger.text());
     if (const auto to = c.endpoint_in(w.to)) {
-        if (danger.data().empty() && !w.by_positions()) add(data_text(s, c, *to));
+        if (danger.data().empty() && !w.by_positions()) add(danger.loss.text);
         add(preflight_text(s, c, *to));
     }
     const auto asks = [](const Blocker& b) { return !b.accepted && b.hold == Blocker::Hold::asks; };

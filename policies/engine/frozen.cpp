@@ -24,8 +24,6 @@ bool is_usable(const AnswerPlan& plan) {
            (plan.kind != AnswerPlan::Kind::pooled || !plan.pools.empty());
 }
 
-bool is_fallback(const Choice& k) { return k.endpoint == no_endpoint && !k.fails(); }
-
 } // namespace
 
 std::string Engine::withheld(Now now) const {
@@ -98,10 +96,6 @@ void RecordSync::take_frozen(ServiceIndex index, const SharedDocument& document)
         s.latch.active = choices[0].endpoint; // a place without a move has no record of its own
         s.first_place.unsure = false;
     }
-    // A frozen service decides nothing, so the alarm about an outage has to come with its answer.
-    const bool fails = s.frozen->kind == AnswerPlan::Kind::servfail ||
-                       (has_family(c.service) && std::ranges::all_of(choices, is_fallback));
-    s.outage.note_down(fails && !s.outage.all_excluded, now_.mono);
     s.start.decide();
     s.freeze.end_thaw();
     engine_.update(s, out_, now_);

@@ -2,6 +2,9 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
+#include "policies/service/command_text.hpp"
+#include "policies/service/database.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/runbook/prospect.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/switch_view.hpp"
@@ -84,7 +87,7 @@ std::string move_first(const ServiceState& s, const ServiceContext& c,
                              ". Without this site DNS answers with an error (SERVFAIL)";
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
         if (!covered(e) && can_take_over(s, c, e))
-            return text + ". Move it first: fairwayctl switch " + title + " --to " + c.datacenter(e);
+            return text + ". Move it first: " + command_text(Move{title, c.datacenter(e)}, s, c);
     return text + ". No other site can take over";
 }
 
@@ -119,8 +122,7 @@ std::optional<LostService> takes_last(const ServiceState& s, const ServiceContex
     const auto moving = open_switch(s, c);
     if (moving && moves_with(s, c, *moving.initiator) && covered_in(moving->to)) // it is about to be moved to
         return LostService{name, "switch " + moving->id + " moves " + name + " to " + moving->to +
-                                     ". Wait for it to finish, or abort it: fairwayctl switch " + name +
-                                     " --abort"};
+                                     ". Wait for it to finish, or abort it: " + command_text(Abort{name}, s, c)};
     if (const auto address = IpAddress::parse(scope.address); address && is_last_ipv6_address(s, c, *address))
         return LostService{name, scope.address + " is the last IPv6 address of " + name};
     if (service.follows_primary() && s.followed) {
@@ -183,7 +185,7 @@ bool rests_on(const ServiceState& s, const ServiceContext& c, const Override& fo
 }
 
 /// Tells which services would lose what they are answered from.
-CommandResult refusal(const std::vector<LostService>& losses) {
+CommandResult refused_for(const std::vector<LostService>& losses) {
     CommandResult result;
     std::string instead;
     std::size_t last = 0, others = 0;
@@ -294,7 +296,7 @@ CommandResult Engine::State::run(const SetOverride& set, const std::string& who,
             else if (takes_last_standby(services[s], context(s, now), o.scope))
                 without_standby.push_back(model->services[s].title());
         }
-    if (!losses.empty() && !set.force) return refusal(losses);
+    if (!losses.empty() && !set.force) return refused_for(losses);
     for (LostService& l : losses) result.details.push_back(std::move(l.service));
     o.since = now.wall;
     o.expires = now.wall + std::chrono::duration_cast<std::chrono::milliseconds>(set.lasts);
@@ -326,8 +328,7 @@ std::string Engine::State::held_by_another(const Scope& scope, Now now) const {
     const auto index = model->find_titled(scope.service);
     const Override* f = index ? freezing_override(context(*index, now)) : nullptr;
     if (!f) return {};
-    return ". But " + deed(*f, f->scope.to_string(), now.wall) + " To end that: fairwayctl unfreeze" +
-           (f->scope.service.empty() ? "" : " --service " + f->scope.service);
+    return ". But " + deed(*f, f->scope.to_string(), now.wall) + " To end that: " + end_command(*f, overrides);
 }
 
 CommandResult Engine::State::run(const EndOverride& end, const std::string& who, Effects& out, Now now) {
@@ -359,7 +360,7 @@ CommandResult Engine::State::run(const EndOverride& end, const std::string& who,
         for (const ServiceIndex s : in_scope(scope))
             if (rests_on(services[s], context(s, now), *it, left))
                 losses.push_back({model->services[s].title(), ""});
-        if (!losses.empty()) return refusal(losses);
+        if (!losses.empty()) return refused_for(losses);
     }
     CommandResult result{.accepted = true, .message = override_text(*it) + " has ended"};
     if (end.kind == weight && !in_scope(scope).empty()) {
@@ -411,6 +412,18 @@ void Engine::State::expire_overrides(Effects& out, Now now) {
     if (thaws) review_freezes(out, now);
 }
 
+/// A switch that stopped between its fence and its promotion would leave the database without a primary (L19).
+void Engine::State::let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now) {
+    const ServiceContext c = context(frozen, now);
+    const auto fenced = find_switch(services[frozen], c, [&](const Operation<Switch>& w) {
+        return !w.copy && w->is_past_fence() && moves_with(services[frozen], c, *w.initiator);
+    });
+    if (!fenced) return;
+    ServiceState& initiator = services[fenced.initiator->index];
+    initiator.running->while_frozen = true;
+    out.services.push_back(stored(initiator, *model, now));
+}
+
 void Engine::State::review_freezes(Effects& out, Now now) {
     constexpr auto freeze_arrives_within = 2s;
     for (ServiceState& s : services) {
@@ -425,6 +438,7 @@ void Engine::State::review_freezes(Effects& out, Now now) {
             const bool in_time = !votes || (now.wall - order->since < freeze_arrives_within && !drilled);
             s.frozen = s.plan;
             s.freeze.begin(in_time);
+            let_fenced_switch_pass(s.index, out, now);
         } else {
             s.frozen.reset();
             // Thawed by the start itself, before anything was seen: the plan stays until it is decided anew

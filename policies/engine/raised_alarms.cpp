@@ -114,6 +114,12 @@ void report_members(std::span<const MemberState> members, std::vector<Alarm>& al
 } // namespace
 
 std::vector<Alarm> Engine::alarms(Now now) const {
+    std::vector<Alarm> all = all_alarms(now);
+    std::erase_if(all, [](const Alarm& a) { return !a.muted_by.empty(); });
+    return all;
+}
+
+std::vector<Alarm> Engine::all_alarms(Now now) const {
     const State& st = *state_;
     Report r;
     if (st.interrupted) r.alarms.push_back(*st.interrupted);

@@ -4,12 +4,14 @@
 #include "policies/engine/report_parts.hpp"
 #include "policies/engine/state.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/command_text.hpp"
 #include "policies/service/endpoints.hpp"
+#include "policies/service/impact.hpp"
 #include "policies/service/load.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/ranking.hpp"
-#include "policies/service/reason.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/data_risk.hpp"
@@ -23,6 +25,7 @@
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/working.hpp"
+#include "policies/timeouts.hpp"
 
 #include <algorithm>
 #include <unordered_set>
@@ -167,15 +170,6 @@ double endpoint_share(const AnswerPlan& plan, std::span<const double> of_choices
     return share;
 }
 
-/// In a cluster, the latest probes of the other nodes have to pass too.
-bool has_risen(const ServiceContext& c, EndpointIndex e) {
-    const auto passes = [&](Measure measure) {
-        const Assessment a = assess(c.service, c.service.endpoints[e], c.bound[e], c.members, measure);
-        return a.application == Readiness::ready && a.stateful == Readiness::ready;
-    };
-    return passes(Measure::risen) && passes(Measure::recovering);
-}
-
 EndpointReport report_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e, Candidate k,
                          double share) {
     const EndpointState& state = s.endpoints[e];
@@ -214,7 +208,7 @@ EndpointReport report_of(const ServiceState& s, const ServiceContext& c, Endpoin
     r.left_behind = state.stall.left_behind;
     if (has_announced_drain(s, c, e)) r.drain_announced = state.since;
     r.lags = check_lags(s, c, e);
-    r.held_down = r.in_plan && state.readiness == Readiness::unready && !r.left_behind && has_risen(c, e);
+    r.fails_clients = share > 0 && !only_played(c, e) && fails_clients(s, c, e);
     return r;
 }
 
@@ -232,7 +226,7 @@ ServiceReport report_of(const ServiceState& s, const ServiceContext& c) {
     if (r.state == ServiceStatus::switching) r.state_detail = step_text(*s.running);
     if (s.history.last) r.last_switch = *s.history.last;
     if (s.rejoin_hook.running) r.rejoin_progress = s.rejoin_hook.progress;
-    r.refuses_rejoin = refuses_rejoin(s, c);
+    r.switch_held = held_switch(s, c) != nullptr;
     r.preflights = preflight_reports(s, c);
     r.runs_runbook = c.service.follows_primary() && c.service.hooks.contains(Hook::Step::promote);
     if (s.running && s.running->waits()) r.stake = stake_of(s, c, *s.running);
@@ -323,6 +317,14 @@ void share_prospects(Report& r, std::span<const ServiceContext> contexts, const 
     }
 }
 
+/// A switch that Fairway has begun is still moving the service, and nothing holds it or is overdue.
+bool runs_failover(const ServiceState& s, const ServiceContext& c) {
+    const Switch* w = c.service.hooks.empty() && !c.service.stateful && !c.service.group ? nullptr : moving_switch(s, c);
+    if (!w || w->requested() || w->waits() || w->step >= SwitchStep::after_failover || held_switch(s, c)) return false;
+    const bool fence_is_overdue = w->step == SwitchStep::fence && c.now.wall - w->step_since >= fence_pages_after;
+    return !fence_is_overdue && (!s.frozen || w->while_frozen);
+}
+
 /// Spares the endpoints of a service the search through the overrides of all other services.
 class RelevantOverrides {
   public:
@@ -350,7 +352,7 @@ class RelevantOverrides {
 std::string return_text(const ServiceState& s, const ServiceContext& c) {
     const bool ordered = std::holds_alternative<ActivePassive>(c.service.policy);
     const auto better = ordered ? best_place(s, c) : std::nullopt;
-    return (better ? c.datacenter(*better) : preferred(c)) + " is healthy again. " + how_to_return(c);
+    return (better ? c.datacenter(*better) : preferred(c)) + " is healthy again. " + how_to_return(s, c);
 }
 
 std::string reason_text(const ServiceState& s, const ServiceContext& c) {
@@ -368,7 +370,7 @@ std::string reason_text(const ServiceState& s, const ServiceContext& c) {
     const ServiceStatus status = status_of(s, c);
     const bool could_return = status == ServiceStatus::awaiting_failback ||
                               (status == ServiceStatus::frozen && awaits_failback(s, c));
-    return could_return ? return_text(s, c) : current_reason(s, c);
+    return could_return ? return_text(s, c) : s.answer.reason;
 }
 
 double share_of(const AnswerPlan& plan, EndpointIndex e) { return endpoint_share(plan, shares(plan), e); }
@@ -386,14 +388,14 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
     if (w.rollback) add_sentence(stake.loss, "nothing, if the database in " + w.to + " is still a standby");
     if (to && w.has_to_move() && danger.data().empty() &&
         (stake.loss.empty() || danger.fence_again || danger.needs(Blocker::Flag::accept_unhealthy)))
-        add_sentence(stake.loss, data_text(s, c, *to));
+        add_sentence(stake.loss, danger.loss.text);
     if (stake.loss.empty()) stake.loss = "No data is lost: only the DNS answer changes.";
     if (auto ways = ways_on(w, danger); ways.size() > 1) stake.choices = std::move(ways);
     const auto silence = std::ranges::find(danger.blockers, BlockerId::unobserved_writes, &Blocker::id);
     if (silence != danger.blockers.end()) stake.unobserved = silence->text;
     stake.runs_elsewhere = c.service.hooks_run_elsewhere;
     // Once the old database is stopped, there is nothing left to accept.
-    stake.command = "fairwayctl approve " + w.id + (stake.first.empty() ? danger.flags() : freeze_option(c));
+    stake.command = stake.first.empty() ? to_string(danger.approval(w.id)) : command_text(Approve{w.id}, s, c);
     if (!stake.restart.empty() && danger.bars_approval())
         stake.command = danger.unfence.empty() ? "fairwayctl status " + c.service.title() : danger.unfence;
     return stake;
@@ -401,7 +403,8 @@ Stake stake_of(const ServiceState& s, const ServiceContext& c, const Switch& w) 
 
 Report Engine::report(Now now) const {
     const State& st = *state_;
-    Report r{.at = now, .doubt = st.doubt.active, .alarms = alarms(now), .overrides = st.overrides};
+    Report r{.at = now, .doubt = st.doubt.active, .overrides = st.overrides};
+    for (Alarm& a : all_alarms(now)) (a.muted_by.empty() ? r.alarms : r.muted).push_back(std::move(a));
     if (st.drill) r.drill = st.drill->report;
     if (const auto home = st.model->node.datacenter) r.node_datacenter = st.model->datacenters[*home].name;
     r.clients.files = st.model->clients->files;
@@ -427,6 +430,8 @@ Report Engine::report(Now now) const {
     for (const ServiceState& s : st.services)
         r.services[s.index].switched_with = switched_with(r, s, contexts[s.index]);
     share_prospects(r, contexts, st.databases);
+    for (const ServiceState& s : st.services)
+        r.services[s.index].fails_over = r.services[s.index].coming_failover || runs_failover(s, contexts[s.index]);
     return r;
 }
 

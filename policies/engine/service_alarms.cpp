@@ -5,13 +5,17 @@
 #include "policies/engine/state.hpp"
 #include "policies/report/alarms.hpp"
 #include "policies/service/cold.hpp"
+#include "policies/service/command_text.hpp"
 #include "policies/service/frozen_addresses.hpp"
+#include "policies/service/impact.hpp"
 #include "policies/service/latch.hpp"
 #include "policies/service/load.hpp"
+#include "policies/service/offers.hpp"
 #include "policies/service/opening.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/pair.hpp"
 #include "policies/service/roles.hpp"
+#include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
 #include "policies/service/runbook/lost_writes.hpp"
 #include "policies/service/runbook/prospect.hpp"
@@ -20,6 +24,7 @@
 #include "policies/service/runbook/steps.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
+#include "policies/service/runbook/trigger.hpp"
 #include "policies/service/troubles.hpp"
 #include "policies/service/unreadable.hpp"
 #include "policies/service/weak_targets.hpp"
@@ -52,20 +57,11 @@ bool runs_fence(const Switch& w) {
            w.last_hook->result == HookRun::Result::none;
 }
 
-/// Why the frozen answer fails the clients, where no other alarm reports that; empty: it does not.
-std::string frozen_outage(const ServiceState& s, const ServiceContext& c) {
-    if (!s.start.served() || s.plan.undecided || s.outage.all_down || s.outage.all_excluded) return {};
-    if (s.plan.kind == AnswerPlan::Kind::servfail) return "The frozen answer is an error (SERVFAIL).";
-    if (!s.followed || !s.claims.claimed || c.drill || !claims_of(s, c)[s.followed->endpoint].ended())
-        return {};
-    return "The primary has left " + c.datacenter(s.followed->endpoint) + ", and traffic does not follow it.";
-}
-
 /// The alarms of one service, derived from its state: raised and cleared with it.
 class Alarms {
   public:
     Alarms(std::vector<Alarm>& out, const ServiceState& s, const ServiceContext& c)
-        : out_(out), s_(s), c_(c) {}
+        : out_(out), first_(out.size()), s_(s), c_(c) {}
 
     void collect() {
         answer();
@@ -76,22 +72,63 @@ class Alarms {
         resilience();
         for (EndpointIndex e = 0; e < s_.endpoints.size(); ++e) endpoint(e);
         if (s_.frozen) add_frozen_address_alarms(out_, s_, c_);
+        offer_way_out();
+        if (!c_.overrides.empty()) std::ranges::for_each(raised(), [&](Alarm& a) { mute(a); });
     }
 
   private:
-    void answer() {
-        if (const Override* f = s_.frozen ? freezing_override(c_) : nullptr) {
-            const std::string outage = frozen_outage(s_, c_);
-            std::string text = deed(*f, "it", c_.now.wall);
-            if (!outage.empty()) text = as_sentence(text) + " " + outage;
-            Alarm& a = add(AlarmId::frozen, text, c_.now.at(f->since));
-            if (!outage.empty()) a.severity = Severity::critical;
+    /// The first alarm that harms the clients gets the commands. So does a freeze that holds a switch.
+    void offer_way_out() {
+        auto first = std::ranges::find_if(raised(), &Alarm::harms_clients);
+        if (first == raised().end() && held_switch(s_, c_))
+            first = std::ranges::find(raised(), alarm_name(AlarmId::frozen), &Alarm::id);
+        if (first == raised().end() || !first->offers.empty()) return;
+        std::vector<Offer> offers = ways_out(s_, c_);
+        // A single address fails while its site passes.
+        if (const Override* f = first->id == AlarmId::dead_address ? freezing_override(c_) : nullptr; f && offers.empty())
+            first->next = end_command(*f, c_.overrides);
+        if (offers.empty()) return;
+        first->text = OperatorMessage(first->text, offers).text();
+        first->next = offers.front().command;
+        first->offers = std::move(offers);
+    }
+
+    /// The fault of a site that an operator has taken out of rotation stays a fact, but pages nobody.
+    void mute(Alarm& a) const {
+        if (a.harms_clients || is_of_class(a, alarm_class::never_muted)) return;
+        const auto e = a.id == AlarmId::endpoint_unfit ? c_.endpoint_in(a.datacenter) : std::nullopt;
+        if (const Override* o = e ? ruling_override(c_, *e) : nullptr; excludes(o)) {
+            a.severity = Severity::info;
+            a.planned = true;
+            a.muted_by = o->id;
+        } else if (a.datacenter.empty() ? a.id == AlarmId::redundancy_lost && only_maintenance_took()
+                                        : under_maintenance(a.datacenter)) {
+            a.severity = Severity::info;
+            a.text = "Under maintenance: " + a.text;
         }
+    }
+
+    void freeze(const Override& f) {
+        std::string outage;
+        if (!s_.outage.all_down && !s_.outage.all_excluded && answer_is_error(s_, c_))
+            outage = s_.plan.kind == AnswerPlan::Kind::servfail ? "The frozen answer is an error (SERVFAIL)."
+                                                                : "The frozen answer is that of on_all_down.";
+        else if (s_.followed && s_.start.served() && !switch_passes_freeze(s_, c_) && primary_has_left(s_, c_, s_.followed->endpoint))
+            outage = "The primary has left " + dc(s_.followed->endpoint) + ", and traffic does not follow it.";
+        std::string text = deed(f, "it", c_.now.wall);
+        add_sentence(text, outage);
+        if (const Switch* w = held_switch(s_, c_))
+            add_sentence(text, "the freeze holds " + std::string(w->rollback ? "the rollback of " : "") + "switch " + w->id);
+        Alarm& a = add(AlarmId::frozen, text, c_.now.at(f.since));
+        a.harms_clients = !outage.empty();
+        if (a.harms_clients) a.severity = Severity::critical;
+    }
+
+    void answer() {
+        if (const Override* f = s_.frozen ? freezing_override(c_) : nullptr) freeze(*f);
         if (s_.fault_of_ours) add(AlarmId::internal_fault, internal_fault_text(s_), s_.fault_of_ours->since);
-        if (s_.outage.all_down) {
-            Alarm& a = add(AlarmId::all_down, outage_text(s_, c_), *s_.outage.all_down);
-            if (!a.offers.empty()) a.next = a.offers.front().command;
-        } else if (!s_.outage.all_excluded && s_.start.served()) strict_branches();
+        if (s_.outage.all_down) add(AlarmId::all_down, outage_text(s_, c_).prose, *s_.outage.all_down);
+        else if (!s_.outage.all_excluded && s_.start.served()) strict_branches();
         if (const Opening* opening = s_.start.opening(); opening && opening->never_passed)
             add(AlarmId::checks_never_passed, never_passed_text(s_, c_), *opening->never_passed);
         if (s_.outage.all_excluded) add(AlarmId::all_excluded, all_excluded_text(), *s_.outage.all_excluded);
@@ -99,7 +136,7 @@ class Alarms {
 
     void primary() {
         if (s_.absence.no_primary || s_.absence.critical) {
-            Alarm& a = add_outage(AlarmId::no_primary, reason_text(s_, c_),
+            Alarm& a = add(AlarmId::no_primary, reason_text(s_, c_),
                                   s_.absence.unclaimed_since.value_or(s_.answer.since));
             if (s_.absence.critical && !is_minority_view(s_, c_)) a.severity = Severity::critical;
         }
@@ -120,7 +157,7 @@ class Alarms {
         if (const auto rival = rival_of_unprobed(s_, c_))
             add(AlarmId::database_unreadable, rival->message, rival->since, dc(s_.followed->endpoint));
         if (s_.site_faults.partial_failure)
-            add_outage(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
+            add(AlarmId::partial_failure, partial_failure_text(s_, c_, s_.followed->endpoint),
                        *s_.site_faults.partial_failure, dc(s_.followed->endpoint));
     }
 
@@ -141,18 +178,18 @@ class Alarms {
         if (const auto rejoin = stalled_rejoin(s_, c_))
             add(AlarmId::rejoin,
                 "the old primary in " + rejoin->datacenter + " is not a standby yet, because " +
-                    (rejoin->failure.empty() ? "no name server is going to run its rejoin hook"
-                                             : "the rejoin hook failed: " + rejoin->failure),
+                    (!rejoin->failure.empty() ? "the rejoin hook failed: " + rejoin->failure
+                     : s_.frozen              ? "a freeze holds its rejoin hook"
+                                              : "no name server is going to run its rejoin hook"),
                 c_.now.at(rejoin->since), rejoin->datacenter)
-                .next = "fairwayctl rejoin " + c_.service.title() + freeze_option(c_);
+                .next = usable_command(RetryRejoin{c_.service.title()}, s_, c_);
     }
 
     void writes() {
         if (const auto fault = missing_primary(s_, c_))
             add(AlarmId::missing_primary, fault->text, fault->since, dc(fault->endpoint));
         if (const auto fault = serves_standby(s_, c_)) {
-            Alarm& a = add(AlarmId::only_standbys, fault->text, fault->since, dc(fault->endpoint));
-            if (a.severity != Severity::info) a.severity = fault->severity;
+            add(AlarmId::only_standbys, fault->text, fault->since, dc(fault->endpoint)).severity = fault->severity;
         }
         if (s_.cannot_commit) failing_commits();
         if (auto lost = lost_writes_alarm(s_, c_)) out_.push_back(std::move(*lost));
@@ -175,7 +212,7 @@ class Alarms {
         if (awaits_failback(s_, c_)) {
             Alarm& a = add(AlarmId::awaiting_failback, return_text(s_, c_), s_.latch.since);
             if (c_.service.failback == Service::Failback::manual)
-                a.next = "fairwayctl failback " + c_.service.title() + freeze_option(c_);
+                a.next = command_text(Failback{c_.service.title()}, s_, c_);
         }
         if (const Redundancy r = s_.resilience.redundancy.value_or(Redundancy{}); r.lost())
             add(AlarmId::redundancy_lost, redundancy_text(r, s_, c_), s_.resilience.since).quiet =
@@ -187,16 +224,6 @@ class Alarms {
             add(AlarmId::objectives, s_.resilience.missed->text, s_.resilience.missed->since);
     }
 
-    /// With the command that starts the failover, if only an override or `failover.after` holds it back.
-    Alarm& add_outage(AlarmId id, const std::string& text, Instant since,
-                      const std::string& datacenter = {}) {
-        const Override* o = override_against_failover(s_, c_);
-        const auto offer = o ? Offer{"to allow the failover", end_command(*o)} : start_now_offer(s_, c_);
-        if (!offer) return add(id, text, since, datacenter);
-        Alarm& a = add(id, {text, {*offer}}, since, datacenter);
-        a.next = a.offers.front().command;
-        return a;
-    }
     void failing_commits() {
         const auto place = seat(s_, c_);
         std::string text = s_.cannot_commit->text;
@@ -267,7 +294,7 @@ class Alarms {
         const EndpointState& state = s_.endpoints[e];
         if (const std::string failure = preflight_text(s_, c_, e); !failure.empty()) {
             add(AlarmId::preflight, failure, *state.preflight.ended, dc(e));
-            out_.back().next = "fairwayctl preflight " + c_.service.title();
+            out_.back().next = preflight_command(e);
         }
         if (const std::string why =
                 seat(s_, c_) == e || state.succession.superseded ? "" : cannot_be_promoted(s_, c_, e);
@@ -291,7 +318,8 @@ class Alarms {
         if (state.brake.keeps)
             add(AlarmId::braked,
                 dc(e) + " is unhealthy, but stays in rotation, because too many datacenters would be out",
-                state.out_since.value_or(state.since), dc(e));
+                state.out_since.value_or(state.since), dc(e))
+                .harms_clients = harms_clients(e);
         if (state.delays.damping.suppressed && state.readiness == Readiness::ready)
             add(AlarmId::suppressed, dc(e) + " stays out of rotation: " + unfit_reason(s_, c_, e),
                 state.out_since.value_or(state.since), dc(e));
@@ -302,11 +330,37 @@ class Alarms {
                 *since, dc(e));
         if (has_wrong_checks(s_) && !has_failed_under_wrong_checks(s_, c_, e))
             return; // That alarm has the reason.
-        if (state.readiness == Readiness::unready && !state.excluded && !state.cold_start.since) {
-            Alarm& a = add(AlarmId::endpoint_unfit, unfit_reason(s_, c_, e), state.since, dc(e));
-            a.quiet = recovers_from_routine_work(state);
-            name_freeze(a, e);
-        } else if (auto alarm = idle_failure_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
+        const bool fails = state.observed.readiness == Readiness::unready && !state.cold_start.since;
+        const Override* ruling = fails ? ruling_override(c_, e) : nullptr;
+        if (fails && (ruling || !state.excluded)) unhealthy_site(e, ruling);
+        else if (auto alarm = idle_failure_alarm(s_, c_, e)) out_.push_back(std::move(*alarm));
+    }
+    /// `fit` does not follow the checks of a site that an override rules, so its time is not that of the fault.
+    void unhealthy_site(EndpointIndex e, const Override* ruling) {
+        const EndpointState& state = s_.endpoints[e];
+        const MemberState* m = ruling ? culprit(c_.bound[e], c_.members) : nullptr;
+        const Instant since = m ? std::max(m->health.since(), s_.born) : state.since;
+        std::string text = observed_reason(s_, c_, e);
+        const bool harms = harms_clients(e);
+        if (harms && (ruling || s_.frozen))
+            add_sentence(text, ruling ? "a `force up` keeps the traffic there" : "a freeze keeps the traffic there");
+        Alarm& a = add(AlarmId::endpoint_unfit, text, since, dc(e));
+        a.quiet = recovers_from_routine_work(state) && !ruling;
+        a.harms_clients = harms;
+    }
+    /// The alarms of a whole service come first, and one of them may report the same outage.
+    bool harms_clients(EndpointIndex e) const {
+        const auto is_wider = [](const Alarm& a) {
+            return a.id == AlarmId::all_down || a.id == AlarmId::no_primary || a.id == AlarmId::partial_failure ||
+                   a.id == AlarmId::not_started || a.id == AlarmId::abstains;
+        };
+        return fails_clients(s_, c_, e) && share_of(s_.plan, e) > 0 && std::ranges::none_of(raised(), is_wider);
+    }
+    /// A preflight needs both sites, so it is not offered while one of them is lost.
+    std::string preflight_command(EndpointIndex to) const {
+        const auto from = seat(s_, c_);
+        const bool lacks_site = site_gone(c_, to) || (from && fails_clients(s_, c_, *from));
+        return lacks_site ? "" : usable_command(Preflight{c_.service.title()}, s_, c_);
     }
     /// With automatic failover, `not_ready` reports this.
     void unfenceable_primary(EndpointIndex to) {
@@ -320,7 +374,7 @@ class Alarms {
             "an unreachable machine in " + dc(*from) + " cannot be fenced, so a failover to " + dc(to) +
                 " would stop at its fence after the loss of " + dc(*from),
             state.preflight.ended.value_or(s_.born), dc(to))
-            .next = "fairwayctl preflight " + c_.service.title();
+            .next = preflight_command(to);
     }
 
     /// A required check makes its endpoint unhealthy instead.
@@ -339,18 +393,6 @@ class Alarms {
                     std::max(m.health.keeps_up.since, s_.born), dc(e));
                 return;
             }
-    }
-    /// Where only a freeze keeps clients at an unhealthy site, its end is the next step.
-    void name_freeze(Alarm& a, EndpointIndex e) const {
-        const Override* freeze = s_.frozen ? freezing_override(c_) : nullptr;
-        const auto is_well = [](const EndpointState& other) {
-            return other.readiness == Readiness::ready && !other.excluded;
-        };
-        if (!freeze || share_of(s_.plan, e) == 0 || std::ranges::none_of(s_.endpoints, is_well)) return;
-        // The primary keeps them there too, and the alarm of its outage names the freeze.
-        if (c_.service.follows_primary() && s_.followed && frozen_outage(s_, c_).empty()) return;
-        add_sentence(a.text, "a freeze keeps the traffic there");
-        a.next = end_command(*freeze);
     }
     Instant application_lost_since(EndpointIndex e) const {
         const MemberState* m = culprit(c_.bound[e].application, c_.members);
@@ -392,19 +434,11 @@ class Alarms {
     }
     std::string dc(EndpointIndex e) const { return c_.model.datacenter_of(c_.service, e).name; }
     Alarm& add(AlarmId id, const OperatorMessage& text, Instant since, const std::string& datacenter = {}) {
-        Alarm& a = out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
-        const bool needs_operator = id == AlarmId::partial_failure || id == AlarmId::cannot_commit ||
-                                    id == AlarmId::approval || id == AlarmId::stale_claim ||
-                                    id == AlarmId::another_history || id == AlarmId::missing_primary ||
-                                    id == AlarmId::not_started || id == AlarmId::fence_overdue;
-        const bool about = !needs_operator && !datacenter.empty() && under_maintenance(datacenter);
-        if (about || (id == AlarmId::redundancy_lost && only_maintenance_took())) {
-            a.severity = Severity::info;
-            a.text = "Under maintenance: " + a.text;
-        }
-        return a;
+        return out_.emplace_back(make_alarm(id, text, since, c_.service.title(), datacenter));
     }
+    std::span<Alarm> raised() const { return std::span(out_).subspan(first_); }
     std::vector<Alarm>& out_;
+    const std::size_t first_; ///< The alarms before it are those of other services.
     const ServiceState& s_;
     const ServiceContext& c_;
 };

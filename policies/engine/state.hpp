@@ -330,7 +330,8 @@ struct Engine::State {
     std::vector<ServiceIndex> in_scope(Scope scope) const;
     std::vector<ServiceIndex> touched(const Command& command) const;
     Command for_initiator(Command command, Now now) const;
-    CommandResult refuse_frozen(const Command& command, Now now);
+    std::string refusal_by_freeze(const Command& command, Now now) const;
+    std::string foretold_refusal(const Command& dry_run, Now now) const;
     std::string freeze_notice(std::span<const ServiceIndex> frozen, Now now) const;
 
     // ---- operators: overrides (override.cpp)
@@ -339,6 +340,7 @@ struct Engine::State {
     std::string held_by_another(const Scope& scope, Now now) const;
     void expire_overrides(Effects& out, Now now);
     void review_freezes(Effects& out, Now now); ///< freezes and thaws the services that overrides say
+    void let_fenced_switch_pass(ServiceIndex frozen, Effects& out, Now now);
     void quiet_maintenance(Effects& out, Now now) const;
 
     // ---- operators: weights (weights.cpp)
@@ -363,8 +365,6 @@ struct Engine::State {
     CommandResult run(const Abort& a, const std::string& who, Effects& out, Now now);
     CommandResult run(const Preflight& p, const std::string& who, Effects& out, Now now);
     CommandResult run(const RetryRejoin& r, const std::string& who, Effects& out, Now now);
-    std::optional<std::string> cannot_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Now now,
-                                             Accepted accepted = {});
     Switch drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who, Now now);
     CommandResult request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Accepted accepted,
                                  const std::string& who, Effects& out, Now now);

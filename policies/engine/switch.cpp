@@ -1,10 +1,8 @@
-// Switches as operators ask for them: whether one may begin, what it would do, approval and giving up (L17).
+// Carries out the commands about a switch (L17). policies/service/refusals.hpp decides whether they are accepted.
 #include "config/sentence.hpp"
 #include "policies/engine/record_sync.hpp"
-#include "policies/service/cold.hpp"
-#include "policies/service/disputed_sites.hpp"
 #include "policies/service/pair.hpp"
-#include "policies/service/rules.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/followers.hpp"
 #include "policies/service/runbook/gate.hpp"
@@ -16,7 +14,6 @@
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/unobserved.hpp"
-#include "policies/service/unreadable.hpp"
 
 #include <algorithm>
 
@@ -31,14 +28,6 @@ std::string not_one(const Model& model, const std::string& said) {
     if (!known) return "there is no service " + said;
     return *known + " decides IPv4 and IPv6 separately. Specify \"" + *known + " A\" or \"" + *known +
            " AAAA\"";
-}
-
-/// Another service's switch moves the same database (L15). Empty: none does.
-std::string moved_by_another(const ServiceState& s, const ServiceContext& c) {
-    const auto other = c.service.follows_primary() ? rival_switch(s, c) : Operation<Switch>{};
-    if (!other) return {};
-    return "switch " + other->id + " moves the same database (" + std::string(step_text(*other.is)) +
-           "). Wait for it to finish";
 }
 
 /// What a planned switch cannot prove (L16). Empty: it can, or moves no database.
@@ -60,99 +49,7 @@ void note_abort(ServiceState& s, const ServiceContext& c, const std::string& why
     note_end(s, c, std::move(end));
 }
 
-/// The sites that an automatic failback would prefer to `to`, and that no override excludes.
-std::vector<EndpointIndex> failback_targets(const ServiceState& s, const ServiceContext& c,
-                                            EndpointIndex to) {
-    std::vector<EndpointIndex> better;
-    if (c.service.follows_primary() || c.service.failback == Service::Failback::manual) return better;
-    for (const EndpointIndex e : std::get<ActivePassive>(c.service.policy).order) {
-        if (e == to) break;
-        if (!s.endpoints[e].excluded) better.push_back(e);
-    }
-    return better;
-}
-
-/// When a failback will undo a move to `to`, and the drains that prevent it. Empty: none will.
-std::string failback_notice(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    const auto better = failback_targets(s, c, to);
-    if (better.empty()) return {};
-    const auto healthy = std::ranges::find_if(better, [&](EndpointIndex e) { return s.endpoints[e].fit; });
-    const bool soon = healthy != better.end();
-    const std::string& back = c.datacenter(soon ? *healthy : better.front());
-    std::string text = "The service would fail back to " + back +
-                       (soon ? " at once" : " as soon as that is healthy") +
-                       " (failback: auto). Drain the site that it should leave:";
-    if (c.service.failback == Service::Failback::delayed) {
-        const Duration after = c.service.failback_after;
-        text = "The service will fail back to " + back +
-               (soon ? " " + brief(std::max(after, c.model.rules.switch_at_most_every.value_or(0s))) +
-                           " after the move"
-                     : " once that has been healthy for " + brief(after)) +
-               ". To keep it away:";
-    }
-    for (const EndpointIndex e : better)
-        text += (e == better.front() ? " " : " && ") +
-                ("fairwayctl drain --service " + c.service.name.to_string()) + " --datacenter " +
-                c.datacenter(e) + " --reason failover";
-    return text;
-}
-
-/// Why an operator may not move the service there at all; empty: the site decides.
-std::string immovable(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (!std::holds_alternative<ActivePassive>(c.service.policy))
-        return c.service.title() + " is not active/passive. Drain the site that it should leave";
-    return c.service.failback == Service::Failback::automatic ? failback_notice(s, c, to) : "";
-}
-
 } // namespace
-
-/// What is not known refuses no person (L18a): a standby that answers, but only about us, may well take over.
-/// Empty: it is known whether it can.
-static std::string standby_unknown(const ServiceState& s, const ServiceContext& c, EndpointIndex to) {
-    if (c.service.has_cold_standbys()) {
-        const MemberState* m = copy_culprit(c, to);
-        return claims_primary(c, to) ? ""
-                                     : "Fairway cannot verify the copy of the data in " + c.datacenter(to) +
-                                           (m ? ": " + unfit_reason(s, c, to) : "");
-    }
-    for (const BoundCheck& b : c.bound[to].stateful)
-        for (MemberSlot slot : b.members)
-            if (const MemberState& m = c.members[slot];
-                m.health.last.about_us() || m.health.last.inconclusive())
-                return "it is not known whether the database in " + c.datacenter(to) +
-                       " can take over: " + refusal_text(m);
-    return {};
-}
-
-/// The command that requests such a switch.
-static std::string command_for(SwitchCause cause, const ServiceContext& c, EndpointIndex to) {
-    if (cause == SwitchCause::requested_failback) return "fairwayctl failback " + c.service.title();
-    return (cause == SwitchCause::requested_move ? "fairwayctl switch " : "fairwayctl failover ") +
-           c.service.title() + " --to " + c.datacenter(to);
-}
-
-/// Why the primary cannot be moved to `to`, with the options that would allow it. Empty: it can.
-static std::string unfit_to_promote(const ServiceState& s, const ServiceContext& c, EndpointIndex to,
-                                    Accepted accepted) {
-    if (has_standby(s, c, to)) return {};
-    const EndpointState& target = s.endpoints[to];
-    const bool cold = c.service.has_cold_standbys(), standby = !cold && has_standby_database(s, c, to);
-    const bool unhealthy = !cold && application_is_down(target);
-    const bool undecided = !cold && !unhealthy && target.assessment.application != Readiness::ready;
-    const std::string unknown = standby || undecided ? "" : standby_unknown(s, c, to);
-    std::string refusal = c.datacenter(to) + " cannot take over: " +
-                          (group_fails(target)        ? target.group.reason
-                           : cold                     ? "its database reports that it is primary"
-                           : target.fit && !unhealthy ? "no standby database responds there"
-                                                      : unfit_reason(s, c, to));
-    if (undecided || (!standby && unknown.empty())) return refusal;
-    if ((accepted.unhealthy || !unhealthy) && (accepted.unknown || standby)) return {};
-    std::string text = unhealthy ? as_sentence(refusal) : "";
-    add_sentence(text, unknown);
-    if (!c.service.hooks.contains(Hook::Step::promote)) return text;
-    return text + " To continue anyway: fairwayctl failover " + c.service.title() + " --to " +
-           c.datacenter(to) + (standby ? "" : " --accept-unknown") + (unhealthy ? " --accept-unhealthy" : "");
-}
 
 ServiceIndex Engine::State::leader_of(ServiceIndex s) const {
     const auto& group = model->services[s].group;
@@ -163,62 +60,6 @@ ServiceIndex Engine::State::leader_of(ServiceIndex s) const {
 std::optional<ServiceIndex> Engine::State::moved_by(const std::string& service) const {
     auto index = model->find_titled(service);
     return index ? std::optional(leader_of(*index)) : std::nullopt;
-}
-
-/// Why a switch of the service cannot begin; empty: it can.
-std::optional<std::string> Engine::State::cannot_switch(ServiceIndex index, SwitchCause cause,
-                                                        EndpointIndex to, Now now, Accepted accepted) {
-    const ServiceState& s = services[index];
-    ServiceContext c = context(index, now);
-    const std::string& dc = c.datacenter(to);
-    if (s.running && (!s.running->waits() || s.running->to == dc))
-        return "switch " + s.running->id + " is under way (" + std::string(step_text(*s.running)) +
-               "). Approve it, or wait for it to finish";
-    if (const std::string other = moved_by_another(s, c); !other.empty()) return other;
-    if (const std::string witness = never_runs_hooks(c); !witness.empty()) return witness;
-    if (const DetachedHook* hook = detached_hook(c))
-        return "a hook of switch " + hook->switch_id +
-               " still runs, although its service or its target is not configured any more. Wait for it to "
-               "finish";
-    const bool planned = cause == SwitchCause::requested_move || cause == SwitchCause::requested_failback;
-    if (const auto window = planned ? hold_window(model->rules, now.wall, Held::commanded) : std::nullopt)
-        return window->text() + ". Until then no switchover starts. To move anyway: fairwayctl failover " +
-               c.service.title() + " --to " + dc;
-    bool follow = c.service.follows_primary();
-    const auto seat = policies::seat(s, c);
-    if (seat == to && s.pair.abstains_since)
-        return c.model.node.name + " abstains. To confirm the primary in " + dc + ", add --accept-claim";
-    if (seat == to) return c.service.title() + " is in " + dc + " already";
-    if (s.endpoints[to].excluded) return dc + " is out of rotation: " + unfit_reason(s, c, to);
-    if (s.endpoints[to].group.verdict != Readiness::ready && !(follow && group_fails(s.endpoints[to])))
-        return dc + " cannot take over: " + s.endpoints[to].group.reason;
-    // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has
-    // failed.
-    if (is_replaced(s, c, to) && (planned || (seat && is_planned(s, c, *seat, cause)))) {
-        const std::string why =
-            "the database in " + dc + " was replaced as the primary and has not rejoined. ";
-        if (s.rejoin_hook.running && s.rejoin && s.rejoin->datacenter == dc)
-            return why + "The rejoin hook is still running. Try again when it has ended";
-        return why + "Make it a standby of " + (seat ? c.datacenter(*seat) : "the primary") + " first";
-    }
-    if (std::string why = follow ? unfit_to_promote(s, c, to, accepted) : ""; !why.empty()) return why;
-    if (!follow && !s.endpoints[to].fit && !s.endpoints[to].group.stands_in &&
-        !has_only_kept_failure(s, c, to))
-        return dc + " cannot take over: " + unfit_reason(s, c, to);
-    if (std::string why = seat && is_planned(s, c, *seat, cause) ? cannot_be_promoted(s, c, to) : "";
-        !why.empty())
-        return why;
-    bool runbook =
-        c.service.hooks.contains(Hook::Step::promote) ||
-        (cause == SwitchCause::requested_failback && c.service.hooks.contains(Hook::Step::failback));
-    if (follow && !runbook)
-        return "no promote hook is configured: promote the database in " + dc +
-               " manually, and traffic follows it";
-    const auto stranded = stranded_follower(s, c, dc);
-    if (!stranded || stranded->is_waived(accepted)) return std::nullopt;
-    if (!stranded->is_waived({.unhealthy = true})) return stranded->text;
-    return as_sentence(stranded->text) + " To continue anyway: " + command_for(cause, c, to) +
-           " --accept-unhealthy";
 }
 
 /// The switch as it would begin.
@@ -242,9 +83,9 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
 CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
                                             Accepted accepted, const std::string& who, Effects& out,
                                             Now now) {
-    if (auto why = cannot_switch(index, cause, to, now, accepted)) return refused(*why);
     ServiceState& s = services[index];
     ServiceContext c = context(index, now);
+    if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
     const std::string& dc = c.datacenter(to);
     Switch draft = drafted(index, cause, to, who, now);
     const auto claims = claims_of(s, c);
@@ -281,17 +122,13 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
 CommandResult Engine::State::run(const Failover& f, const std::string& who, Effects& out, Now now) {
     auto index = moved_by(f.service);
     if (!index) return refused(not_one(*model, f.service));
-    auto to = model->endpoint_in(model->services[*index], f.to);
-    if (!to) return refused(f.service + " has no endpoint in " + f.to);
+    if (const std::string why = refusal(f, services[*index], context(*index, now)); !why.empty()) return refused(why);
     const Service& service = model->services[*index];
-    if (const std::string why = immovable(services[*index], context(*index, now), *to); !why.empty())
-        return refused(why);
+    const auto to = model->endpoint_in(service, f.to);
     if (!f.accept_claim) {
         const Accepted accepted{f.accept_two_primaries, f.accept_unknown, f.accept_unhealthy};
         return request_switch(*index, SwitchCause::requested_failover, *to, accepted, who, out, now);
     }
-    if (!service.follows_primary() || !claims_of(services[*index], context(*index, now))[*to].fresh)
-        return refused("the database in " + f.to + " does not report that it is primary");
     // A database has one followed site: the word counts for all that use it (L15).
     const auto others = sharing_database(services[*index], context(*index, now));
     accept_claim(*index, *to, who, out, now);
@@ -354,58 +191,20 @@ void Engine::State::follow_accepted(ServiceState& s, Followed claim, Now now) {
 CommandResult Engine::State::run(const Failback& f, const std::string& who, Effects& out, Now now) {
     auto index = moved_by(f.service);
     if (!index) return refused(not_one(*model, f.service));
-    auto* p = std::get_if<ActivePassive>(&model->services[*index].policy);
-    if (!p || p->order.empty())
-        return refused(f.service + " is not active/passive, so it fails back automatically");
-    // The first that is fit, as status tells it; with none, the refusal is about the one preferred most.
-    constexpr auto cause = SwitchCause::requested_failback;
-    EndpointIndex to = p->order.front();
-    const ServiceState& s = services[*index];
-    const auto seat = p->follow_primary && s.followed ? std::optional(s.followed->endpoint) : s.latch.active;
-    for (EndpointIndex e : p->order) {
-        if (e == seat) break;
-        if (s.endpoints[e].degraded || cannot_switch(*index, cause, e, now)) continue;
-        to = e;
-        break;
-    }
-    return request_switch(*index, cause, to, {.unhealthy = f.accept_unhealthy}, who, out, now);
-}
-
-/// What the approval does not cover, with the next right act and the command that covers it.
-static std::optional<std::string> not_accepted(const Approve& a, const Danger& danger) {
-    using enum Blocker::Flag;
-    const bool two = danger.needs(accept_two_primaries) && !a.accept_two_primaries;
-    const bool unknown = danger.needs(accept_unknown) && !a.accept_unknown;
-    const bool alone = danger.needs(without_cluster) && !a.without_cluster;
-    const bool unhealthy = danger.needs(accept_unhealthy) && !a.accept_unhealthy;
-    if (!two && !unknown && !alone && !unhealthy) return std::nullopt;
-    std::string text = danger.text();
-    if (!danger.act().empty()) add_sentence(text, "first " + danger.act());
-    return text + " To continue anyway: fairwayctl approve " + a.switch_id + danger.flags();
+    const ServiceContext c = context(*index, now);
+    if (const std::string why = refusal(f, services[*index], c); !why.empty()) return refused(why);
+    return request_switch(*index, SwitchCause::requested_failback, failback_target(services[*index], c),
+                          {.unhealthy = f.accept_unhealthy}, who, out, now);
 }
 
 CommandResult Engine::State::run(const Approve& a, const std::string& who, Effects& out, Now now) {
     for (ServiceState& s : services) {
         if (!s.running || s.running->id != a.switch_id) continue;
-        if (!s.running->waits())
-            return refused("switch " + a.switch_id + " needs no approval. It is under way (" +
-                           std::string(step_text(*s.running)) + ")");
         ServiceContext c = context(s.index, now);
-        const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
-        if (a.dry_run) return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
-        if (const std::string other = moved_by_another(s, c); !other.empty()) return refused(other);
+        if (a.dry_run && s.running->waits()) return {.accepted = true, .message = "If you approve " + a.switch_id + ":"};
+        if (const std::string why = refusal(a, s, c); !why.empty()) return refused(why);
         if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
-        if (s.running->cause == SwitchCause::primary_gone && s.claims.claimed && !s.running->rollback)
-            return refused("the primary responds again, so there is nothing to approve. To move anyway: "
-                           "fairwayctl failover " +
-                           c.service.title() + " --to " + s.running->to);
-        if (const auto excluded = std::ranges::find(danger.blockers, BlockerId::not_ready, &Blocker::id);
-            excluded != danger.blockers.end())
-            return refused(excluded->text);
-        if (auto why = not_accepted(a, danger)) return refused(*why);
-        if (const auto* other = a.without_cluster ? switch_elsewhere(s, c) : nullptr)
-            return refused(votes.cluster.nodes[other->node].name + " is reachable and has switch " +
-                           other->is.id + ": approve that one");
+        const Danger danger = danger_of(s, c, *s.running, claims_of(s, c));
         // Without that blocker the lock is requested, whatever the options are.
         s.running->waivers.erase({BlockerId::without_cluster});
         if (danger.needs(Blocker::Flag::without_cluster))
@@ -426,16 +225,14 @@ CommandResult Engine::State::run(const Approve& a, const std::string& who, Effec
 CommandResult Engine::State::run(const Move& m, const std::string& who, Effects& out, Now now) {
     auto index = moved_by(m.service);
     if (!index) return refused(not_one(*model, m.service));
-    auto to = model->endpoint_in(model->services[*index], m.to);
-    if (!to) return refused(m.service + " has no endpoint in " + m.to);
+    if (const std::string why = refusal(m, services[*index], context(*index, now)); !why.empty()) return refused(why);
     const Service& service = model->services[*index];
-    if (const std::string why = immovable(services[*index], context(*index, now), *to); !why.empty())
-        return refused(why);
+    const auto to = model->endpoint_in(service, m.to);
     constexpr auto cause = SwitchCause::requested_move;
     const Accepted accepted{.unhealthy = m.accept_unhealthy};
     if (!m.dry_run) return request_switch(*index, cause, *to, accepted, who, out, now);
-    if (auto why = cannot_switch(*index, cause, *to, now, accepted)) return refused(*why);
     ServiceContext c = context(*index, now);
+    if (const std::string witness = never_runs_hooks(c); !witness.empty()) return refused(witness);
     const Switch draft = drafted(*index, cause, *to, who, now);
     CommandResult result{.accepted = true,
                          .message = "If you move " + m.service + " to " + m.to + ":",
@@ -452,8 +249,7 @@ CommandResult Engine::State::run(const Move& m, const std::string& who, Effects&
                                      draft.from + ", because no fence hook does that.");
         else if (b.id == Blocker::Id::target_unhealthy && accepted.unhealthy)
             result.details.push_back(as_sentence(b.text));
-        else if (b.flag == Blocker::Flag::while_frozen)
-            result.details.push_back("It needs --while-frozen, because " + b.text + ".");
+        else if (b.flag == Blocker::Flag::while_frozen) continue; // The refusal names the freeze.
         else if (b.hold == Blocker::Hold::asks || b.flag != Blocker::Flag::none)
             result.details.push_back("Before it prepares, it needs approval: " + as_sentence(b.text));
         else if (b.id == Blocker::Id::hook_runs) result.details.push_back("It waits while " + b.text + ".");
@@ -471,10 +267,8 @@ CommandResult Engine::State::run(const Preflight& p, const std::string&, Effects
     const auto index = moved_by(p.service);
     if (!index) return refused(not_one(*model, p.service));
     const ServiceContext c = context(*index, now);
-    if (!c.service.hooks.contains(Hook::Step::preflight))
-        return refused(p.service + " has no preflight hook. Add hooks.preflight to the service");
+    if (const std::string why = refusal(p, services[*index], c); !why.empty()) return refused(why);
     const auto from = seat(services[*index], c);
-    if (!from) return refused("it is not known yet where " + p.service + " is");
     for (EndpointIndex to = 0; to < c.bound.size(); ++to)
         services[*index].endpoints[to].preflight.request(to != from);
     mark(*index);
@@ -486,59 +280,37 @@ CommandResult Engine::State::run(const RetryRejoin& r, const std::string&, Effec
     if (!index) return refused(not_one(*model, r.service));
     ServiceState& s = services[*index];
     const ServiceContext c = context(*index, now);
-    if (!c.service.hooks.contains(Hook::Step::rejoin)) return refused(r.service + " has no rejoin hook");
+    if (const std::string why = refusal(r, s, c); !why.empty()) return refused(why);
     auto rejoin = stalled_rejoin(s, c);
-    if (!rejoin)
-        return refused(s.rejoin ? "the rejoin of " + s.rejoin->datacenter +
-                                      " has not failed. It runs when that datacenter responds"
-                                : "no rejoin of " + r.service + " has failed");
     // Without its peer, the node of a pair takes the command for an approval.
     if (c.votes && c.votes->is_pair() && c.votes->decides_alone()) {
         rejoin->alone |= !may_run_elsewhere(c, rejoin->to).empty();
         s.pair.cleared_rejoin = rejoin->switch_id;
     }
-    const Switch left = switch_before(*rejoin);
-    const Blockers all = blockers(GateStep::rejoin, left, {s, c, claims_of(s, c)});
-    if (const Blocker* b = foremost(all)) return refused("the rejoin hook cannot run now: " + b->text);
+    const std::string site = rejoin->datacenter;
     rejoin->failure.clear();
     s.rejoin = std::move(rejoin);
     s.rejoin_hook.end_pause();
     update(s, out, now);
     return {.accepted = true,
-            .message = "the rejoin hook runs again for " + left.from + ". To watch it: fairwayctl status"};
+            .message = "the rejoin hook runs for " + site + ". To watch it: fairwayctl status"};
 }
 
 CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects& out, Now now) {
     auto index = moved_by(a.service);
     if (!index) return refused(not_one(*model, a.service));
     ServiceState& s = services[*index];
-    if (!s.running && s.failed_promotion) {
-        if (!a.force)
-            return refused(
-                "the switch has ended, but its promotion has failed. If you have completed it, add --force");
-        end_failed_promotion(s, context(*index, now), who + " has confirmed that the promotion is complete");
+    const ServiceContext c = context(*index, now);
+    if (const std::string why = refusal(a, s, c); !why.empty()) return refused(why);
+    if (!s.running) {
+        end_failed_promotion(s, c, who + " has confirmed that the promotion is complete");
         update(s, out, now);
         return {.accepted = true,
                 .message = "the alarm about the failed promotion has ended. No hook has run"};
     }
-    if (!s.running) return refused("no switch of " + a.service + " is under way");
     const std::string id = s.running->id;
-    const bool rolls_back =
-        !a.force && !s.runbook.hook_running && can_roll_back(*s.running, model->services[*index]);
-    if (auto why = rolls_back ? std::nullopt : past_return(*s.running, s.runbook.hook_running, a.force))
-        return refused("switch " + id + " cannot be aborted: " + *why);
     const bool untouched = !past_return(*s.running, s.runbook.hook_running);
-    const ServiceContext c = context(*index, now);
-    const bool restarts_primary = rolls_back && s.running->is_automatic() && c.service.follows_primary();
-    if (!s.running->requested() && !s.frozen && !restarts_primary &&
-        runbook_view(s, c, claims_of(s, c)).cause_holds)
-        return refused("switch " + id + " would restart at once, because its cause persists: " +
-                       as_sentence(s.running->reason) +
-                       (s.running->waits() ? " It does nothing without your approval." : "") +
-                       " To abort it, freeze the service, then use --abort --while-frozen: fairwayctl freeze "
-                       "--service " +
-                       c.service.title());
-    if (rolls_back) {
+    if (abort_rolls_back(a, s, c)) {
         RunbookStep step =
             roll_back(*s.running, who + " has aborted the switch", runbook_view(s, c, claims_of(s, c)));
         std::ranges::move(step.transitions, std::back_inserter(out.transitions));
@@ -548,7 +320,7 @@ CommandResult Engine::State::run(const Abort& a, const std::string& who, Effects
         if (b && b->hold == Blocker::Hold::asks)
             return {.accepted = true,
                     .message = "switch " + id + " is to be rolled back, but " + b->text +
-                               ". To run the unfence hook anyway: fairwayctl approve " + id};
+                               ". To run the unfence hook anyway: " + command_text(Approve{id}, s, c)};
         return {.accepted = true,
                 .message =
                     "switch " + id + " is rolled back by the unfence hook. To watch it: fairwayctl status"};

@@ -32,35 +32,23 @@ bool is_part_of_switchover(const Report& r, const Alarm& a, const ServiceReport&
     return r.at.wall_at(a.since) - moved.last_switch->at < tolerated_outage;
 }
 
-/// The fence of this datacenter has just been undone, and its targets pass, though not yet `rise` times.
-bool recovers_from_rollback(const Report& r, const ServiceReport& s, const std::string& datacenter) {
-    const auto& end = switching(r, s).last_switch;
-    if (!end || end->done || !end->fence_begun || end->from != datacenter) return false;
-    const auto still_fails = [&](const MemberReport& m) {
-        const bool is_healthy = m.verdict == Readiness::ready && m.requirements != Readiness::unready;
-        return m.datacenter == datacenter && !is_healthy && !m.recovers &&
-               std::ranges::count(m.services, s.name) > 0;
-    };
-    return r.at.wall - end->at < 30s && std::ranges::none_of(r.members, still_fails);
-}
-
-/// Whether DNS still sends clients to the unhealthy endpoint of this alarm.
-bool serves_unhealthy(const Report& r, const Alarm& a, const ServiceReport& s) {
-    const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
-    if (e == s.endpoints.end() || !e->in_plan || e->share <= 0 || e->held_down || is_down(s)) return false;
-    if (e->application != Readiness::unready && (e->stateful != Readiness::unready || e->fit)) return false;
-    if (recovers_from_rollback(r, s, a.datacenter)) return false;
-    const bool held = s.state == ServiceStatus::frozen || e->braked || !e->ordered.empty();
-    return held || lasts_too_long(r, a, s);
-}
-
 } // namespace
 
+Impact impact_of(const ServiceReport& s, bool has_harmful_alarm) {
+    const bool harmed = has_harmful_alarm || s.state == ServiceStatus::abstains ||
+                        std::ranges::any_of(s.endpoints, &EndpointReport::fails_clients);
+    return !harmed ? Impact::served : s.unconfirmed ? Impact::unknown : Impact::failing;
+}
+
 bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s) {
-    if (s.minority_view) return false;
-    if (a.id == AlarmId::endpoint_unfit || a.id == AlarmId::braked) return serves_unhealthy(r, a, s);
-    if (a.id == AlarmId::dead_address) return a.severity == Severity::critical;
-    if (!is_of_class(a, alarm_class::outage) || s.stores_unreached) return false;
+    if (!a.harms_clients || s.minority_view) return false;
+    if (!is_of_class(a, alarm_class::outage)) {
+        // Unless something holds the answer, a failover is about to remove the site.
+        const auto e = std::ranges::find(s.endpoints, a.datacenter, &EndpointReport::datacenter);
+        const bool held = s.state == ServiceStatus::frozen || e == s.endpoints.end() || e->braked || !e->ordered.empty();
+        return held || lasts_too_long(r, a, s);
+    }
+    if (s.stores_unreached) return false;
     return a.severity == Severity::critical || lasts_too_long(r, a, s) || !is_part_of_switchover(r, a, s);
 }
 

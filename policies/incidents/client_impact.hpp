@@ -7,6 +7,8 @@
 
 namespace fairway::policies {
 
+Impact impact_of(const ServiceReport& s, bool has_harmful_alarm);
+/// The alarm harms the clients, and no switch explains that any more. This sets ServiceReport::failing.
 bool clients_fail(const Report& r, const Alarm& a, const ServiceReport& s);
 const ServiceReport& switching(const Report& r, const ServiceReport& s);
 /// The datacenter that a requested switch leaves or has just left, if it explains what began at `since`.

@@ -33,7 +33,6 @@ class Grouping {
     void place_not_ready(Alarm& a);
     std::string request_key(const Switch& w) const;
     void note_urgency(const Alarm& a, Incident& i, Standing* s) const;
-    void note_forced_up(Standing& s);
     static void next_act(Incident& i, const Stake& stake);
     void weigh(Standing& s, const Alarm& a) const;
     Standing* standing(std::string_view service);

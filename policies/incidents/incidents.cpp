@@ -19,7 +19,6 @@ namespace {
 bool is_of_state(const Alarm& a, ServiceStatus state) {
     switch (state) {
     case ServiceStatus::all_down: return a.id == AlarmId::all_down;
-    case ServiceStatus::frozen: return a.id == AlarmId::frozen;
     case ServiceStatus::abstains: return a.id == AlarmId::abstains;
     case ServiceStatus::excluded: return a.id == AlarmId::all_excluded;
     case ServiceStatus::two_primaries: return a.id == AlarmId::two_primaries;
@@ -52,6 +51,10 @@ Grouping::Grouping(Report& r) : r_(r), dead_(find_dead_sites(r)), acts_(r.overri
         if (!m.cold && (m.verdict == Readiness::unready || m.requirements == Readiness::unready))
             for (const std::string& name : m.services)
                 if (Standing* s = standing(name)) s->failing.push_back(&m);
+    std::set<std::string_view> harmed;
+    for (const Alarm& a : r.alarms)
+        if (a.harms_clients) harmed.insert(a.service);
+    for (ServiceReport& s : r.services) s.impact = impact_of(s, harmed.contains(s.name));
     for (DatacenterReport& d : r.datacenters)
         if (const auto dead = dead_.find(d.name); dead != dead_.end()) d.down = !dead->second.returns;
     for (std::size_t o = 0; o < r.overrides.size(); ++o) act(o);
@@ -64,8 +67,7 @@ std::vector<Incident> Grouping::all() {
         if (!is_of_class(a, alarm_class::database) && a.id != AlarmId::not_ready) belongs(a, cause_of(a));
     for (Alarm& a : r_.alarms) // last, since any other may explain them
         if (a.id == AlarmId::not_ready) place_not_ready(a);
-    if (std::ranges::count(r_.overrides, Override::Kind::force_up, &Override::kind) > 0)
-        for (auto& [name, s] : services_) note_forced_up(s);
+    for (Alarm& a : r_.muted) a.incident = incident_id(IncidentKind::override_set, a.muted_by);
     std::vector<Incident> list;
     list.reserve(found_.size());
     for (auto& [id, i] : found_) {
@@ -141,28 +143,6 @@ void Grouping::note_urgency(const Alarm& a, Incident& i, Standing* s) const {
     }
 }
 
-/// `force up` keeps addresses in the answers whose checks fail, and no alarm reports that.
-void Grouping::note_forced_up(Standing& s) {
-    ServiceReport& r = *s.report;
-    for (const EndpointReport& e : r.endpoints) {
-        const auto is_answered = [&](const MemberReport* m) {
-            const auto target = SocketAddress::parse(m->target);
-            return m->verdict == Readiness::unready && m->datacenter == e.datacenter &&
-                   (m->stateful || e.addresses.empty() ||
-                    (target && std::ranges::count(e.addresses, target->ip) > 0));
-        };
-        if (r.failing || e.excluded || !e.in_plan || std::ranges::none_of(s.failing, is_answered)) continue;
-        Incident* forced = act_on(e);
-        if (!forced || forced->planned) continue;
-        r.failing = true;
-        r.trouble = forced->severity = Severity::critical;
-        r.incident = forced->id;
-        forced->services.push_back(r.name);
-        forced->failing.push_back(r.name);
-        forced->urgent.push_back(r.name + " failing");
-    }
-}
-
 /// An approval that is not safe yet is not offered.
 void Grouping::next_act(Incident& i, const Stake& stake) {
     if (stake.first.empty()) i.next.push_back(stake.command);
@@ -174,13 +154,11 @@ void Grouping::weigh(Standing& s, const Alarm& a) const {
     ServiceReport& r = *s.report;
     const Severity severity = clients_fail(r_, a, r) ? Severity::critical : a.severity;
     const std::pair is(a.planned ? 1 : 2 + static_cast<int>(severity), r_.at.mono - a.since);
-    // An outage keeps its own age during a freeze.
-    const bool outlasts_freeze =
-        r.state == ServiceStatus::frozen && std::max(r.trouble, severity) == Severity::critical;
-    const bool of_state = is_of_state(a, r.state) && !outlasts_freeze;
-    const bool had = s.state_known && !outlasts_freeze;
+    const bool of_state = is_of_state(a, r.state);
     s.state_known |= of_state;
-    if (of_state || (!had && !a.planned && is > s.worst)) r.state_since = a.since;
+    // A freeze is no condition of the service, so any fault dates its state.
+    const bool dates_state = !a.planned || a.id == AlarmId::frozen;
+    if (of_state || (!s.state_known && dates_state && is > s.worst)) r.state_since = a.since;
     if (is <= s.worst) return;
     s.worst = is;
     r.incident = a.incident;
@@ -190,11 +168,6 @@ void Grouping::weigh(Standing& s, const Alarm& a) const {
 Grouping::Standing* Grouping::standing(std::string_view service) {
     const auto found = services_.find(service);
     return found == services_.end() ? nullptr : &found->second;
-}
-
-bool is_down(const ServiceReport& s) {
-    return s.state == ServiceStatus::all_down || s.state == ServiceStatus::no_primary ||
-           s.state == ServiceStatus::partial_failure || s.state == ServiceStatus::abstains;
 }
 
 bool waits_for_approval(const ServiceReport& s) { return s.running && s.running->waits(); }
@@ -211,7 +184,7 @@ std::string headline(const Report& r) {
     if (worst != r.incidents.end())
         return as_sentence(worst->text) + (worst->outcome.empty() ? "" : " " + worst->outcome);
     const auto well = static_cast<std::size_t>(std::ranges::count_if(r.services, [](const ServiceReport& s) {
-        return s.state != ServiceStatus::undecided && !is_down(s) && !s.failing;
+        return s.state != ServiceStatus::undecided && s.impact == Impact::served;
     }));
     if (well < r.services.size())
         return std::to_string(well) + " of " + counted(r.services.size(), "service") +

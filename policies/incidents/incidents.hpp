@@ -17,8 +17,6 @@ void group_incidents(Report& report);
 /// The state of everything in one sentence: "All 13 services are up."
 std::string headline(const Report& report);
 
-/// Users find it down, or can write nothing.
-bool is_down(const ServiceReport& service);
 bool waits_for_approval(const ServiceReport& service);
 
 } // namespace fairway::policies

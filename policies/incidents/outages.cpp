@@ -167,7 +167,11 @@ OutageTracker::Changes OutageTracker::published(const ClientView& view, Now now)
 OutageTracker::Changes OutageTracker::review(const ClientView& view, Now now) {
     const auto found = services_.find(view.service);
     if (found == services_.end() || !found->second.published) return {};
-    return conclude(found->second, view, now);
+    Tracked& t = found->second;
+    // The sites behind a frozen answer of `on_all_down: all` may fail and recover without a new answer.
+    if (t.answer.empty() && std::ranges::none_of(view.sites, &ClientView::Site::answered))
+        t.no_answer = view.no_answer ? std::optional(t.no_answer.value_or(now.mono)) : std::nullopt;
+    return conclude(t, view, now);
 }
 
 OutageTracker::Changes OutageTracker::retain(const std::function<bool(const std::string&)>& is_configured,

@@ -27,7 +27,7 @@ std::string fate_of_services(const Incident& i, AffectedServices affected) {
     for (const ServiceReport* s : affected) {
         const auto e = std::ranges::find(s->endpoints, i.datacenter, &EndpointReport::datacenter);
         if (waits_for_approval(*s)) ++waiting;
-        else if (is_down(*s) || s->failing) ++(s->unconfirmed ? unknown : down);
+        else if (s->impact != Impact::served) ++(s->impact == Impact::unknown ? unknown : down);
         else if (e == s->endpoints.end() || e->fit) continue;
         else if (e->in_plan) ++kept;
         else if (e->excluded && !e->ordered.empty() && s->has_unlinked_servers) ++only_here;

@@ -149,12 +149,9 @@ std::string client_experience(const Report& r, const PageContent& c) {
         std::vector<std::string> sites;
         for (const EndpointReport& e : s->endpoints)
             if (e.in_plan && e.share > 0) sites.push_back(e.datacenter);
-        // The new primary is seen one probe before it is followed.
-        const auto& w = s->running;
-        const bool is_fenced = w && !w->requested() && w->fence.done() && sites == std::vector{w->from};
         if (s->database_times_out) passing.push_back(s->name);
         else if (s->unconfirmed && r.cluster) unknown.push_back(s->name);
-        else if (s->failing || is_down(*s) || is_fenced) failing.push_back(s->name);
+        else if (s->impact != Impact::served) failing.push_back(s->name);
         else if (!sites.empty()) served[some_names(sites, most_in_summary)].push_back(s->name);
     }
     std::string text;
@@ -175,6 +172,7 @@ std::string client_experience(const Report& r, const PageContent& c) {
 
 /// Whether a failover will start, and when. Empty: the service needs none.
 std::string prospect_of(const ServiceReport& s, Now now) {
+    if (s.running && s.switch_held) return "to " + s.running->to + " is held by a freeze";
     if (s.running && s.running->rollback && s.running->is_automatic())
         return "to " + s.running->to + " is being rolled back" +
                (s.running->waits() ? ", which needs approval" : "");

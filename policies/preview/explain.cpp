@@ -88,7 +88,7 @@ class Explainer {
             line("policy", dc(*s_.latch.active), "kept",
                  s_.latch.awaiting_failback
                      ? "the service stays here, although a preferred site is healthy again. " +
-                           how_to_return(c_)
+                           how_to_return(s_, c_)
                      : "the service stays here as long as this site is healthy");
         for (EndpointIndex e = 0; s_.latch.active && e < s_.endpoints.size(); ++e)
             if (e != *s_.latch.active && s_.endpoints[e].fit)

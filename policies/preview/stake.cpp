@@ -3,7 +3,6 @@
 #include "policies/engine/state.hpp"
 #include "policies/preview/what_if.hpp"
 #include "policies/service/roles.hpp"
-#include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/gate.hpp"
 
 #include <algorithm>
@@ -62,13 +61,6 @@ Switch as_approved(Switch w, bool skips_fence) {
     return w;
 }
 
-/// The old primary would keep running, so the lag of the standby is no measure of the loss.
-bool risks_split_brain(const Danger& danger) {
-    return std::ranges::any_of(danger.blockers, [](const Blocker& b) {
-        return b.id == BlockerId::old_primary && b.flag == Blocker::Flag::accept_two_primaries;
-    });
-}
-
 } // namespace
 
 std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now, bool skips_fence) const {
@@ -78,9 +70,9 @@ std::vector<std::string> Engine::at_stake(const std::string& switch_id, Now now,
     std::vector<std::string> lines;
     if (const auto to = c.endpoint_in(s->running->to)) {
         const Danger danger = danger_of(*s, c, as_approved(*s->running, skips_fence), claims_of(*s, c));
-        if (risks_split_brain(danger))
+        if (danger.loss.kind == DataLoss::Kind::split_brain)
             for (const std::string& line : danger.two_primaries()) add_line(lines, line);
-        if (!risks_split_brain(danger) || !danger.data().empty()) add_line(lines, data_text(*s, c, *to));
+        add_line(lines, danger.loss.text);
         add_line(lines, nothing_is_promoted(c, *to));
     }
     add_line(lines, load_then(report(now), model(), c.service.title(), s->running->to));
@@ -98,7 +90,7 @@ std::vector<std::string> Engine::if_approved(const std::string& switch_id, const
     for (const std::string& line : danger.two_primaries()) add_line(lines, line);
     const auto to = s->running->has_to_move() ? c.endpoint_in(s->running->to) : std::nullopt;
     for (const std::string& line : danger.data()) add_line(lines, line);
-    if (to && danger.data().empty() && !risks_split_brain(danger)) add_line(lines, data_text(*s, c, *to));
+    if (danger.data().empty()) add_line(lines, danger.loss.text);
     for (const std::string& line : danger.unknown()) add_line(lines, line);
     add_line(lines, danger.read_only);
     if (to) add_line(lines, load_then(report, model(), c.service.title(), s->running->to));

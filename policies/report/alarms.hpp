@@ -39,7 +39,7 @@ enum class AlarmId : std::uint8_t {
 /// What the grouping into incidents and the text of a page have to know of an alarm.
 namespace alarm_class {
 enum : unsigned {
-    outage = 1U << 0,   ///< while it is critical, the clients of the service are failing
+    outage = 1U << 0,   ///< the clients of the service are failing
     database = 1U << 1, ///< a fault of a database itself, even if its datacenter were healthy
     unconfirmed =
         1U << 2,          ///< an operator has to confirm the primary, so the incident has the alarm's command
@@ -52,6 +52,7 @@ enum : unsigned {
     blocking = 1U << 9,    ///< it names no service, and may keep all from failing over automatically
     figures = 1U << 10,    ///< its text has measurements that change
     own_site = 1U << 11,   ///< only a fault of its own datacenter can be its cause
+    never_muted = 1U << 12, ///< It needs an operator, even during a maintenance.
 };
 } // namespace alarm_class
 

@@ -137,7 +137,7 @@ struct EndpointReport {
     std::optional<Instant> left_answer{};   ///< when the service last moved away from it
     bool cold = false; ///< a cold standby, which is `fit` by its copy alone, or one that has not started yet
     std::vector<CheckLag> lags{};
-    bool held_down = false; ///< it is served, has passed `rise` probes, and only waits for `hold_down`
+    bool fails_clients = false; ///< It is in the answer, and its checks show that clients fail there.
     CapCause cap = CapCause::none;
     std::optional<Instant> drain_announced{}; ///< since when its agent requests no traffic
     bool replaced = false;       ///< Fairway has replaced its primary, which has not rejoined yet
@@ -154,6 +154,13 @@ struct ComingFailover {
 /// After a switchover, the old primary has this long to become a healthy standby.
 inline constexpr Duration time_to_rejoin = std::chrono::minutes(5);
 
+/// What the clients of a service experience at this moment.
+enum class Impact : std::uint8_t {
+    served,
+    failing,
+    unknown ///< They fail as far as this name server can see, but others may serve them.
+};
+
 struct ServiceReport {
     std::string name, policy;
     ServiceStatus state = ServiceStatus::serving;
@@ -166,9 +173,10 @@ struct ServiceReport {
     std::optional<Switch> running;
     std::optional<Stake> stake{}; ///< of `running`, while it waits for approval
     std::optional<ComingFailover> coming_failover{};
+    bool fails_over = false;       ///< An automatic failover is due or runs, and needs no operator so far.
     bool moved_by_another = false; ///< another service has a switch that moves its database
     bool rejoins = false;          ///< it has a rejoin hook
-    bool refuses_rejoin = false;   ///< `fairwayctl rejoin` cannot repeat that hook now
+    bool switch_held = false;      ///< A freeze keeps a switch that needs no approval from continuing.
     std::string rejoin_progress{}; ///< as a running rejoin hook has reported it
     std::string running_on{}; ///< the other name server that has it; empty: this one
     std::optional<SwitchEnd> last_switch{};
@@ -191,7 +199,8 @@ struct ServiceReport {
     bool has_database = false;      ///< it has a `stateful` check
     bool approval_required = false; ///< it is configured with `failover: approval`
     // What its alarms say of it (policies/incidents/incidents.hpp):
-    bool failing = false;                 ///< its checks show that its clients are failing
+    Impact impact = Impact::served;
+    bool failing = false;                 ///< Its clients have failed for longer than a switch may take.
     bool unconfirmed = false;             ///< other name servers may serve its clients, unknown to this one
     bool stores_unreached = false;        ///< only timeouts on a node without a majority make it `all_down`
     bool database_times_out = false;      ///< its application passes, so it is `unconfirmed`
@@ -275,6 +284,7 @@ struct Report {
     Instant configured{};             ///< when the configuration came into force
     std::string node_datacenter{};    ///< empty: not configured
     std::vector<IgnoredObject> ignored{};
+    std::vector<Alarm> muted{}; ///< These have `muted_by`. They are in no metric, event or alert.
     std::vector<std::string> awaited_clusters{}; ///< readiness waits for their first list
 };
 

@@ -97,7 +97,7 @@ void follow_active_site(Turn& t) {
         t.noted |= s.start.served();
         s.start.reopen(false);
         s.latch.awaiting_failback = false;
-        s.outage.note_down(false, t.c.now.mono);
+        s.outage.all_down.reset();
         s.latch.active.reset();
         s.latch.moves = 0; // A site that it chooses alone must not compete with that of the others.
         s.latch.provisional.reset();

@@ -69,6 +69,7 @@ void apply(Turn& t, FollowedSite&& d) {
     s.claims.primaries = std::move(d.primaries);
     s.claims.refused = std::move(d.refused);
     update_condition(s.claims.another_history, d.another_history, now);
+    t.outdates_reason |= d.claimed && !s.claims.claimed;
     s.claims.claimed = d.claimed;
     if (!d.takes) return;
     expect(!t.frozen, "a frozen service follows no other primary");

@@ -246,7 +246,10 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     borrow_ipv4_verdict(t, e, state.assessment);
     state.readiness = cold ? state.assessment.stateful : both_tiers(state.assessment);
     const Override* o = ruling_override(t.c, e);
-    state.excluded = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
+    const bool excluded = excludes(o) || all_drained || !named(t.c.service, e, state.weight);
+    t.outdates_reason |= state.observed.readiness != state.readiness || state.excluded != excluded;
+    state.observed = {state.assessment.application, state.assessment.stateful, state.readiness};
+    state.excluded = excluded;
     bool forced = o && !excludes(o) && (endpoint.cname || !endpoint.addresses.empty());
     if (forced) force_up(t, state);
     review_preference(t, e, forced);
@@ -360,7 +363,10 @@ const Override* freezing_override(const ServiceContext& c) {
     return freezing(c.overrides, place_of(c.model, c.service, title_for_overrides(c)), c.now.wall);
 }
 
-std::string freeze_option(const ServiceContext& c) { return freezing_override(c) ? " --while-frozen" : ""; }
+bool is_forced_up(const ServiceContext& c, EndpointIndex e) {
+    const Override* o = ruling_override(c, e);
+    return o && !excludes(o);
+}
 
 static bool looks_at_something(std::span<const BoundCheck> tier) {
     return std::ranges::any_of(tier, [](const BoundCheck& b) { return !b.members.empty(); });
@@ -375,6 +381,12 @@ std::string unfit_reason(const ServiceState& s, const ServiceContext& c, Endpoin
             state.weight == 0 ? weighing(c.model, c.service, c.overrides, c.now.wall) : nullptr)
         return deed(*o, "the service", c.now.wall);
     if (state.excluded) return "the policy gives it no traffic: its weight is 0, or it is not named there";
+    return observed_reason(s, c, e);
+}
+
+std::string observed_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const EndpointState& state = s.endpoints[e];
+    const Endpoint& endpoint = c.service.endpoints[e];
     if (s.followed && is_cold(s, c, e)) {
         const MemberState* m = copy_culprit(c, e);
         return m ? member_text(c, *m) : "it is a cold standby, which a switch starts";
@@ -389,7 +401,7 @@ std::string unfit_reason(const ServiceState& s, const ServiceContext& c, Endpoin
     if (state.stall.left_behind) return left_behind_text(c, e);
     if (state.catch_up.waits && state.readiness == Readiness::ready) return catch_up_text(s, c, e);
     if (const MemberState* m = culprit(c.bound[e], c.members)) return member_text(c, *m);
-    if (state.readiness == Readiness::unready && state.drained.empty()) return "a check under `not` passes";
+    if (state.observed.readiness == Readiness::unready && state.drained.empty()) return "a check under `not` passes";
     if (catches_up(s, c, e)) return "it has not replicated the writes of the other sites yet";
     if (state.delays.damping.suppressed) return suppressed_text(c, state);
     if (state.group.verdict != Readiness::ready && state.readiness == Readiness::ready)

@@ -13,6 +13,13 @@ struct Eligibility {
         Instant since{};
     };
 
+    /// The verdicts of the checks. They differ from `assessment` and `readiness` under `force up`.
+    struct Observed {
+        Readiness application = Readiness::ready, stateful = Readiness::ready;
+        Readiness readiness = Readiness::undecided;
+    };
+
+    Observed observed; ///< Alarms and reports of downtime read this, and plans read `assessment`.
     /// review_work() and use_last_resorts() replace the assessment when an endpoint is used before its
     /// hold-down ends.
     Assessment assessment;
@@ -47,9 +54,11 @@ bool could_serve(const ServiceState& s, const ServiceContext& c, EndpointIndex e
 bool are_last_addresses(std::span<const IpAddress> gone, const Endpoint& endpoint, const Assessment* healthy);
 const Override* ruling_override(const ServiceContext& c, EndpointIndex e); ///< null: its health rules it
 const Override* freezing_override(const ServiceContext& c);                ///< null: none
-/// What a command that acts on the service has to end with: " --while-frozen", or nothing.
-std::string freeze_option(const ServiceContext& c);
+bool is_forced_up(const ServiceContext& c, EndpointIndex e);
+/// Names the override or the weight that rules the endpoint, and otherwise returns observed_reason().
 std::string unfit_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// Describes what the checks report of the endpoint, whatever the overrides are.
+std::string observed_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// Why one tier of an endpoint, its application or its database, has this verdict.
 std::string tier_reason(const ServiceState& s, const ServiceContext& c, EndpointIndex e,
                         std::span<const BoundCheck> tier, Readiness verdict);

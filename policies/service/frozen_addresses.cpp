@@ -50,7 +50,7 @@ bool has_wider_alarm(const ServiceState& s, EndpointIndex e) {
     if (s.outage.all_down || s.runbook.hook_running) return true;
     if (e == no_endpoint) return false;
     const EndpointState& state = s.endpoints[e];
-    return state.cold_start.pending || (state.readiness == Readiness::unready && !state.excluded);
+    return state.cold_start.pending || (state.observed.readiness == Readiness::unready && !state.excluded);
 }
 
 std::optional<Alarm> frozen_address_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -74,7 +74,7 @@ std::optional<Alarm> frozen_address_alarm(const ServiceState& s, const ServiceCo
     Alarm alarm = make_alarm(AlarmId::dead_address, text, since, c.service.title(),
                              e == no_endpoint ? "" : c.datacenter(e));
     alarm.severity = Severity::critical;
-    alarm.next = end_command(*freeze);
+    alarm.harms_clients = true;
     return alarm;
 }
 

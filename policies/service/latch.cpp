@@ -10,6 +10,7 @@
 #include "policies/service/opening.hpp"
 #include "policies/service/order_change.hpp"
 #include "policies/service/provisional.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/rules.hpp"
 #include "policies/service/runbook/runner.hpp"
@@ -87,7 +88,7 @@ void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceCon
     if (std::exchange(d.awaiting_failback, true)) return;
     std::string text = dc + " is healthy again.";
     add_sentence(text, ruled);
-    add_sentence(text, how_to_return(c));
+    add_sentence(text, how_to_return(s, c));
     d.notes.say(c, Change::awaiting_failback, Severity::info, std::move(text)).datacenter = dc;
 }
 
@@ -197,10 +198,10 @@ bool awaits_failback(const ServiceState& s, const ServiceContext& c) {
     return policy && s.latch.active && better_than_active(s, c, *policy);
 }
 
-std::string how_to_return(const ServiceContext& c) {
+std::string how_to_return(const ServiceState& s, const ServiceContext& c) {
     switch (c.service.failback) {
     case Service::Failback::manual:
-        return "To fail back: fairwayctl failback " + c.service.title() + freeze_option(c);
+        return "To fail back: " + command_text(Failback{c.service.title()}, s, c);
     case Service::Failback::delayed:
         return "The service fails back automatically after " + brief(c.service.failback_after) +
                " without a failure";

@@ -38,6 +38,6 @@ std::optional<EndpointIndex> best_place(const ServiceState& s, const ServiceCont
 /// Whether a better site than the active one is healthy, and the service has not returned to it.
 bool awaits_failback(const ServiceState& s, const ServiceContext& c);
 /// How an active/passive service comes back to a better site that is well again: the command, or by itself.
-std::string how_to_return(const ServiceContext& c);
+std::string how_to_return(const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

@@ -33,27 +33,6 @@ std::string Scope::to_string() const {
     return datacenter.empty() ? text : text + " in " + datacenter;
 }
 
-std::string end_command(const Override& o) {
-    using enum Override::Kind;
-    std::string scope;
-    for (const auto& [option, value] :
-         {std::pair(" --service ", &o.scope.service), std::pair(" --datacenter ", &o.scope.datacenter),
-          std::pair(" --tag ", &o.scope.tag), std::pair(" --address ", &o.scope.address)})
-        if (!value->empty()) scope += option + *value;
-    switch (o.kind) {
-    case force_down:
-    case force_up: return "fairwayctl force off" + scope;
-    case maintenance: return "fairwayctl maintenance --end" + scope;
-    case weight: return "fairwayctl weight " + o.scope.service + " --reset";
-    case partial_drain:
-    case address_drain:
-    case drain: return "fairwayctl undrain" + scope;
-    case freeze: return "fairwayctl unfreeze" + scope;
-    case drill: return "fairwayctl drill abort";
-    }
-    return {};
-}
-
 std::string until_text(const Override& o, WallTime now) {
     return o.open_ended ? "" : " until " + when(o.expires, now);
 }

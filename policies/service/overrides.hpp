@@ -20,7 +20,6 @@ struct Place {
 /// "root has drained it until 05:11 UTC (new switches)." `what` stands for what it is about.
 std::string deed(const Override& o, const std::string& what, WallTime now);
 
-std::string end_command(const Override& o); ///< "fairwayctl undrain --datacenter east"
 /// " until 05:11 UTC"; empty if it lasts until it is ended.
 std::string until_text(const Override& o, WallTime now);
 

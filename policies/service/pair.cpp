@@ -362,7 +362,7 @@ OperatorMessage abstention_text(const ServiceState& s, const ServiceContext& c) 
         for (const EndpointIndex e : {sites->own, sites->other})
             if (claims[e].fresh)
                 message.offers.push_back(
-                    accept_claim_offer("if you know that the primary is in " + c.datacenter(e), c, e));
+                    accept_claim_offer("if you know that the primary is in " + c.datacenter(e), s, c, e));
         if (message.offers.empty())
             message.prose += ". Start the database in " + self.datacenter + ", or reconnect the nodes";
         return message;

@@ -103,10 +103,10 @@ Footing footing(const Turn& t, std::span<const Candidate> list) {
 void tell_footing(Turn& t, Footing g, const AnswerPlan& plan) {
     const bool down = g == Footing::nothing_fit, excluded = g == Footing::excluded;
     const bool was_down = t.s.outage.all_down.has_value(), was_excluded = t.s.outage.all_excluded.has_value();
-    t.s.outage.note_down(down, t.c.now.mono);
+    update_condition(t.s.outage.all_down, down, t.c.now.mono);
     update_condition(t.s.outage.all_excluded, excluded, t.c.now.mono);
     if (down == was_down && excluded == was_excluded) return;
-    t.news = true;
+    t.news = t.outdates_reason = true;
     const Cause cause = reason_of(t, t.s.plan, plan);
     if (down && !was_down) t.say(Change::all_down, Severity::critical, cause.why).evidence = cause.evidence;
     if (excluded && !was_excluded) t.say(Change::all_down, Severity::critical, cause.why);
@@ -277,6 +277,16 @@ AnswerPlan make_plan(Turn& t) {
     AnswerPlan plan = with_an_address(without_released(plan_on(g, t, std::move(list)), t.s, t.c), t);
     tell_footing(t, g, plan);
     return plan;
+}
+
+void judge_frozen_footing(Turn& t) {
+    Footing g = footing(t, candidates(t.s, t.c));
+    // A frozen service follows no new primary, and an exclusion that the freeze holds back has no effect yet.
+    const bool lacks_primary = t.c.service.follows_primary() && !t.s.followed;
+    if (g == Footing::unjudged || (lacks_primary && !t.s.claims.claimed)) return;
+    if (lacks_primary || (g == Footing::excluded && t.s.plan.kind != AnswerPlan::Kind::servfail))
+        g = Footing::policy;
+    tell_footing(t, g, t.s.plan);
 }
 
 } // namespace fairway::policies

@@ -275,7 +275,7 @@ void judge_partial_failure(FollowedSiteHealth& d, const ServiceState& s, const S
     const EndpointIndex e = site.endpoint;
     const bool expected =
         (c.service.has_cold_standbys() && s.endpoints[e].cold_start.pending) || is_stopped_by_switch(s, c);
-    d.partial_failure = site.fresh && !s.endpoints[e].excluded && !expected && application_fails(c, e);
+    d.partial_failure = site.fresh && !expected && application_fails(c, e);
     if (!d.partial_failure || s.site_faults.partial_failure) return;
     d.notes.say(c, Change::partial_failure, Severity::critical, partial_failure_text(s, c, e)).datacenter =
         c.datacenter(e);

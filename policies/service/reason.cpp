@@ -72,6 +72,21 @@ std::string standing_reason(const Turn& t, const AnswerPlan& plan) {
     return text;
 }
 
+/// Why sites are missing from the answer, and then the state of those that are in it.
+std::string present_reason(const Turn& t) {
+    std::string text;
+    const auto share = by_endpoint(t.s.plan, t.s.endpoints.size());
+    for (EndpointIndex e = 0; e < share.size(); ++e) {
+        const EndpointState& state = t.s.endpoints[e];
+        if (share[e] > 0 || !named(t.c.service, e, state.weight)) continue;
+        if (state.excluded || state.readiness == Readiness::unready)
+            add_sentence(text, t.datacenter(e) + (state.excluded ? " is out of rotation: " : " is unhealthy: ") +
+                                   unfit_reason(t.s, t.c, e));
+    }
+    add_sentence(text, standing_reason(t, t.s.plan));
+    return text;
+}
+
 std::string place_of_primary(const ServiceState& s, const ServiceContext& c, bool is_seen) {
     const auto& epoch = s.followed->epoch;
     return std::string(is_seen ? "the primary database is in " : "the primary database was last seen in ") +
@@ -113,9 +128,16 @@ Cause reason_of(const Turn& t, const AnswerPlan& before, const AnswerPlan& after
     return cause;
 }
 
-std::string current_reason(const ServiceState& s, const ServiceContext& c) {
-    const bool outdated = s.followed && s.claims.claimed && s.answer.reason == place_of_primary(s, c, false);
-    return outdated ? place_of_primary(s, c, true) : s.answer.reason;
+void restate_reason(Turn& t) {
+    if (!t.s.start.served() || t.s.start.resumes() || (!t.outdates_reason && t.causes.empty())) return;
+    bool is_held = t.s.frozen || (t.s.followed && t.s.claims.claimed);
+    for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) is_held |= ruling_override(t.c, e) != nullptr;
+    if (!is_held || t.s.pair.abstains_since) return;
+    const std::string reason = t.s.outage.all_excluded ? all_excluded_text()
+                               : t.s.outage.all_down   ? outage_text(t.s, t.c).text()
+                               : t.s.followed          ? followed_reason(t)
+                                                       : present_reason(t);
+    t.noted |= std::exchange(t.s.answer.reason, reason) != reason && t.s.frozen;
 }
 
 } // namespace fairway::policies

@@ -8,7 +8,8 @@ namespace fairway::policies {
 /// Why `after` is answered: what of this turn led from `before` to it, else what it rests on.
 Cause reason_of(const Turn& t, const AnswerPlan& before, const AnswerPlan& after);
 
-/// The stored reason. The first probe of a primary changes no answer, but outdates "last seen".
-std::string current_reason(const ServiceState& s, const ServiceContext& c);
+/// The reason of an answer names what has changed it. If the facts change while an override or the primary
+/// keeps the answer, this replaces it with one that describes the present.
+void restate_reason(Turn& t);
 
 } // namespace fairway::policies

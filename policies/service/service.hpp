@@ -46,8 +46,9 @@
 
 namespace fairway::policies {
 
-/// An endpoint has eight notions of health. Choose by the question:
+/// An endpoint has nine notions of health. Choose by the question:
 ///
+///     What do the checks report, whatever the overrides?   observed
 ///     What does each tier, and each address, say?          assessment
 ///     Do its checks pass, with rise, fall and hold-down?   readiness
 ///     Would a client succeed now, whatever the delays?     work.verdict
@@ -57,7 +58,7 @@ namespace fairway::policies {
 ///     Is its application good enough for a promotion?      proven_application()
 ///     Which site is the least bad, when none is fit?       rank
 ///
-/// Answers use usable_here(), and alarms `readiness`. A switch asks can_take_over(), which adds the database.
+/// Answers use usable_here(), and alarms `observed`. A switch asks can_take_over(), which adds the database.
 struct EndpointState : Eligibility {
     WorkState work;
     Delays delays;
@@ -230,6 +231,7 @@ struct Turn {
     std::vector<std::string> evidence; ///< behind `why`
     std::vector<Cause> causes{};
     bool news = false; ///< what the plan rests on is another, even if the plan is the same
+    bool outdates_reason = false; ///< A fact has changed that the reason of the answer may name.
     std::optional<Instant> fault;
     bool latched = false;     ///< something durable changed that the plan rests on
     bool frozen = false;      ///< the plan, the followed site, the latch and the switch stay as they are

@@ -3,6 +3,7 @@
 #include "config/sentence.hpp"
 #include "policies/choose/all_down.hpp"
 #include "policies/service/endpoints.hpp"
+#include "policies/service/offers.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/ranking.hpp"
 #include "policies/service/runbook/followers.hpp"
@@ -69,26 +70,27 @@ OperatorMessage stale_claim_text(const ServiceState& s, const ServiceContext& c,
     const bool may_be_current = !c.votes && !unrelated && s.endpoints[second].succession.superseded &&
                                 (!claim.epoch || claim.epoch > s.followed->epoch) &&
                                 !claim_of(seat, c.bound[seat], c.members, c.now.mono).fresh;
+    std::vector<Offer> offers;
+    if (const auto rejoin = stalled_rejoin(s, c); rejoin && rejoin->datacenter == c.datacenter(second) && !may_be_current)
+        add_offer(offers, "to stop it and make it a standby", RetryRejoin{c.service.title()}, s, c);
+    offers.push_back(accept_claim_offer("to use it as the primary instead", s, c, second));
     return {std::string("Split brain: the ") + (unrelated ? "database " : "old primary ") +
                 database_address(c, second) + " accepts writes. " +
                 (may_be_current ? "Check whether another name server has promoted it again. If not, stop it"
                                 : "Stop it") +
                 ". Traffic stays on " + c.datacenter(seat),
-            {accept_claim_offer("to use it as the primary instead", c, second)}};
+            std::move(offers)};
 }
 
 Offer end_abstention_offer(std::string condition, const ServiceState& s, const ServiceContext& c,
                            EndpointIndex e) {
     if (!claims_of(s, c)[e].fresh)
         condition += ", start the primary in " + c.datacenter(e) + ", and then run";
-    return accept_claim_offer(std::move(condition), c, e);
+    return accept_claim_offer(std::move(condition), s, c, e);
 }
 
-Offer accept_claim_offer(std::string condition, const ServiceContext& c, EndpointIndex e) {
-    return {std::move(condition),
-            "fairwayctl failover " + c.service.title() + " --to " + c.datacenter(e) + " --accept-claim" +
-                freeze_option(c),
-            true};
+Offer accept_claim_offer(std::string condition, const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    return {std::move(condition), command_text(Failover{c.service.title(), c.datacenter(e), true}, s, c), true};
 }
 
 bool is_only_out_of_reach(const ServiceState& s, const ServiceContext& c) {
@@ -144,26 +146,20 @@ std::string no_primary_text(const ServiceState& s, const ServiceContext& c) {
         : is_only_out_of_reach(s, c) ? c.model.node.name + " reaches no database that accepts writes."
                                      : "No database accepts writes.";
     if (s.followed) add_sentence(text, "traffic stays on " + c.datacenter(s.followed->endpoint));
-    add_sentence(text, s.running ? switch_progress(*s.running) : who_could_take_over(s, c));
+    add_sentence(text, held_switch(s, c) ? "a freeze holds the switch to " + held_switch(s, c)->to
+                       : s.running ? switch_progress(*s.running) : who_could_take_over(s, c));
     return text;
 }
 
 std::string partial_failure_text(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    if (s.endpoints[e].excluded)
+        return "The application in " + c.datacenter(e) + ", which has the primary database, is unhealthy: " + observed_reason(s, c, e);
     return "The application in " + c.datacenter(e) +
-           " is unhealthy. Traffic stays there with the primary database: " + unfit_reason(s, c, e);
+           " is unhealthy. Traffic stays there with the primary database: " + observed_reason(s, c, e);
 }
 
 std::string all_excluded_text() {
     return "Overrides have taken every site out of rotation. DNS answers with an error (SERVFAIL).";
-}
-
-/// Healthy endpoints that only their weight of 0 keeps out of rotation.
-static std::vector<std::string> idle_sites(const ServiceState& s, const ServiceContext& c) {
-    std::vector<std::string> idle;
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-        if (s.endpoints[e].weight == 0 && s.endpoints[e].excluded && could_serve(s, c, e))
-            idle.push_back(c.datacenter(e));
-    return idle;
 }
 
 const Override* drain_of_address(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -179,32 +175,6 @@ const Override* drain_of_address(const ServiceState& s, const ServiceContext& c,
     return nullptr;
 }
 
-/// A drain or a maintenance that keeps something healthy out of rotation.
-static const Override* avoidable_drain(const ServiceState& s, const ServiceContext& c) {
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
-        const Override* o = ruling_override(c, e);
-        const bool planned =
-            o && (o->kind == Override::Kind::drain || o->kind == Override::Kind::maintenance);
-        if (planned && s.endpoints[e].readiness == Readiness::ready &&
-            named(c.service, e, s.endpoints[e].weight))
-            return o;
-        if (const Override* of_address = o ? nullptr : drain_of_address(s, c, e)) return of_address;
-    }
-    return nullptr;
-}
-
-static std::string outage_command(const ServiceState& s, const ServiceContext& c) {
-    const std::string passing = freeze_option(c);
-    if (const Override* o = avoidable_drain(s, c)) return end_command(*o) + passing;
-    Override::Weights weights;
-    for (const std::string& site : idle_sites(s, c)) weights[site] = 100;
-    if (weights.empty() || !takes_weights(c.service.policy)) return {};
-    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-        if (!c.service.endpoints[e].backup) weights.try_emplace(c.datacenter(e), 0);
-    return "fairwayctl weight " + c.service.name.to_string() + " " + weights_text(weights) +
-           " --reason outage" + passing;
-}
-
 static std::string ranked_outage_text(const ServiceState& s, const ServiceContext& c) {
     if (answers_unreached_stores(s, c))
         return c.model.node.name +
@@ -212,6 +182,7 @@ static std::string ranked_outage_text(const ServiceState& s, const ServiceContex
                "sites whose application passes, and cannot tell whether their stores work. Ask another name "
                "server "
                "before you bootstrap or promote anything";
+    if (s.frozen) return "all sites are unhealthy. A freeze keeps the answer as it is";
     std::set<SiteClass> classes;
     for (const EndpointState& e : s.endpoints)
         if (!e.excluded) classes.insert(e.rank.settled);
@@ -220,19 +191,21 @@ static std::string ranked_outage_text(const ServiceState& s, const ServiceContex
 }
 
 OperatorMessage outage_text(const ServiceState& s, const ServiceContext& c) {
-    const Offer offer{"to send the traffic there", outage_command(s, c)};
-    if (const Override* o = avoidable_drain(s, c))
-        return {"all sites that get traffic are unhealthy. The checks of " + o->scope.to_string() +
-                    " pass, but it is " +
-                    (o->kind == Override::Kind::maintenance ? "under maintenance" : "drained"),
-                {offer}};
+    const std::vector<Offer> offers = ways_out(s, c);
+    if (const Override* o = needless_exclusion(s, c))
+        return {"all sites that get traffic are unhealthy. The checks of " + o->scope.to_string() + " pass, but it is " +
+                    (o->kind == Override::Kind::maintenance  ? "under maintenance"
+                     : o->kind == Override::Kind::force_down ? "forced down"
+                                                             : "drained") +
+                    (s.frozen ? ". The service is also frozen" : ""),
+                offers};
     const std::vector<std::string> idle = idle_sites(s, c);
-    if (idle.empty()) return ranked_outage_text(s, c);
+    if (idle.empty()) return {ranked_outage_text(s, c), offers};
     const std::string text = "all sites that get traffic are unhealthy. " + listed(idle) +
                              (idle.size() == 1 ? " is healthy, but has" : " are healthy, but have") +
                              " weight 0";
-    if (offer.command.empty()) return text + ". Raise the weight in the configuration, and reload";
-    return {text, {offer}};
+    if (offers.empty()) return text + ". Raise the weight in the configuration, and reload";
+    return {text, offers};
 }
 
 std::optional<std::vector<EndpointIndex>> stranded_branch(const ServiceState& s, const ServiceContext& c) {

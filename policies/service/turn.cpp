@@ -221,21 +221,29 @@ Turn begin_turn(ServiceState& s, const ServiceContext& c) {
 
 /// Another name server has told what the freeze holds (L27).
 static void answer_frozen(Turn& t) {
-    if (!t.s.start.served() || t.s.plan == *t.s.frozen) return;
+    if (t.s.plan == *t.s.frozen) return;
     const AnswerPlan before = std::exchange(t.s.plan, *t.s.frozen);
     t.s.answer.reason = "a freeze holds this answer on the other name servers";
     t.noted = true;
     tell_plan(t, before, {});
 }
 
+/// A freeze holds the answer and the hooks, and nothing else.
+static void hold_answer(Turn& t) {
+    t.s.pair.abstains_since.reset();
+    if (!t.s.start.served()) return;
+    answer_frozen(t);
+    judge_frozen_footing(t);
+    restate_reason(t);
+}
+
 void decide(Turn& t) {
-    if (t.frozen) t.s.pair.abstains_since.reset();
-    if (t.frozen) return answer_frozen(t);
     if (!t.led) {
         apply(t, judge_switch(t.s, t.c, t.claims));
         run_rejoin(t);
-        apply(t, judge_latch(t.s, t.c));
     }
+    if (t.frozen) return hold_answer(t);
+    if (!t.led) apply(t, judge_latch(t.s, t.c));
     note_pair_decisions(t);
     shed_load(t);
     AnswerPlan plan = make_plan(t);
@@ -243,6 +251,7 @@ void decide(Turn& t) {
     plan.ttl = settle_ttl(t);
     expect_sound(plan, t);
     AnswerPlan before = std::exchange(t.s.plan, std::move(plan));
+    if (same_but_ttl(before, t.s.plan)) restate_reason(t);
     t.news &= t.s.start.served();
     const bool resumes = t.s.start.resumes() && t.s.start.served();
     if (t.news || resumes || before != t.s.plan) {

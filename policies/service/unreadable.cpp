@@ -103,7 +103,7 @@ OperatorMessage unreadable_text(const ServiceState& s, const ServiceContext& c, 
     if (!other) return text;
     const std::string& there = c.datacenter(other->endpoint);
     return {"The database in " + there + " reports that it is primary. " + text,
-            {accept_claim_offer("If " + there + " is right", c, other->endpoint)}};
+            {accept_claim_offer("If " + there + " is right", s, c, other->endpoint)}};
 }
 
 std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const ServiceContext& c) {
@@ -120,7 +120,7 @@ std::optional<RivalClaim> rival_of_unprobed(const ServiceState& s, const Service
     return RivalClaim{{"The database in " + there + " reports that it is primary. The one in " + here +
                            " was primary until " + when(c.now.wall_at(own.claimed), c.now.wall) +
                            ", and Fairway cannot probe it any more. Traffic stays on " + here + ".",
-                       {accept_claim_offer("If " + there + " is right", c, other->endpoint)}},
+                       {accept_claim_offer("If " + there + " is right", s, c, other->endpoint)}},
                       other->since};
 }
 
@@ -130,7 +130,7 @@ OperatorMessage another_history_text(const ServiceState& s, const ServiceContext
         "the database in " + dc + " has a different history than before (" + difference(site, *s.followed) +
             "). Likely causes are a major upgrade, a restored backup, or an empty volume. Traffic stays on " +
             dc + ", and automatic failover is off",
-        {accept_claim_offer("if its data is correct", c, site.endpoint)}};
+        {accept_claim_offer("if its data is correct", s, c, site.endpoint)}};
 }
 
 } // namespace fairway::policies

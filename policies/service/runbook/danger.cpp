@@ -1,6 +1,7 @@
 #include "policies/service/runbook/danger.hpp"
 
 #include "config/sentence.hpp"
+#include "policies/service/command_text.hpp"
 
 #include <algorithm>
 
@@ -22,14 +23,13 @@ std::vector<std::string> texts_of(const Blockers& all, std::initializer_list<Blo
 }
 
 /// The last row of L17a. No approval promotes a target that is down or excluded.
-std::vector<Offer> ways_from_fence(const Switch& s, const Danger& danger, const std::string& approval) {
+std::vector<Offer> ways_from_fence(const Switch& s, const Danger& danger, Offer approval) {
     std::vector<Offer> ways;
     if (!danger.unfence.empty())
         ways.push_back({s.fence.powered_off ? "If the old primary does not start with its machine"
                                             : "To start the old primary again",
-                        danger.unfence + (danger.frozen ? " --while-frozen" : "")});
-    if (!danger.bars_approval())
-        ways.push_back({"To promote " + s.to + " instead", approval, !danger.flags().empty()});
+                        danger.unfence});
+    if (!danger.bars_approval()) ways.push_back(std::move(approval));
     return ways;
 }
 
@@ -43,7 +43,7 @@ std::vector<std::string> Danger::two_primaries() const {
 std::vector<std::string> Danger::data() const {
     using enum BlockerId;
     auto texts = texts_of(blockers, {data_at_risk, unobserved_writes, less_advanced, not_promotable});
-    if (!loss.empty() && texts_of(blockers, {data_at_risk}).empty()) texts.insert(texts.begin(), loss);
+    if (!lag.empty() && texts_of(blockers, {data_at_risk}).empty()) texts.insert(texts.begin(), lag);
     return texts;
 }
 
@@ -77,26 +77,28 @@ bool Danger::bars_approval() const {
     return std::ranges::count(blockers, BlockerId::not_ready, &Blocker::id) > 0;
 }
 
-std::string Danger::flags() const {
+Command Danger::approval(const std::string& switch_id) const {
     using enum Blocker::Flag;
-    return std::string(needs(accept_two_primaries) ? " --accept-two-primaries" : "") +
-           (needs(accept_unknown) ? " --accept-unknown" : "") +
-           (needs(accept_unhealthy) ? " --accept-unhealthy" : "") +
-           (needs(without_cluster) ? " --without-cluster" : "") +
-           (frozen || needs(while_frozen) ? " --while-frozen" : "");
+    return {.what = Approve{.switch_id = switch_id,
+                            .accept_two_primaries = needs(accept_two_primaries),
+                            .accept_unknown = needs(accept_unknown),
+                            .without_cluster = needs(without_cluster),
+                            .accept_unhealthy = needs(accept_unhealthy)},
+            .while_frozen = frozen || needs(while_frozen)};
 }
 
 std::vector<Offer> ways_on(const Switch& s, const Danger& danger) {
-    const std::string flags = danger.flags(), command = "fairwayctl approve " + s.id + flags;
-    const bool risky = !flags.empty();
+    Command approval = danger.approval(s.id);
+    const std::string command = to_string(approval);
+    const auto has_flag = [](const Blocker& b) { return b.flag != Blocker::Flag::none; };
+    const bool risky = danger.frozen || std::ranges::any_of(danger.blockers, has_flag);
     if (s.rollback) return {{"To run the unfence hook", command, risky}};
     if (!danger.act().empty()) return {{"To continue anyway", command, true}};
-    if (!danger.restart.empty()) return ways_from_fence(s, danger, command);
+    if (!danger.restart.empty()) return ways_from_fence(s, danger, {"To promote " + s.to + " instead", command, risky});
     if (!danger.fence_again) return {{"To continue", command, risky}};
-    const bool skips = danger.needs(Blocker::Flag::accept_two_primaries);
+    std::get<Approve>(approval.what).accept_two_primaries = true;
     return {{"If you have corrected the cause, run the fence again", command, risky},
-            {"If you know that the old primary is off, skip the fence",
-             command + (skips ? "" : " --accept-two-primaries"), true}};
+            {"If you know that the old primary is off, skip the fence", to_string(approval), true}};
 }
 
 std::string to_go_on(const Switch& s, const Danger& danger) { return fairway::to_string(ways_on(s, danger)); }

@@ -3,14 +3,24 @@
 #pragma once
 
 #include "config/message.hpp"
+#include "policies/command.hpp"
 #include "policies/service/runbook/blocker.hpp"
 #include "policies/switch.hpp"
 
 namespace fairway::policies {
 
+/// What the switch would cost in data, with the waivers that it has.
+struct DataLoss {
+    /// Only `none` is reported as "no data loss is expected".
+    enum class Kind : std::uint8_t { none, bounded, unknown, split_brain };
+    Kind kind = Kind::unknown;
+    std::string text{}; ///< It is empty if the blockers say all that is known.
+};
+
 struct Danger {
     Blockers blockers;
-    std::string loss{};       ///< what would be lost although no blocker says so; empty: nothing worth a word
+    DataLoss loss{};
+    std::string lag{};        ///< what would be lost although no blocker says so; empty: nothing worth a word
     std::string read_only{};  ///< why clients could not write after the switch; empty: they could
     bool fence_again = false; ///< a required fence has failed, and an approval runs it again
     bool frozen = false;      ///< a freeze holds the service
@@ -28,8 +38,8 @@ struct Danger {
     std::string act() const;
     bool needs(Blocker::Flag flag) const;
     bool bars_approval() const; ///< the target is down or excluded
-    /// What the command needs so that it covers all of this: " --accept-two-primaries".
-    std::string flags() const;
+    /// The approval with the options that cover all of this.
+    Command approval(const std::string& switch_id) const;
 };
 
 /// The commands that let a waiting switch go on. There are two after a failed fence.

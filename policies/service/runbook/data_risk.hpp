@@ -14,7 +14,7 @@ bool follows_present_primary(const ServiceState& s, const MemberState& m);
 /// What promoting `to` would lose, as far as it is known, whoever decides it; empty: nothing worth a word.
 std::string loss_of(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
 /// How old the data are that a switch to this site would go on with. Empty: it moves no data.
-std::string data_text(const ServiceState& s, const ServiceContext& c, EndpointIndex to);
+DataLoss data_loss(const ServiceState& s, const ServiceContext& c, EndpointIndex to, bool two_primaries);
 /// The worst lag of the members that count (policies/service/runbook/site_data.hpp).
 std::optional<Duration> lag_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 /// One of them is known to be further behind than allowed.

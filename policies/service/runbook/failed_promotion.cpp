@@ -2,6 +2,7 @@
 
 #include "config/sentence.hpp"
 #include "policies/report/alarms.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/endpoints.hpp"
 #include "policies/service/runbook/switch_end.hpp"
 #include "policies/service/service.hpp"
@@ -114,7 +115,7 @@ std::optional<Alarm> failed_promotion_alarm(const ServiceState& s, const Service
     add_sentence(text, failed->error);
     add_sentence(text, how_to_complete(*failed, c));
     const Offer end{"When writes work, end this alarm",
-                    "fairwayctl switch " + c.service.title() + " --abort --force" + freeze_option(c), true};
+                    command_text(Abort{c.service.title(), true}, s, c), true};
     return make_alarm(AlarmId::promote_failed, {text, {end}}, failed->since, c.service.title(), site);
 }
 

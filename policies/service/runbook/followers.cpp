@@ -21,7 +21,7 @@ bool serves_clients_now(const ServiceState& s, const ServiceContext& c) {
     if (s.endpoints[s.followed->endpoint].excluded) return false;
     bool works = false;
     each_in_group(c, s.followed->endpoint, [&](const ServiceContext& its, EndpointIndex there) {
-        works = works || !application_fails(its, there);
+        works = works || !application_justifies_failover(its, there);
     });
     return works;
 }
@@ -173,9 +173,16 @@ const ServiceState* frozen_follower(const ServiceState& s, const ServiceContext&
     return nullptr;
 }
 
+const Switch* held_switch(const ServiceState& s, const ServiceContext& c) {
+    const Switch* w = s.frozen ? moving_switch(s, c) : nullptr;
+    if (!w || w->waits() || w->while_frozen || w->service != c.service.title()) return nullptr;
+    // The flag of another node's switch may not have arrived yet.
+    return w->is_past_fence() && !w->rollback ? nullptr : w;
+}
+
 bool switch_passes_freeze(const ServiceState& s, const ServiceContext& c) {
     return s.frozen && find_switch(s, c, [&](const Operation<Switch>& w) {
-               return !w.copy && w->while_frozen && !w->waits() && moves_with(s, c, *w.initiator);
+               return !w.copy && w->passes_freeze() && moves_with(s, c, *w.initiator);
            });
 }
 

@@ -41,6 +41,9 @@ std::string followers_text(const ServiceState& s, const ServiceContext& c, const
 /// then moves only with --while-frozen. Returns null if there is none.
 const ServiceState* frozen_follower(const ServiceState& s, const ServiceContext& c);
 
+/// The switch of this service that needs no approval, and that a freeze holds. Returns null if there is none.
+const Switch* held_switch(const ServiceState& s, const ServiceContext& c);
+
 /// Whether a switch of this node lets the frozen service follow its database.
 bool switch_passes_freeze(const ServiceState& s, const ServiceContext& c);
 

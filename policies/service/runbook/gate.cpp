@@ -1,6 +1,7 @@
 #include "policies/service/runbook/gate.hpp"
 
 #include "policies/service/endpoints.hpp"
+#include "policies/service/refusals.hpp"
 #include "policies/service/roles.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/gate_checks.hpp"
@@ -110,6 +111,11 @@ Switch switch_before(const Rejoin& rejoin) {
     return left;
 }
 
+/// No fence hook is going to stop the old primary, which may be running.
+static bool leaves_two_primaries(const Blockers& all) {
+    return std::ranges::count(all, Blocker::Flag::accept_two_primaries, &Blocker::flag) > 0;
+}
+
 Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w,
                  std::span<const SiteClaim> claims) {
     const Evidence e{s, c, claims};
@@ -117,7 +123,8 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
     danger.frozen = freezing_override(c) != nullptr;
     if (!w.has_to_move()) return danger;
     const auto to = c.endpoint_in(w.to);
-    if (to && c.service.follows_primary() && !w.by_positions()) danger.loss = loss_of(s, c, *to);
+    if (to && c.service.follows_primary() && !w.by_positions()) danger.lag = loss_of(s, c, *to);
+    if (to) danger.loss = data_loss(s, c, *to, leaves_two_primaries(danger.blockers));
     if (to) danger.read_only = nothing_is_promoted(c, *to);
     danger.fence_again = w.fence.failed() && fence_ahead(w, c.service);
     if (!w.requested() && only_database_times_out(s, c))
@@ -128,7 +135,7 @@ Danger danger_of(const ServiceState& s, const ServiceContext& c, const Switch& w
             "the fence may also have stopped the primary. To start it again, use `switch --abort`";
     if (w.awaits_automatic_promotion() && w.waits_behind_fence() && c.service.follows_primary()) {
         const bool has_hook = can_roll_back(w, c.service);
-        if (has_hook) danger.unfence = "fairwayctl switch " + c.service.title() + " --abort";
+        if (has_hook) danger.unfence = command_text(Abort{c.service.title()}, s, c);
         danger.restart = w.fence.powered_off ? "to start it again, switch its machine on"
                          : has_hook          ? "to start it again, abort the switch"
                                              : "to start it again, undo the fence manually";

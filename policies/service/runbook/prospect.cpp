@@ -53,13 +53,6 @@ std::optional<ComingFailover> coming_failover(const ServiceState& s, const Servi
     return ComingFailover{c.datacenter(*to), outage.starts};
 }
 
-std::optional<Offer> start_now_offer(const ServiceState& s, const ServiceContext& c) {
-    if (!s.followed || failover_delay(s, c) == 0s || !site_gone(c, s.followed->endpoint)) return std::nullopt;
-    const auto coming = coming_failover(s, c);
-    if (!coming || coming->starts <= c.now.mono) return std::nullopt;
-    return Offer{"to fail over now", "fairwayctl failover " + c.service.title() + " --to " + coming->to};
-}
-
 std::string switch_progress(const Switch& w, const std::string& whose) {
     return "a switch to " + w.to + whose +
            (w.waits() ? " needs approval" : " is under way (" + std::string(to_string(w.step)) + ")");

@@ -1,7 +1,6 @@
 // Whether a failover will start by itself, for those who are told of an outage. No decision reads it.
 #pragma once
 
-#include "config/message.hpp"
 #include "policies/service/service.hpp"
 
 #include <optional>
@@ -24,8 +23,5 @@ std::string who_could_take_over(const ServiceState& s, const ServiceContext& c);
 
 /// "a switch to west needs approval".
 std::string switch_progress(const Switch& w, const std::string& whose = "");
-
-/// The command that starts a failover which only waits for `failover.after`.
-std::optional<Offer> start_now_offer(const ServiceState& s, const ServiceContext& c);
 
 } // namespace fairway::policies

@@ -152,6 +152,15 @@ bool is_held_by_lost_peer(const Rejoin& rejoin, const ServiceState& s, const Ser
            });
 }
 
+/// The old primary's site responds, and only the freeze keeps the hook from running.
+bool is_held_by_freeze(const Rejoin& rejoin, const ServiceState& s, const ServiceContext& c) {
+    const auto site = s.frozen ? c.endpoint_in(rejoin.datacenter) : std::nullopt;
+    if (!site || s.rejoin_hook.running || lock_of(s, c)) return false;
+    return c.any_member(*site, [&](const MemberState& m) {
+        return m.health.last.begun > c.now.at(rejoin.since) && m.health.last.answered();
+    });
+}
+
 void request_rejoin(Turn& t, EndpointIndex site) {
     Rejoin& rejoin = *t.s.rejoin;
     if (const auto place = seat(t.s, t.c)) rejoin.to = t.datacenter(*place);
@@ -218,7 +227,7 @@ void run_rejoin(Turn& t) {
     if (a_standby(t, *site)) return end(t, "the database in " + t.s.rejoin->datacenter + " is a standby");
     if (!t.s.rejoin->failure.empty()) return; // not repeated: it waits for whoever mends it
     t.due(t.c.now.mono + looks_again_after);
-    if (t.c.now.mono >= t.s.rejoin_hook.pause && answers(t, *site, t.c.now.at(t.s.rejoin->since)))
+    if (!t.frozen && t.c.now.mono >= t.s.rejoin_hook.pause && answers(t, *site, t.c.now.at(t.s.rejoin->since)))
         request_rejoin(t, *site);
 }
 
@@ -231,15 +240,6 @@ std::optional<NodeIndex> rejoin_runner(const ServiceState& s, const ServiceConte
     return runs != c.votes->self() ? runs : std::nullopt;
 }
 
-bool refuses_rejoin(const ServiceState& s, const ServiceContext& c) {
-    const auto rejoin = stalled_rejoin(s, c);
-    if (!rejoin || rejoin_runner(s, c)) return false;
-    // Without its peer, the node of a pair takes the command for an approval.
-    const bool approves = c.votes && c.votes->is_pair() && c.votes->decides_alone();
-    if (approves) return !never_runs_hooks(c).empty();
-    return foremost(blockers(GateStep::rejoin, switch_before(*rejoin), {s, c, claims_of(s, c)})) != nullptr;
-}
-
 std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext& c) {
     if (!c.service.hooks.contains(Hook::Step::rejoin)) return std::nullopt;
     const Rejoin* known = s.rejoin ? &*s.rejoin : nullptr;
@@ -247,9 +247,10 @@ std::optional<Rejoin> stalled_rejoin(const ServiceState& s, const ServiceContext
         const auto other = c.votes->rejoins.find(c.service.title());
         if (other != c.votes->rejoins.end() && !has_ended(other->second.is, s)) known = &other->second.is;
     }
-    if (known)
-        return known->failure.empty() && !is_held_by_lost_peer(*known, s, c) ? std::nullopt
-                                                                             : std::optional(*known);
+    if (known) {
+        const bool held = is_held_by_lost_peer(*known, s, c) || is_held_by_freeze(*known, s, c);
+        return known->failure.empty() && !held ? std::nullopt : std::optional(*known);
+    }
     if (!s.followed || s.running || switch_elsewhere(s, c) || running_rejoin(s, c)) return std::nullopt;
     // Its record was lost with a node. That shows once the old primary is back, and accepts writes or stays
     // fenced.

@@ -96,7 +96,7 @@ class Walk {
             if (!s_.waits()) return wait(s_.step, {.text = std::move(why)}), true;
         }
         // A promote hook that was interrupted may have more to do, such as letting the new primary commit.
-        if (arrived && !s_.waits() && s_.step == SwitchStep::promote && s_.promotion_begun) {
+        if (arrived && !s_.waits() && s_.step == SwitchStep::promote && s_.promotion_begun && !view_.held) {
             out_.blockers = view_.gate(GateStep::after_failover);
             if (view_.service.hooks.contains(Hook::Step::promote)) return foremost(out_.blockers) ? stop_at(*foremost(out_.blockers)) : run(Hook::Step::promote);
         }
@@ -111,6 +111,7 @@ class Walk {
                                                     "possible. The failover rules apply instead");
         if (s_.by_positions() && lost_its_primary()) return skip_catch_up();
         if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
+        if (view_.held) return stay_held();
         if (s_.awaits_automatic_promotion()) return follow(decide_after_fence(s_, view_));
         if (has_unended_fence(s_) && view_.service.follows_primary())
             return follow(decide_after_interruption(s_, view_));
@@ -118,6 +119,14 @@ class Walk {
             !foremost(view_.gate(GateStep::unfence)))
             resume("the fence can be undone now");
         return take_step();
+    }
+
+    /// What follows a wait, such as a rollback, needs the operator's permission to pass the freeze again.
+    bool stay_held() {
+        if (!s_.waits()) out_.changed |= std::exchange(s_.while_frozen, false);
+        if (!s_.awaits_automatic_promotion()) return s_.waits() && expire();
+        const AfterFence next = decide_after_fence(s_, view_);
+        return next.action == AfterFence::Action::end && follow(next);
     }
 
     /// Carries out a row of L17a.

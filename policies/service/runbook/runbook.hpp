@@ -31,6 +31,7 @@ struct RunbookView {
     std::string_view node{}; ///< in a cluster: this one's name, for the switch's trail
     bool needs_lock = false; ///< a hook waits for the database's lock in etcd before it starts
     bool starting = false;   ///< an answer has yet to move: that of a cold target (L16a), or a frozen one
+    bool held = false;       ///< A freeze lets the switch end, but neither continue nor run a hook.
     /// These three are set while an automatic failover awaits its promotion (L17a).
     bool source_writes = false; ///< its primary has accepted writes since the last step
     bool reversible = false;    ///< `unfence` could start it again

@@ -43,7 +43,7 @@ void note_served(DatabaseUsers& users, ServiceIndex index, const ServiceContext&
         auto& served = users.served[c.service.endpoints[e].datacenter];
         const Endpoint& endpoint = c.service.endpoints[e];
         const bool may_return = endpoint.deleted || endpoint.recreated; // its failure proves nothing
-        if (c.bound[e].application.empty() || may_return || !application_fails(c, e))
+        if (c.bound[e].application.empty() || may_return || !application_justifies_failover(c, e))
             served.insert(served.end(), index);
         else served.erase(index);
     }

@@ -73,11 +73,11 @@ class Stage {
 
     void step() {
         if (!s_.start.served() || detached_hook(c_)) return;
-        // Under a freeze only what an operator began or approved in spite of it goes on.
-        if (s_.frozen && !(d_.running && d_.running->while_frozen)) return;
+        const bool held = s_.frozen && !(d_.running && d_.running->passes_freeze());
         yield_to_another_node();
         // Whoever has just started may have a switch that others have ended since.
         if (const auto when = d_.hook_running ? std::nullopt : others_may_return(c_)) return due(*when);
+        if (held) return review_held();
         take_over();
         if (overtaken()) return;
         go_on_without_primary();
@@ -85,7 +85,7 @@ class Stage {
         go_on_with_peer();
         judge_waiting_anew();
         end_outdated_request();
-        if (!d_.running) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
+        if (!d_.running && !s_.frozen) c_.service.follows_primary() ? start_for_followed() : start_for_latched();
         if (!d_.running || drained_away()) return;
         prefer_most_advanced();
         replace_lost_target();
@@ -98,6 +98,28 @@ class Stage {
         if (!was_planned || d_.running || d_.done || s_.frozen || c_.service.follows_primary()) return;
         start_for_latched();
         due(c_.now.mono + 1ms);
+    }
+
+    /// Under a freeze a switch still ends with its cause. One that has stopped the primary is not held, even
+    /// if this node has only now started, or takes it over (L19).
+    void review_held() {
+        if (const auto when = takeover_due(c_)) due(*when);
+        if (const auto* left = left_behind(s_, c_); left && left->is.is_past_fence() && !freezes_only_this_node())
+            take_over();
+        if (!d_.running) return;
+        Switch& w = *d_.running;
+        if (w.is_past_fence() && (!w.rollback || w.fence.done())) {
+            w.while_frozen = d_.durable = true;
+            return due(c_.now.mono + 1ms);
+        }
+        if (overtaken()) return;
+        if (w.waits()) due(c_.now.mono + 1s); // A passing probe of the old site brings no turn.
+        advance_runbook(true);
+    }
+
+    bool freezes_only_this_node() const {
+        const Override* freeze = freezing_override(c_);
+        return freeze && freeze->this_node;
     }
 
     /// What keeps a switch to `to` from beginning by itself.
@@ -493,9 +515,11 @@ class Stage {
         });
     }
 
-    void advance_runbook() {
+    void advance_runbook(bool held = false) {
         const SwitchStep was = d_.running->step;
-        RunbookStep step = advance(*d_.running, d_.hook_running, view_of(*d_.running, s_, c_, claims_));
+        RunbookView view = view_of(*d_.running, s_, c_, claims_);
+        view.held = held;
+        RunbookStep step = advance(*d_.running, d_.hook_running, view);
         d_.durable |= step.changed;
         d_.hooks = std::move(step.hooks);
         await(step.blockers);

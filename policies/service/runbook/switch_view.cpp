@@ -173,7 +173,8 @@ std::optional<bool> application_stays_down(const Switch& running, const ServiceS
     if (!claims[e].fresh) // worse, once that is known
         return claims[e].judged ? std::optional(true) : std::nullopt;
     if (by_itself(running)) return s.site.application_down.has_value(); // an answer about us is none
-    return application_fails(c, e) || group_fails(s.endpoints[e]);
+    const bool fails = running.approved ? application_fails(c, e) : application_justifies_failover(c, e);
+    return fails || group_fails(s.endpoints[e]);
 }
 
 std::optional<bool> site_stays_down(const ServiceState& s) {

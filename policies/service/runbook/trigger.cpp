@@ -67,11 +67,16 @@ bool serves_as_primary(const MemberState& m) {
            last.outcome != Outcome::unknown;
 }
 
-/// An application that turns the request away may mean our request and not its users' (L15).
+/// An application that turns the request away may mean our request and not its users' (L15). Under
+/// `force up` an operator has declared the same of any response.
 bool may_be_ours(const ServiceContext& c, EndpointIndex e) {
+    const bool forced = is_forced_up(c, e);
     for (const BoundCheck& b : c.bound[e].application)
-        for (MemberSlot slot : b.members)
-            if (c.members[slot].health.last.perhaps_ours) return true;
+        for (MemberSlot slot : b.members) {
+            const Observation& last = c.members[slot].health.last;
+            const bool responds = last.outcome == Outcome::fail && last.answered() && last.reason != Reason::refused;
+            if (last.perhaps_ours || (forced && responds)) return true;
+        }
     return false;
 }
 
@@ -341,7 +346,7 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
     if (s.site.database_down && unreadable_member(c, e) && !database_fails(c, e)) return {};
     if (s.site.database_down) return database_down(s, c, claims[e]);
     // The site is watched before the services of a group are joined, so one of them may have recovered since.
-    const bool fails = s.endpoints[e].group.verdict == Readiness::unready || application_fails(c, e);
+    const bool fails = s.endpoints[e].group.verdict == Readiness::unready || application_justifies_failover(c, e);
     if (claims[e].fresh && s.site.application_down && fails && !s.endpoints[e].excluded && !is_starting(s, c))
         return application_down(s, c, claims[e]);
     if (s.absence.critical && no_database_serves(c, e, true) && witness_of(c, e).text.empty())
@@ -350,6 +355,10 @@ Outage seen_outage(const ServiceState& s, const ServiceContext& c, std::span<con
 }
 
 } // namespace
+
+bool application_justifies_failover(const ServiceContext& c, EndpointIndex e) {
+    return application_fails(c, e) && !is_forced_up(c, e);
+}
 
 bool references_time_out(const ServiceContext& c) {
     const auto times_out = [&](MemberSlot slot) {
@@ -391,7 +400,7 @@ SiteWatch watched_site(const ServiceState& s, const ServiceContext& c, const Sit
     const bool others_fail =                                    // others of its group
         s.endpoints[e].group.verdict == Readiness::unready &&
         !(s.endpoints[e].group.excused && only_inconclusive(c, e));
-    note(w.application_down, others_fail || (application_fails(c, e) && !may_be_ours(c, e)));
+    note(w.application_down, others_fail || (application_justifies_failover(c, e) && !may_be_ours(c, e)));
     const Switch* moving = moving_switch(s, c);
     const bool by_us = moving && (moving->fence.begun() || moving->promotion_begun);
     // A new process detects the failure again that its predecessor has counted.

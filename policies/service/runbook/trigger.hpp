@@ -36,6 +36,9 @@ Outage outage_of_active(const ServiceContext& c, EndpointIndex e, Instant since)
 /// runbook back.
 Outage outage_of_group(const ServiceContext& c, EndpointIndex e);
 
+/// The application fails, and no operator has forced the site up (L19).
+bool application_justifies_failover(const ServiceContext& c, EndpointIndex e);
+
 /// There are references, and all of them time out for this node.
 bool references_time_out(const ServiceContext& c);
 

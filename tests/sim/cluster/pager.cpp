@@ -49,7 +49,7 @@ void Pager::send(const std::string& node) {
     if (now < sender.due) return;
     const policies::Report report = story_.report(node);
     sender.ledger.update(report.alarms, report.at, daemon::incident_alerts(report),
-                         now >= sender.steady_from);
+                         now >= sender.steady_from, report.muted);
     if (cut_off.contains(node)) {
         sender.due = now + 1s;
         sender.steady_from = now + 11s;

@@ -3,6 +3,7 @@
 #include "daemon/cluster/runbook_right.hpp"
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/long_lag.hpp"
+#include "tests/sim/offered.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -305,6 +306,9 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
     const auto has_alarm = [&](const std::string& node) {
         return std::ranges::count(s.report(node).alarms, "rejoin", &fairway::policies::Alarm::id) > 0;
     };
+    const auto offers_rejoin = [&](const std::string& node) {
+        return std::ranges::count(offered_commands(s.report(node)), "fairwayctl rejoin " + name) > 0;
+    };
     s.runbook().verifies = true;
     s.runbook().programs[fairway::Hook::Step::rejoin].failure = "exit status 1: the disk is full";
     s.runs(30s);
@@ -315,7 +319,7 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
         s.kill_node("ns2");
         s.start_node("ns2");
         s.runs(10ms);
-        CHECK(s.report("ns2").services.front().refuses_rejoin);
+        CHECK_FALSE(offers_rejoin("ns2"));
         CHECK_FALSE(s.command("ns2", fairway::policies::RetryRejoin{name}).accepted);
     }
     SUBCASE("its node is gone") { s.power_off("ns2"); }
@@ -328,7 +332,7 @@ TEST_CASE("L28: a failed or lost rejoin is an alarm on every node, and any node 
     INFO(s.journal());
     for (const std::string& node : s.running()) CHECK(has_alarm(node));
     s.runbook().programs[fairway::Hook::Step::rejoin].failure.clear();
-    for (const std::string& node : s.running()) CHECK_FALSE(s.report(node).services.front().refuses_rejoin);
+    for (const std::string& node : s.running()) CHECK(offers_rejoin(node));
     REQUIRE(s.command("ns3", fairway::policies::RetryRejoin{name}).accepted);
     s.runs(2min);
     CHECK(s.runbook().runs().back().ok);

@@ -50,7 +50,7 @@ std::span<const Exception> exceptions() {
         {no_runner, "Fenced", "guarantees.md", "No name server may run hooks."},
         {irreversible_loss, "Fenced", "guarantees.md", "The fence cannot be undone, and a promotion would lose more than G2 allows"},
         {unknown_site, "Fenced", "guarantees.md", "or a third datacenter may have a primary."},
-        {ordered_stop, "Fenced", "guarantees.md", "An operator has frozen the service, or has excluded the target."},
+        {ordered_stop, "Fenced", "guarantees.md", "An operator has excluded the target, or has frozen the service and the switch has needed an operator."},
 
         {unlinked_node, "G4", "guarantees.md", "A node outside the old primary's datacenter reaches no other node and no etcd."},
         {acts_alone, "G4", "guarantees.md", "A node with `no_quorum: act` is isolated."},

@@ -105,8 +105,10 @@ std::optional<Excuse> FenceJudge::excuse_for(const Stop& stop, const DrawnServic
     if (!std::ranges::all_of(s.places[to].servers, is_usable)) return dead_target;
     if (!has_runner(stop.fence, s)) return no_runner;
     for (Server* server : stage_.running())
-        for (const Subject& one : subjects_of(stage_, *server))
-            if (one.drawn.database == s.database && (one.frozen() || one.excluded(to))) return ordered_stop;
+        for (const Subject& one : subjects_of(stage_, *server)) {
+            const bool is_held = one.frozen() && stage_.waited_for_operator >= stop.fence.begun;
+            if (one.drawn.database == s.database && (is_held || one.excluded(to))) return ordered_stop;
+        }
     if (stage_.drills.within(now)) return ordered_stop;
     if (!stop.irreversible) return std::nullopt;
     for (std::size_t site = 0; site < stage_.setup.sites; ++site)

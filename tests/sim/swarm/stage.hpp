@@ -132,6 +132,7 @@ class Stage {
     Moment disturbed = long_ago;   ///< the latest start or end of what G6 counts as a second fault
     Moment changed = long_ago;     ///< the latest event, or end of one
     Moment thawed = long_ago;      ///< the latest command with --while-frozen
+    Moment waited_for_operator = long_ago; ///< the latest request for an approval
     bool votes_failed = false;     ///< faults of name servers have overlapped, so a wrong vote may have won
     bool state_lost = false;       ///< a disk or a node is gone for good
     std::set<std::string> steered; ///< the labels of services whose answers a command has changed

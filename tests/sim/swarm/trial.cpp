@@ -20,6 +20,7 @@ Trial::Trial(Schedule drawn) : schedule(std::move(drawn)), stage(schedule.setup,
         next_audit_[node] = std::min(next_audit_[node], stage.now() + 1500ms);
         if (t.change == Change::self_doubt || t.change == Change::self_doubt_over)
             stage.doubts.ended = stage.now();
+        if (t.change == Change::switch_waiting) stage.waited_for_operator = stage.now();
         if (t.change == Change::override_expired) stage.changed = stage.now();
         answers.happened(stage.servers.at(node), t);
         hooks.happened(stage.servers.at(node), t);

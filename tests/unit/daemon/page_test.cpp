@@ -63,7 +63,7 @@ Report worst_moment() {
                 {"approval", Severity::critical, s.name, "west", "nothing in east answers any more", fault});
         } else if (i % 10 == 2) {
             s.state = policies::ServiceStatus::all_down;
-            r.alarms.push_back({"all_down", Severity::critical, s.name, "", "all sites are down", fault});
+            r.alarms.push_back(make_alarm(AlarmId::all_down, "all sites are down", fault, s.name));
         }
         r.services.push_back(std::move(s));
     }
@@ -314,27 +314,52 @@ TEST_CASE("the headline begins with the effect on clients") {
     r.services[0].trouble = Severity::critical;
     CHECK(begins("No clients are known to be failing."));
     r.services[0].failing = true;
-    r.services[0].unconfirmed = true;
+    r.services[0].impact = Impact::unknown;
     CHECK(begins("Clients of shop.test may be failing."));
     r.services[1].failing = true;
+    r.services[1].impact = Impact::failing;
     CHECK(begins("Clients of www.test are failing."));
-    r.services[0].unconfirmed = false;
+    r.services[0].impact = Impact::failing;
     CHECK(begins("Clients of 2 services are failing."));
 }
 
-TEST_CASE("the headline offers no command that would be refused") {
+TEST_CASE("the page tells an automatic failover from an outage that needs an operator") {
     Report r;
-    r.services = {{.name = "shop.test"}};
-    r.alarms = {make_alarm(AlarmId::rejoin, "The hook failed.", {}, "shop.test", "east")};
-    r.alarms[0].next = "fairwayctl rejoin shop.test";
+    r.at = {Instant(10h), WallTime(1h)};
+    r.services = {{.name = "shop.test", .fails_over = true}};
+    r.alarms = {make_alarm(AlarmId::no_primary, "No database accepts writes.", {}, "shop.test")};
     group_incidents(r);
-    const auto shown = [&](std::string_view text) {
-        return times(page::incidents({r, "ns1", false, {}, {}}), text);
+    const auto shows = [&](std::string_view text) { return times(page::overview({r, "ns1"}, {}), text) > 0; };
+    r.services[0].coming_failover = ComingFailover{"west", r.at.mono + 30s};
+    CHECK(shows("<h1>Clients of shop.test are failing. An automatic failover to west starts at 01:00:30 UTC"));
+    CHECK_FALSE(shows("Needs an operator"));
+    r.services[0].coming_failover.reset();
+    r.services[0].running = Switch{.from = "east", .to = "west"};
+    CHECK(shows("<h1>Clients of shop.test are failing. An automatic failover to west is in progress."));
+    CHECK_FALSE(shows("Needs an operator"));
+    r.services[0].running->wait = Wait{};
+    CHECK_FALSE(shows("An automatic failover"));
+    CHECK(shows("Needs an operator"));
+}
+
+TEST_CASE("the recent events have one entry for an incident and for a command, and none for a check") {
+    const Report r;
+    page::Facts facts{r, "ns1"};
+    const auto line = [](JournalEntry::Kind kind, const char* what, const char* record, const char* result = "") {
+        return JournalLine{.entry = {.kind = kind, .what = what, .record = record, .result = result}};
     };
-    CHECK(shown("<code>fairwayctl rejoin shop.test</code>") == 1);
-    r.services[0].refuses_rejoin = true;
-    CHECK(shown("fairwayctl") == 0);
-    r.services[0].refuses_rejoin = false;
-    r.alarms.push_back(make_alarm(AlarmId::no_primary, "No database accepts writes.", {}, "shop.test"));
-    CHECK(shown("fairwayctl") == 0);
+    using enum JournalEntry::Kind;
+    facts.history = {line(command, "drain", "{}", R"({"accepted": true, "message": "East is drained."})"),
+                     line(command, "drain", R"({"dry_run": true})", R"({"accepted": true})"),
+                     line(transition, "member-down", R"({"reason": "refused"})")};
+    facts.incidents = {
+        line(incident, "ended", R"({"uid": "1", "severity": "critical", "ended": "2027-01-04T10:05:00.000Z"})"),
+        line(incident, "changed", R"({"uid": "1", "severity": "critical", "text": "East is recovering."})"),
+        line(incident, "began", R"({"uid": "1", "severity": "warning", "text": "East is down."})"),
+        line(incident, "began", R"({"uid": "2", "severity": "info", "planned": true, "text": "Drained."})")};
+    const std::string html = page::recent_events(facts);
+    CHECK(times(html, "<li") == 2);
+    CHECK(times(html, "East is down. It ended at 10:05:00 UTC.") == 1);
+    CHECK(times(html, "East is drained.") == 1);
+    CHECK(times(page::timeline(facts, ""), "check unhealthy") == 1);
 }

@@ -91,7 +91,7 @@ TEST_CASE("a service says how it stands: its worst alarm, and since when it is i
     d.now_sees(site_name(1), Sight::refuse);
     d.beats(30);
     const ServiceReport down = reported(d).services.front();
-    CHECK(is_down(down));
+    CHECK(down.impact == Impact::failing);
     CHECK(down.trouble == Severity::critical);
     CHECK(*down.state_since - *moved.state_since >= 50s); // not when the first site failed
 }

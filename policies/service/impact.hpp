@@ -1,0 +1,25 @@
+// What the answer of a service means for its clients, by the checks alone. The alarms, the status and the
+// reports of downtime all read these functions, and no decision does.
+#pragma once
+
+#include "policies/service/service.hpp"
+
+#include <optional>
+
+namespace fairway::policies {
+
+struct ClientFailure {
+    Instant since;                   ///< The first probe of the failure began then.
+    std::optional<Instant> database; ///< It is unset if only the application fails.
+};
+
+/// Returns the failure that a client would meet in this site. Replication lag is none.
+std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// The site is in the answer, and has such a failure.
+bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// The followed database has lost its role, and another one has it.
+bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
+/// DNS answers with an error or with the page of `on_all_down`, in place of any site.
+bool answer_is_error(const ServiceState& s, const ServiceContext& c);
+
+} // namespace fairway::policies
