@@ -336,6 +336,7 @@ void Peers::order(NodeIndex n, Command command, Done done) {
                      {}}});
     });
     ordered_.emplace(number, Ordered{std::move(done), std::move(limit)});
+    if (flushing_) flush(); // The command may depend on the previous one, such as the end of a drain.
     send(n, Order{number, std::move(command)});
 }
 

@@ -290,3 +290,14 @@ TEST_CASE("L19: a dry run that succeeds names the refusal of its command") {
     CHECK(any_line_has(preview, "add --while-frozen"));
     CHECK_FALSE(any_line_has(s.approve(s.waiting_switch("shop"), true, true), "would be refused"));
 }
+
+TEST_CASE("L19: a switch may follow the end of a drain at once, on any node") {
+    for (const char* node : {"ns1", "ns2", "ns3"}) {
+        ThreeLocations s;
+        REQUIRE(s.drain(node, "shop", "west").accepted);
+        s.pager.runs(10s);
+        REQUIRE(s.undrain(node, "shop", "west").accepted);
+        const auto result = s.command(node, policies::Move{.service = shop_title, .to = "west"});
+        CHECK_MESSAGE(result.accepted, result.message);
+    }
+}
