@@ -18,7 +18,7 @@ swarm_dep = declare_dependency(dependencies: sim_dep, link_with: static_library(
   'swarm/pair_faults.cpp', 'swarm/rolling_restart.cpp', 'swarm/pair_judge.cpp', 'swarm/frozen_addresses.cpp', 'swarm/setup.cpp', 'swarm/shrink.cpp', 'swarm/stage.cpp', 'swarm/trial.cpp', 'swarm/twins.cpp', 'swarm/world_faults.cpp',
   'swarm/database_judge.cpp', 'swarm/interruption.cpp', 'swarm/different_views.cpp', 'swarm/ranking_judge.cpp', 'swarm/store_worlds.cpp',
   'swarm/client_judge.cpp', 'swarm/fence_judge.cpp', 'swarm/link_faults.cpp', 'swarm/operator.cpp', 'swarm/surprise_judge.cpp',
-  'swarm/truth_judge.cpp',
+  'swarm/partial_faults.cpp', 'swarm/truth_judge.cpp',
   cpp_args: no_doctest, dependencies: sim_dep))
 
 # One scenario a file, named by the rule or the situation that it shows.

@@ -13,14 +13,6 @@ using TargetNames = std::vector<std::string>;
 /// This covers the hold-down, and the time for which a link has to be stable.
 constexpr Duration views_agree_within = 55s;
 
-TargetNames application_targets(const Setup& setup, std::optional<std::size_t> site) {
-    TargetNames all;
-    for (const DrawnService& service : setup.services)
-        for (std::size_t i = 0; i < setup.sites; ++i)
-            if (site.value_or(i) == i) std::ranges::copy(service.places[i].targets, std::back_inserter(all));
-    return all;
-}
-
 void distort_view(Happening& h, const TargetNames& targets, const Sight& says, const std::string& what) {
     ClusterStory& story = h.stage.story;
     for (const std::string& target : targets) story.target_for(h.server.name, target, says);
@@ -49,23 +41,10 @@ void lose_packets(Happening& h) {
     h.fault("the path between east and west loses packets", [] {});
 }
 
-/// A check that probes only one site cannot show that the fault is the node's.
-bool has_to_stay(const Subject& s) {
-    const Model& model = s.engine.model();
-    const auto is_stateless = [&](const Service& other) {
-        const bool is_related = &other == &s.service || (other.group && s.service.group);
-        if (!is_related) return true;
-        const auto& places = s.stage.setup.find(other.title())->places;
-        return !other.stateful && other.hooks.empty() && std::ranges::none_of(places, &Place::late) &&
-               std::ranges::count_if(places, [](const Place& p) { return !p.targets.empty(); }) > 1;
-    };
-    return std::ranges::all_of(model.services, is_stateless);
-}
-
 void expect_same_places(Stage& stage, Duration later) {
     std::map<std::string, Sites> before;
     for (const Subject& s : subjects_of(stage, *stage.running().front()))
-        if (has_to_stay(s)) before[s.title()] = s.served.sites;
+        if (is_plain_web_service(s)) before[s.title()] = s.served.sites;
     stage.after(later, [&stage, before] {
         for (Server* server : stage.running())
             for (const auto& [title, sites] : before) {
@@ -80,12 +59,32 @@ void expect_same_places(Stage& stage, Duration later) {
 
 } // namespace
 
+TargetNames application_targets(const Setup& setup, std::optional<std::size_t> site) {
+    TargetNames all;
+    for (const DrawnService& service : setup.services)
+        for (std::size_t i = 0; i < setup.sites; ++i)
+            if (site.value_or(i) == i) std::ranges::copy(service.places[i].targets, std::back_inserter(all));
+    return all;
+}
+
+// A check that probes only one site cannot show that the fault is the node's.
+bool is_plain_web_service(const Subject& s) {
+    const Model& model = s.engine.model();
+    const auto is_stateless = [&](const Service& other) {
+        const bool is_related = &other == &s.service || (other.group && s.service.group);
+        if (!is_related) return true;
+        const auto& places = s.stage.setup.find(other.title())->places;
+        return !other.stateful && other.hooks.empty() && std::ranges::none_of(places, &Place::late) &&
+               std::ranges::count_if(places, [](const Place& p) { return !p.targets.empty(); }) > 1;
+    };
+    return std::ranges::all_of(model.services, is_stateless);
+}
+
 void split_views(Happening& h) {
     using enum Kind;
     if (h.event.kind >= sole_broken_check) expect_same_places(h.stage, h.event.lasts + views_agree_within);
     switch (h.event.kind) {
     case blocked_path:
-        h.stage.hold(h.stage.blocked_sites[h.site], h.event.lasts);
         return distort_view(h, application_targets(h.stage.setup, h.site),
                             one_of(h.random, {saying::nothing(), saying::status(403)}),
                             " is blocked by " + h.site_name());

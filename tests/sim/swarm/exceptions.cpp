@@ -42,7 +42,6 @@ std::span<const Exception> exceptions() {
         {no_address, "No needless outage", "internals/rules.md", "the service is placed beside that primary, and answers SERVFAIL until the endpoint has an address."},
         {forced_out, "No needless outage", "guarantees.md", "An operator has forced the whole service out of rotation."},
         {abstains, "No needless outage", "internals/rules.md", "A node that cannot know abstains."},
-        {blocked_path, "No needless outage", "pair.md", "one blocked path looks like a site that is dead from outside"},
         {last_votes, "No needless outage", "internals/rules.md", "After an orderly shutdown, its last votes count toward the verdict for 60 s."},
 
         {failed_hook, "Fenced", "guarantees.md", "A hook has failed."},

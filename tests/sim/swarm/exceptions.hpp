@@ -13,7 +13,7 @@ enum class Excuse {
     borrowed_family, empty_family, unhealthy_share, adjusted_share, frozen_share, kept_share, least_lag,
     ordered_move, override_move, group_move, shared_database, drill_move, majority_move,
     frozen, forced_up, excluded, weightless, strict_branch, follows_primary, approval, hooks_run, brake, group_held,
-    self_doubt, unchecked, probe_error, never_passed, no_address, forced_out, abstains, blocked_path, last_votes,
+    self_doubt, unchecked, probe_error, never_passed, no_address, forced_out, abstains, last_votes,
     failed_hook, dead_target, no_runner, irreversible_loss, unknown_site, ordered_stop, unlinked_node, acts_alone,
 };
 // clang-format on

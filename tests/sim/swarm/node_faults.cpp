@@ -47,7 +47,6 @@ void blind_node(Happening& h) {
     const bool minority = h.random.chance(0.4);
     const std::vector<Target*> targets = story.world().targets(h.site_name());
     for (const Target* t : targets) story.target_for(node, t->name, says);
-    h.stage.hold(h.stage.blocked_sites[h.site], h.event.lasts);
     if (minority) story.cut_streams_of(node);
     h.stage.impair(h.server, h.event.lasts, true);
     h.fault(node + " does not reach " + h.site_name() + (minority ? " and the other nodes: " : ": ") +

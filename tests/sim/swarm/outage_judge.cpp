@@ -22,16 +22,6 @@ bool has_alarm(const policies::Report& report, const std::string& id, const std:
     return std::ranges::any_of(report.alarms, [&](auto& a) { return a.id == id && a.service == service; });
 }
 
-/// One node of a pair is blocked by the site, or its check has broken while that was the only probed site.
-bool looks_dead_from_outside(const Subject& s, std::size_t site) {
-    const Stage& stage = s.stage;
-    const Duration settles = stage.setup.detection() + stage.setup.rise() + outage_slack;
-    const auto is_probed = [](const Place& p) { return !p.late && !p.targets.empty(); };
-    const Period& fault =
-        std::ranges::count_if(s.drawn.places, is_probed) > 1 ? stage.blocked_sites[site] : stage.views_differ;
-    return stage.setup.pair && fault.within(stage.now(), settles);
-}
-
 bool is_critical(const policies::Report& report, const std::string& title) {
     const auto critical = policies::Severity::critical;
     const auto alarms = [&](auto& a) {
@@ -205,8 +195,6 @@ bool OutageJudge::is_explained(const Subject& s, const policies::Report& report,
         drop(dead, s.under({Override::Kind::force_up}, site) != nullptr, forced_up);
         drop(dead, r.endpoints[e].braked, brake);
         drop(healthy, s.excluded(site) || stage_.drills.within(now, settles), excluded);
-        // Only a key that the ranking respects lets this be an outage.
-        drop(healthy, has_fixed_outage_mode(s) && looks_dead_from_outside(s, site), blocked_path);
         const bool lacks_family = s.service.family && endpoint.addresses.empty();
         drop(healthy, weights[e] == 0 || !includes(s.service.policy, e) || lacks_family, weightless);
     }

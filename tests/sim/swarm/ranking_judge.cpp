@@ -14,16 +14,6 @@ bool sees_site(const Subject& s, const Server& server, std::size_t site) {
     return std::ranges::none_of(s.drawn.places[site].targets, is_distorted);
 }
 
-/// A key or a command may send clients to a failing site.
-bool is_left_to_ranking(const Subject& s) {
-    const Service& service = s.service;
-    const bool may_ask = service.stateful || !service.hooks.empty() ||
-                         service.failover == Service::Failover::approval ||
-                         !s.engine.model().rules.hold_windows.empty();
-    return !has_fixed_outage_mode(s) && !(s.drawn.ordered && may_ask) && !s.drawn.follows && !service.group &&
-           s.engine.overrides().empty() && s.drawn.yaml.find("strict") == std::string::npos;
-}
-
 bool is_better_site(const Subject& s, EndpointIndex e, Duration settles) {
     const Endpoint& endpoint = s.service.endpoints[e];
     const auto passes_it = [&](const Server* server) {
@@ -37,6 +27,15 @@ bool is_better_site(const Subject& s, EndpointIndex e, Duration settles) {
 }
 
 } // namespace
+
+bool is_left_to_ranking(const Subject& s) {
+    const Service& service = s.service;
+    const bool may_ask = service.stateful || !service.hooks.empty() ||
+                         service.failover == Service::Failover::approval ||
+                         !s.engine.model().rules.hold_windows.empty();
+    return !has_fixed_outage_mode(s) && !(s.drawn.ordered && may_ask) && !s.drawn.follows && !service.group &&
+           s.engine.overrides().empty() && s.drawn.yaml.find("strict") == std::string::npos;
+}
 
 void judge_ranking(const Subject& s) {
     Stage& stage = s.stage;

@@ -178,6 +178,10 @@ class ScheduleDraw {
                 4s; // until the link is lost
             return;
         }
+        if (r_.chance(0.35)) {
+            add(one_of(r_, {faulty_node, struggling_survivors}), 25s, 30s).lasts = 4min;
+            return;
+        }
         add(one_of(r_, {blocked_path, blocked_path, broken_check, packet_loss}), 0s, 5s).lasts =
             r_.between(3min, 6min);
         for (auto n = 1 + r_.below(3); n > 0; --n) {

@@ -20,6 +20,8 @@ enum class Kind {
     public_link, private_link, public_uplink, power_switch, long_site_loss, promotion_by_hand,
     // Nodes that see differently for a long time (different_views.cpp)
     blocked_path, broken_check, packet_loss, sole_broken_check, sole_partition,
+    // Faults that have a judge of their own (partial_faults.cpp)
+    faulty_node, struggling_survivors,
     // Routine work (routine.cpp)
     restart, upgrade, reload, change_check, add_service, rename, add_node, remove_node, remove_service,
     // Commands (commands.cpp)

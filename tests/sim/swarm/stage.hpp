@@ -124,7 +124,6 @@ class Stage {
     Period rollout;      ///< the nodes have different checks or lists of nodes
     Period probe_errors; ///< a database tells Fairway less than the truth
     Period views_differ; ///< a path or a check of one node is broken
-    std::array<Period, site_names.size()> blocked_sites; ///< one node fails the site, and others reach it
     Fact pair_linked;
     Period site_link_faults; ///< both links between two sites
     Period public_link_faults, public_uplink_faults, private_link_faults, power_switch_faults;

@@ -165,7 +165,8 @@ void Trial::happen(const Event& e, Server* of_hook) {
     if (e.kind < Kind::node_loss) strike_world(h);
     else if (e.kind < Kind::public_link) strike_node(h);
     else if (e.kind < Kind::blocked_path) strike_pair(h);
-    else if (e.kind < Kind::restart) split_views(h);
+    else if (e.kind < Kind::faulty_node) split_views(h);
+    else if (e.kind < Kind::restart) fail_in_part(h);
     else if (e.kind < Kind::exclude) do_routine(h);
     else give_command(h);
     stage.changed = stage.now();

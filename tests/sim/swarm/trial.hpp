@@ -106,6 +106,13 @@ void strike_node(Happening& h);
 void cut_links(Stage& stage, bool public_link, bool private_link, Duration lasts);
 void strike_pair(Happening& h);
 void split_views(Happening& h);
+void fail_in_part(Happening& h);
+/// The names of all targets of applications in the site, or in all sites.
+std::vector<std::string> application_targets(const Setup& setup, std::optional<std::size_t> site);
+/// Whether neither the service nor its group has a database or hooks, and several of its sites are probed.
+bool is_plain_web_service(const Subject& s);
+/// Whether no key and no command may send the clients to a failing site.
+bool is_left_to_ranking(const Subject& s);
 /// No node answers a failing site while a site of a better class exists (L8).
 void judge_ranking(const Subject& s);
 void do_routine(Happening& h);
