@@ -63,11 +63,24 @@ bool is_beyond_ranking(const Turn& t, EndpointIndex e) {
            std::ranges::none_of(t.s.endpoints, works);
 }
 
+/// In a pair, a blocked path between the sites disputes both. Clients then fare better there than with a
+/// fallback.
+bool outranks_fallback(const Turn& t, EndpointIndex e) {
+    if (!t.c.votes->is_pair() || t.s.endpoints[e].observed.stateful != Readiness::ready) return false;
+    if (!lacks_site(t.s, t.c) || (none_fit(t.s) && is_ranked(t.c.service))) return false;
+    for (EndpointIndex other = 0; other < t.s.endpoints.size(); ++other) {
+        const EndpointState& state = t.s.endpoints[other];
+        if (!state.excluded && state.rank.settled == SiteClass::working && !is_stopgap(t.c.service, other))
+            return false;
+    }
+    return true;
+}
+
 /// A disputed site is their last resort. A hook also needs this node's own probes to pass.
 bool is_disputed_resort(const Turn& t, EndpointIndex e) {
     const Service& service = t.c.service;
     if (!is_disputed(t.s, t.c, e) || t.s.endpoints[e].rank.settled > SiteClass::unconfirmed) return false;
-    if (!is_beyond_ranking(t, e)) return false;
+    if (!is_beyond_ranking(t, e) && !outranks_fallback(t, e)) return false;
     const auto fails_here = [](const MemberState& m) {
         return m.health.dispute().exists() && !m.health.works.risen;
     };
