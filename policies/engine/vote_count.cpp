@@ -82,7 +82,9 @@ void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
     const NodeSet heard = of_same_target(poll.casts, votes.self(), voters) & ~suspect;
     const NodeSet beside = votes.cluster.pair && m.spec.stateful && home ? votes.places.nodes[*home] : 0;
     const auto tally = [&](std::span<const Cast> casts, bool silence) {
-        return with_home_pass(count(casts, heard, votes.places, home, silence), casts, beside & heard);
+        const Tally outside = count(casts, heard, votes.places, home, silence);
+        return with_passing_majority(with_home_pass(outside, casts, beside & heard), casts, heard & present,
+                                     votes);
     };
     Tally t = tally(poll.casts, true);
     if (t.rests_on_silence && !votes.acts()) {

@@ -85,6 +85,20 @@ NodeSet suspect_voters(std::span<const Cast> casts, NodeSet voters) {
     return voters_where(casts, voters, is_sound) == 0 ? 0 : voters_where(casts, voters, is_suspect);
 }
 
+Tally with_passing_majority(Tally t, std::span<const Cast> casts, NodeSet voters, const Assembly& votes) {
+    if (t.verdict != Readiness::unready || votes.places.nodes.size() < 3) return t;
+    const NodeSet failing = voters_where(casts, voters, [](const Cast& c) { return c.failing; });
+    const NodeSet in_favor = voters_where(casts, voters, [](const Cast& c) { return c.vote == Vote::pass; });
+    // Against nodes that only wait for their hold-down, one lost probe of the majority changes nothing.
+    const bool is_past = (failing & (t.refused | t.silent)) == 0;
+    const NodeSet passing = is_past ? in_favor : in_favor & ~failing;
+    if (!votes.are_majority(passing)) return t;
+    t.verdict = Readiness::ready;
+    t.pass |= passing;
+    t.rests_on_silence = false;
+    return t;
+}
+
 Tally with_kept_verdict(Tally t, std::span<const Cast> casts) {
     const NodeSet counted = t.pass | t.refused | t.silent;
     if (!std::has_single_bit(counted) || !casts[std::countr_zero(counted)].evidence->overruled) return t;

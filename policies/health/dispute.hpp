@@ -23,6 +23,9 @@ bool lacks_third_opinion(const Assembly& votes);
 /// Returns the `voters` whose check may be broken, unless that is true of all of them.
 NodeSet suspect_voters(std::span<const Cast> casts, NodeSet voters);
 
+/// With three or more locations, a connected majority that passes outvotes every failure (L24).
+Tally with_passing_majority(Tally t, std::span<const Cast> casts, NodeSet voters, const Assembly& votes);
+
 /// Reverses the verdict of a single vote whose node keeps the opposite one.
 Tally with_kept_verdict(Tally t, std::span<const Cast> casts);
 
