@@ -80,6 +80,18 @@ Switch Engine::State::drafted(ServiceIndex index, SwitchCause cause, EndpointInd
     return draft;
 }
 
+/// An operator who moves a service to a flapping site ends its damping, for the whole group and on all nodes.
+void Engine::State::end_damping(ServiceIndex index, EndpointIndex e, Effects& out, Now now) {
+    each_in_group(context(index, now), e, [&](const ServiceContext& its, EndpointIndex there) {
+        const auto member = static_cast<ServiceIndex>(&its.service - model->services.data());
+        Delays& delays = services[member].endpoints[there].delays;
+        if (!delays.is_damping()) return;
+        delays.end_damping();
+        if (votes) out.message.holds.push_back({its.service.title(), its.datacenter(there)});
+        mark(member);
+    });
+}
+
 CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to,
                                             Accepted accepted, const std::string& who, Effects& out,
                                             Now now) {
@@ -104,6 +116,7 @@ CommandResult Engine::State::request_switch(ServiceIndex index, SwitchCause caus
     add_sentence(caveat, unreached_nodes_text(c));
     if (cause != SwitchCause::requested_failback) add_sentence(caveat, failback_notice(s, c, to));
     if (s.running) note_abort(s, c, who + " has started another switch.", out);
+    end_damping(index, to, out, now);
     s.runbook.forget_hook();
     s.pair.cleared_switch = draft.no_loss() ? "" : draft.id; // An operator's failover needs no peer.
     s.running = std::move(draft);

@@ -29,7 +29,7 @@ std::string gist(const ServiceState& service) {
 SharedHold hold_of(const ServiceState& s, EndpointIndex e, const Model& model, Now now) {
     const Service& service = model.services[s.index];
     const EndpointState& state = s.endpoints[e];
-    const Instant own = state.work.since.value_or(now.mono) + calm_after;
+    const Instant own = state.work.since.value_or(now.mono) + state.delays.damping.calm_needed();
     return {service.title(), model.datacenter_of(service, e).name,
             std::max<Duration>(std::max(own, state.delays.held_until.value_or(own)) - now.mono, 1ms)};
 }

@@ -281,7 +281,7 @@ Incident& Grouping::unsteady(const EndpointReport& e) {
     return in_site(open(IncidentKind::unsteady, e.datacenter,
                         "Checks in " + e.datacenter + " have been flapping since " +
                             when(r_.at.wall_at(e.since), r_.at.wall) +
-                            ". It returns to rotation after 10 minutes without a failure.",
+                            ". It returns to rotation after at most 10 minutes without a failure.",
                         e.since, e.datacenter),
                    e.datacenter, false);
 }

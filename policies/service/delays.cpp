@@ -5,6 +5,7 @@
 #include "policies/service/divergence.hpp"
 #include "policies/service/early_use.hpp"
 #include "policies/service/ranking.hpp"
+#include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/working.hpp"
 
 #include <algorithm>
@@ -145,6 +146,34 @@ bool is_latched(const Turn& t, EndpointIndex e) {
            t.c.model.services[leader].endpoints[*place].datacenter == t.c.service.endpoints[e].datacenter;
 }
 
+void review_outage(Turn& t, EndpointIndex e) {
+    EndpointState& state = t.s.endpoints[e];
+    Delays& delays = state.delays;
+    if (state.work.verdict == Readiness::unready && !delays.failing_since) {
+        const MemberState* m = culprit(t.c.bound[e], t.c.members);
+        delays.failing_since = m ? m->health.first_failed.value_or(t.c.now.mono) : t.c.now.mono;
+        if (state.fit) delays.damping.note_departure(t.c.now.mono);
+        // An outage that a restart has interrupted is older than this node's probes.
+        if (state.since == Instant{} && state.out_since) delays.failing_since = state.out_since;
+    }
+    if (state.work.verdict != Readiness::ready || !delays.failing_since) return;
+    const Instant began = *std::exchange(delays.failing_since, std::nullopt);
+    if (!state.planned) delays.damping.note_outage(t.c.now.mono - began);
+}
+
+bool waits_only_for_damping(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    bool waits = false, works = true;
+    each_in_group(c, e, [&](const ServiceContext& its, EndpointIndex there) {
+        const auto index = static_cast<ServiceIndex>(&its.service - c.model.services.data());
+        const EndpointState& state = (index == s.index ? s : c.all[index]).endpoints[there];
+        const bool is_held =
+            state.delays.damping.suppressed && state.readiness == Readiness::ready && state.share > 0;
+        waits |= is_held;
+        works &= is_held || state.fit || state.excluded;
+    });
+    return waits && works;
+}
+
 bool is_damped(Turn& t, EndpointIndex e) {
     EndpointState& state = t.s.endpoints[e];
     if (state.delays.held_until && t.c.now.mono >= *state.delays.held_until) state.delays.held_until.reset();
@@ -157,6 +186,8 @@ bool is_damped(Turn& t, EndpointIndex e) {
     if (state.delays.held_until && state.readiness == Readiness::ready) {
         t.due(*state.delays.held_until);
         state.delays.damping.suppressed = true;
+        // Without outages of its own, this node adds no time to that of the others.
+        state.delays.damping.brief |= !state.delays.damping.returned;
         t.noted |= !was_suppressed;
         return true;
     }
@@ -166,7 +197,7 @@ bool is_damped(Turn& t, EndpointIndex e) {
     const Instant since = state.work.since.value_or(t.c.now.mono);
     t.noted |= lets_return(state.delays.damping, since, t.c.now.mono) || !was_suppressed;
     if (!state.delays.damping.suppressed) return false;
-    t.due(since + calm_after);
+    t.due(since + state.delays.damping.calm_needed());
     if (was_suppressed) return true;
     const std::string text = t.datacenter(e) + " stays out of rotation: " + suppressed_text(t.c, state);
     t.say(Change::endpoint_suppressed, Severity::warning, text).datacenter = t.datacenter(e);
@@ -174,9 +205,11 @@ bool is_damped(Turn& t, EndpointIndex e) {
 }
 
 std::string suppressed_text(const ServiceContext& c, const EndpointState& state) {
-    const Instant calm = state.work.since.value_or(c.now.mono) + calm_after;
+    const Instant calm = state.work.since.value_or(c.now.mono) + state.delays.damping.calm_needed();
+    const bool is_held_longer = state.delays.held_until > calm + 1min;
+    const Duration needed = is_held_longer ? calm_after : state.delays.damping.calm_needed();
     const Duration left = std::max(calm, state.delays.held_until.value_or(calm)) - c.now.mono;
-    return "its checks are flapping. It returns after " + std::to_string(calm_after / 1min) +
+    return "its checks are flapping. It returns after " + std::to_string(needed / 1min) +
            " minutes without a failure (" + brief(std::max(left, Duration{})) + " left)";
 }
 

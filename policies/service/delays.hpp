@@ -11,14 +11,16 @@ namespace fairway::policies {
 struct Delays {
     Damping damping;
     std::optional<Instant> held_until{}; ///< Other nodes keep the endpoint out until then, because it flaps.
+    std::optional<Instant> failing_since{}; ///< The present outage began then.
     bool last_resort = false;            ///< The endpoint has failed, works again, and is used at once.
     bool last_resort_told = false;       ///< That use has been logged.
 
     void hold_until(Instant end) { held_until = std::max(held_until.value_or(Instant{}), end); }
+    bool is_damping() const { return damping.suppressed || held_until; }
     /// Returns whether the endpoint was suppressed.
     bool end_suppression() { return std::exchange(damping.suppressed, false); }
     void end_damping() {
-        damping = {};
+        damping = {.brief = damping.brief};
         held_until.reset();
     }
     void end_turn() { last_resort_told &= last_resort; }
@@ -27,9 +29,14 @@ struct Delays {
 /// The latch of the service is there, or that of its group's leader, which it is about to follow.
 bool is_latched(const Turn& t, EndpointIndex e);
 
+/// Measures the outages that damping counts.
+void review_outage(Turn& t, EndpointIndex e);
 /// It is healthy again, and stays out because it flaps. Notes the return otherwise.
 bool is_damped(Turn& t, EndpointIndex e);
 std::string suppressed_text(const ServiceContext& c, const EndpointState& state);
+
+/// Whether nothing else keeps the service, or another one of its group, out of that datacenter.
+bool waits_only_for_damping(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
 /// Sets `last_resort` of the waiting endpoints that are needed, or that have clients. `needed`: all are.
 void use_last_resorts(Turn& t, bool needed);

@@ -167,7 +167,9 @@ void force_up(Turn& t, EndpointState& state) {
     state.assessment.healthy.assign(state.assessment.healthy.size(), true);
     state.assessment.lost_v4 = state.assessment.lost_v6 = false;
     state.readiness = both_tiers(state.assessment);
-    t.noted |= state.delays.end_suppression();
+    if (!state.delays.is_damping()) return;
+    state.delays.end_damping();
+    t.noted = true;
 }
 
 /// It serves, or did until a restart that nothing was decided after yet (L20).
@@ -256,6 +258,7 @@ void assess_endpoint(Turn& t, EndpointIndex e) {
     review_catch_up(t, e);
     if (o) t.due(t.c.now.at(o->expires));
 
+    review_outage(t, e);
     state.presumed &= state.readiness == Readiness::undecided;
     state.planned |= state.out_since && was_partitioned(t.c, e);
     bool drained = state.share == 0;

@@ -330,6 +330,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
            [](auto& one, auto& e) {
                one("at", e.delays.damping.returned);
                one("suppressed", e.delays.damping.suppressed);
+               one("brief", e.delays.damping.brief);
                one("ramp_step", e.ramp.step);
                one("ramp_since", e.ramp.since);
                if constexpr (A::reads) e.was_fit = true;

@@ -3,6 +3,7 @@
 #include "config/sentence.hpp"
 #include "policies/service/cold.hpp"
 #include "policies/service/command_text.hpp"
+#include "policies/service/delays.hpp"
 #include "policies/service/disputed_sites.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/rules.hpp"
@@ -117,7 +118,9 @@ std::string cannot_switch(const ServiceState& s, const ServiceContext& c, Switch
         return c.model.node.name + " abstains. To confirm the primary in " + dc + ", add --accept-claim";
     if (seat == to) return c.service.title() + " is in " + dc + " already";
     if (s.endpoints[to].excluded) return dc + " is out of rotation: " + unfit_reason(s, c, to);
-    if (s.endpoints[to].group.verdict != Readiness::ready && !(follow && group_fails(s.endpoints[to])))
+    const bool ends_damping = !follow && waits_only_for_damping(s, c, to);
+    if (s.endpoints[to].group.verdict != Readiness::ready && !ends_damping &&
+        !(follow && group_fails(s.endpoints[to])))
         return dc + " cannot take over: " + s.endpoints[to].group.reason;
     // An operator may go back to a replaced primary, and is asked about the loss, only if the present one has
     // failed.
@@ -129,7 +132,7 @@ std::string cannot_switch(const ServiceState& s, const ServiceContext& c, Switch
         return why + "Make it a standby of " + (seat ? c.datacenter(*seat) : "the primary") + " first";
     }
     if (std::string why = follow ? unfit_to_promote(s, c, to, accepted) : ""; !why.empty()) return why;
-    if (!follow && !s.endpoints[to].fit && !s.endpoints[to].group.stands_in &&
+    if (!follow && !ends_damping && !s.endpoints[to].fit && !s.endpoints[to].group.stands_in &&
         !has_only_kept_failure(s, c, to))
         return dc + " cannot take over: " + unfit_reason(s, c, to);
     if (std::string why = seat && is_planned(s, c, *seat, cause) ? cannot_be_promoted(s, c, to) : "";
