@@ -72,9 +72,8 @@ void Engine::State::share_switch(ServiceIndex index, Effects& out, Now now) {
     for (EndpointIndex e = 0; e < s.endpoints.size(); ++e) {
         EndpointState& state = s.endpoints[e];
         // Another failure extends the hold, and each node may see it end at another time.
-        const auto hold = state.delays.damping.suppressed
-                              ? std::optional(state.work.since.value_or(Instant{}))
-                              : std::nullopt;
+        const auto hold =
+            state.delays.binds_others() ? std::optional(state.work.since.value_or(Instant{})) : std::nullopt;
         if (std::exchange(state.announced.hold, hold) != hold && hold)
             out.message.holds.push_back(hold_of(s, e, *model, now));
     }
@@ -114,7 +113,7 @@ void Engine::State::take_announcement(NodeIndex from, const NodeMessage& message
 void Engine::State::tell_holds(NodeMessage& all, Now now) const {
     for (const ServiceState& s : services)
         for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
-            if (s.endpoints[e].delays.damping.suppressed) all.holds.push_back(hold_of(s, e, *model, now));
+            if (s.endpoints[e].delays.binds_others()) all.holds.push_back(hold_of(s, e, *model, now));
 }
 
 /// The longest time counts for all: a node that was cut off has not seen the endpoint fail (L23).

@@ -111,6 +111,29 @@ void end_damping(Turn& t, EndpointIndex e) {
     t.due(t.c.now.mono + 1ms);
 }
 
+/// The nodes connect one by one, and their votes follow. A failure that outlasts that has the majority's
+/// consent.
+constexpr Duration votes_arrive_within = 5s;
+
+/// With three or more locations, an outage counts only for the node that has seen it without a majority
+/// (L27).
+void review_lone_outage(Turn& t, EndpointIndex e) {
+    EndpointState& state = t.s.endpoints[e];
+    const bool has_third_location = t.c.votes && t.c.votes->places.nodes.size() >= 3;
+    const auto connected =
+        has_third_location && t.c.votes->hears_most_places() ? t.c.votes->majority_since : std::nullopt;
+    if (state.work.verdict == Readiness::unready) {
+        const bool is_agreed = connected && t.c.now.mono >= *connected + votes_arrive_within;
+        state.delays.is_lone = has_third_location && !is_agreed;
+        if (connected && !is_agreed) t.due(*connected + votes_arrive_within);
+    } else if (state.delays.is_lone && state.work.verdict == Readiness::ready &&
+               (connected || !has_third_location)) {
+        state.delays.is_lone = false;
+        state.delays.damping = {.brief = true};
+        state.planned = t.noted = true;
+    }
+}
+
 void use_at_once(Turn& t, EndpointIndex e, const std::string& because) {
     EndpointState& state = t.s.endpoints[e];
     state.delays.last_resort = true;
@@ -156,6 +179,7 @@ void review_outage(Turn& t, EndpointIndex e) {
         // An outage that a restart has interrupted is older than this node's probes.
         if (state.since == Instant{} && state.out_since) delays.failing_since = state.out_since;
     }
+    review_lone_outage(t, e);
     if (state.work.verdict != Readiness::ready || !delays.failing_since) return;
     const Instant began = *std::exchange(delays.failing_since, std::nullopt);
     if (!state.planned) delays.damping.note_outage(t.c.now.mono - began);

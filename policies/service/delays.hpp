@@ -12,10 +12,13 @@ struct Delays {
     Damping damping;
     std::optional<Instant> held_until{}; ///< Other nodes keep the endpoint out until then, because it flaps.
     std::optional<Instant> failing_since{}; ///< The present outage began then.
+    /// No majority of the cluster has seen the last outage, so `damping` is not shared.
+    bool is_lone = false;
     bool last_resort = false;            ///< The endpoint has failed, works again, and is used at once.
     bool last_resort_told = false;       ///< That use has been logged.
 
     void hold_until(Instant end) { held_until = std::max(held_until.value_or(Instant{}), end); }
+    bool binds_others() const { return damping.suppressed && !is_lone; }
     bool is_damping() const { return damping.suppressed || held_until; }
     /// Returns whether the endpoint was suppressed.
     bool end_suppression() { return std::exchange(damping.suppressed, false); }
@@ -29,7 +32,7 @@ struct Delays {
 /// The latch of the service is there, or that of its group's leader, which it is about to follow.
 bool is_latched(const Turn& t, EndpointIndex e);
 
-/// Measures the outages that damping counts.
+/// Measures the outages that damping counts, and forgets those that a majority has not confirmed.
 void review_outage(Turn& t, EndpointIndex e);
 /// It is healthy again, and stays out because it flaps. Notes the return otherwise.
 bool is_damped(Turn& t, EndpointIndex e);

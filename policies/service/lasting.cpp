@@ -331,6 +331,7 @@ template<class A, Is<ServiceState> S> void describe(A& a, S& s) {
                one("at", e.delays.damping.returned);
                one("suppressed", e.delays.damping.suppressed);
                one("brief", e.delays.damping.brief);
+               one("lone", e.delays.is_lone);
                one("ramp_step", e.ramp.step);
                one("ramp_since", e.ramp.since);
                if constexpr (A::reads) e.was_fit = true;
