@@ -123,6 +123,27 @@ void keep_caps(Weights& weights, const Weights& own, const Selecting& g) {
         weights = std::move(*capped);
 }
 
+/// An unhealthy endpoint that the brake keeps takes over no clients. The healthy ones get its excess.
+void cap_braked(Weights& weights, const Weights& own, const Selecting& g) {
+    const auto is_braked = [](const Candidate& c) { return c.usable && !c.fit; };
+    if (std::ranges::none_of(g.candidates, is_braked)) return;
+    Weights shares = shares_of(weights, g);
+    const double all = std::accumulate(own.begin(), own.end(), 0.0);
+    double excess = 0, healthy = 0;
+    for (const Candidate& c : g.candidates) {
+        double& share = shares[c.endpoint];
+        const double allowed = is_braked(c) && all > 0 ? std::min(share, own[c.endpoint] / all) : share;
+        excess += share - allowed;
+        share = allowed;
+        healthy += c.fit ? share : 0;
+    }
+    constexpr double rounding = 1e-9;
+    if (excess < rounding || healthy == 0) return;
+    for (const Candidate& c : g.candidates)
+        if (c.fit) shares[c.endpoint] *= 1 + excess / healthy;
+    weights = std::move(shares);
+}
+
 } // namespace
 
 void reduce(Pool& pool) {
@@ -141,6 +162,7 @@ Pool by_weight(Weights weights, const Selecting& g) {
     const Weights given = weights;
     hold_back(weights, g.candidates);
     if (g.service.load) keep_caps(weights, own, g);
+    cap_braked(weights, own, g);
     // Parts need digits: of a sum of 10^9 they are exact enough, and fit 32 bits.
     const double sum = std::accumulate(weights.begin(), weights.end(), 0.0);
     const double digits = weights == given ? 1 : 1e9 / sum;
