@@ -12,6 +12,8 @@ namespace {
 
 /// Failures of a store within this time are taken for one fault.
 constexpr Duration one_store_fault = 30s;
+/// A site that struggles passes some probe within this time.
+constexpr Duration passes_now_and_then = 30s;
 /// A failure that is seen so soon after a start may be much older.
 constexpr Duration first_probes_within = 10s;
 
@@ -53,6 +55,29 @@ bool has_only_isolated_brokers(const ServiceContext& c, EndpointIndex e) {
         return b.should_pass && std::ranges::any_of(b.members, is_isolated) &&
                std::ranges::all_of(b.members, is_lost);
     });
+}
+
+/// When each check of the application had last passed for some target. A restart keeps only when the site
+/// left.
+Instant last_pass_of(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    Instant earliest = c.now.mono;
+    for (const BoundCheck& b : c.bound[e].application) {
+        std::optional<Instant> latest;
+        for (const MemberSlot slot : b.members) latest = std::max(latest, c.members[slot].health.last_pass);
+        if (b.should_pass && !b.members.empty())
+            earliest = std::min(earliest, latest.value_or(s.endpoints[e].out_since.value_or(s.born)));
+    }
+    return earliest;
+}
+
+/// Unset if a store may make the last site to pass the wrong choice, or if a site is eligible.
+std::optional<Instant> latest_pass(const ServiceState& s, const ServiceContext& c) {
+    std::optional<Instant> latest;
+    if (c.service.stateful || !none_fit(s)) return latest;
+    for (EndpointIndex e = 0; e < s.endpoints.size(); ++e)
+        if (!s.endpoints[e].excluded && s.endpoints[e].readiness != Readiness::undecided)
+            latest = std::max(latest, std::optional(last_pass_of(s, c, e)));
+    return latest;
 }
 
 SiteClass class_of_site(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
@@ -110,9 +135,13 @@ bool share_store_fault(const ServiceState& s, const ServiceContext& c, EndpointI
 
 void rank_sites(Turn& t) {
     if (t.c.service.follows_primary()) return;
+    const std::optional<Instant> latest = latest_pass(t.s, t.c);
     for (EndpointIndex e = 0; e < t.s.endpoints.size(); ++e) {
         SiteRank& rank = t.s.endpoints[e].rank;
         rank.current = class_of_site(t.s, t.c, e);
+        if (rank.current == SiteClass::failing && latest &&
+            *latest - last_pass_of(t.s, t.c, e) > passes_now_and_then)
+            rank.current = SiteClass::long_dead;
         const bool improves = rank.current < rank.settled && !t.s.endpoints[e].fit && t.was_served;
         if (improves && !rank.settles) rank.settles = t.c.now.mono + round_of_probes(t.c, e);
         if (improves && t.c.now.mono < *rank.settles) t.due(*rank.settles);
@@ -133,11 +162,14 @@ std::vector<Candidate> in_best_class(std::vector<Candidate> list, const ServiceS
     const auto is_available = [&](const Candidate& k) {
         return k.usable && k.answers() && !move_needs_approval(s, c, k.endpoint);
     };
-    SiteClass best = SiteClass::failing;
+    SiteClass best = SiteClass::long_dead;
     for (const Candidate& k : list)
         if (const SiteClass its = s.endpoints[k.endpoint].rank.settled; its < best && is_available(k))
             best = its;
-    if (best == SiteClass::failing) return list;
+    const auto is_long_dead = [](const EndpointState& e) { return e.rank.current == SiteClass::long_dead; };
+    if (best == SiteClass::long_dead ||
+        (best == SiteClass::failing && std::ranges::none_of(s.endpoints, is_long_dead)))
+        return list;
     for (Candidate& k : list) k.usable = s.endpoints[k.endpoint].rank.current <= best && is_available(k);
     return list;
 }

@@ -14,6 +14,7 @@ enum class SiteClass : std::uint8_t {
     unconfirmed, ///< Its failure is disputed, or its application passes and its store only times out.
     store_fails, ///< Its application passes, and its store reports a failure.
     failing,
+    long_dead, ///< It has no store, and another site has passed a probe much more recently.
 };
 
 /// Sites that recover together are not probed together. A better class therefore takes clients from the other
