@@ -206,6 +206,7 @@ MemberHealth::Step MemberHealth::observe(const Observation& seen, const Check& c
     if (good) first_failed.reset();
     else if (!first_failed) first_failed = seen.begun;
 
+    recent.add(seen.outcome == Outcome::fail, seen.begun, check.timing.interval);
     if (seen.outcome == Outcome::fail) fall(seen, check.timing, step);
     else rise(seen, check, facts, step);
     if (works.verdict == Readiness::ready) failure_rate.add(seen.outcome == Outcome::fail, seen.ended);

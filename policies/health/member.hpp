@@ -6,6 +6,7 @@
 #pragma once
 
 #include "policies/health/failure_rate.hpp"
+#include "policies/health/recent_probes.hpp"
 #include "policies/health/responses.hpp"
 #include "policies/observation.hpp"
 #include "policies/verdict.hpp"
@@ -130,6 +131,7 @@ struct MemberHealth {
     Sparse<std::array<std::string, 3>> recent_failures; ///< newest last, for evidence
     std::optional<Shared> shared;                       ///< unset: this node is alone
     FailureRate failure_rate;                           ///< since `works` came up
+    RecentProbes recent;
     Sparse<StandingError> standing_error;
     Responses responses; ///< to this node or to another one
     Responses passes;    ///< of an application: for this node, or for one in another datacenter
