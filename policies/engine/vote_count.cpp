@@ -61,6 +61,7 @@ std::vector<Cast> after_hold_down(std::vector<Cast> casts) {
 
 /// Brings what counts of a member up to date with the votes.
 void Engine::State::recount(MemberSlot slot, Effects& out, Now now) {
+    for (Cast& c : votes.polls[slot].casts) c.note_row(now.mono);
     if (review_kept_verdict(slot, out, now)) return;
     MemberState& m = members[slot];
     Poll& poll = votes.polls[slot];

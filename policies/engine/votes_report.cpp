@@ -2,12 +2,14 @@
 #include "policies/engine/state.hpp"
 
 #include "config/counted.hpp"
+#include "config/sentence.hpp"
 #include "policies/health/dispute.hpp"
 #include "policies/report/alarms.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/standbys.hpp"
 #include "policies/service/runbook/switch_view.hpp"
 #include "policies/service/runbook/trigger.hpp"
+#include "policies/service/weak_targets.hpp"
 
 #include <bit>
 #include <map>
@@ -45,6 +47,23 @@ Alarm alarm_of(const Assembly& votes, NodeSet fail, const std::string& datacente
                reach(split.see) + ". Check the network and firewalls between them";
     if (failure.reason != Reason::ok) text += ". Error: " + reason_with_id(failure.reason, failure.detail);
     return make_alarm(AlarmId::seen_differently, text, split.since, "", datacenter);
+}
+
+/// The nodes disagree only by chance. One such alarm for each datacenter is enough.
+void add_errors_alarm(std::vector<Alarm>& alarms, const Assembly& votes, const MemberState& m, Instant now) {
+    const auto is_same = [&](const Alarm& a) {
+        return a.id == AlarmId::flaky_target && a.datacenter == m.spec.datacenter;
+    };
+    if (std::ranges::any_of(alarms, is_same)) return;
+    const Dispute& dispute = m.health.dispute();
+    std::string text = "the check " + m.spec.check->name + " of " + m.spec.target_text() + " in " +
+                       m.spec.datacenter + " has failed " + percent(m.health.recent.observed_share()) +
+                       " of its recent probes, and " + votes.names(dispute.against | dispute.passing) +
+                       " see the failures alike";
+    if (const std::string& error = m.health.recent_failures->back(); !error.empty())
+        text += ". Error: " + error;
+    alarms.push_back(make_alarm(AlarmId::flaky_target, text, dispute.since, "", m.spec.datacenter));
+    alarms.back().quiet = now - dispute.since < weak_target_pages_after;
 }
 
 DisputeReport dispute_report(const Dispute& dispute, const Poll& poll, const Assembly& votes) {
@@ -205,6 +224,10 @@ void Engine::State::report_disputes(Report& r, Now now) const {
         const MemberState& m = members[slot];
         const Dispute& dispute = m.health.dispute();
         if (!dispute.is_lasting(now.mono)) continue;
+        if (fails_for_both_sides(dispute, votes.polls[slot].casts, now.mono) && m.datacenter) {
+            add_errors_alarm(r.alarms, votes, m, now.mono);
+            continue;
+        }
         const Cast& objector = votes.polls[slot].casts[std::countr_zero(dispute.against)];
         const bool everywhere =
             objector.evidence->breadth == Breadth::everywhere && m.health.verdict() == Readiness::ready;

@@ -72,6 +72,13 @@ Breadth breadth_of(const MemberState& m, std::span<const MemberSlot> siblings,
     return is_new && any_sibling(is_awaited) ? Breadth::open : Breadth::single;
 }
 
+bool fails_for_both_sides(const Dispute& dispute, std::span<const Cast> casts, Instant now) {
+    const auto fails_often = [&](const Cast& c) {
+        return c.rows->previous && now - *c.rows->previous < 1min;
+    };
+    return voters_where(casts, dispute.passing, fails_often) == dispute.passing;
+}
+
 bool lacks_third_opinion(const Assembly& votes) {
     const auto is_present = [&](NodeSet place) { return (place & votes.present()) != 0; };
     return std::ranges::count_if(votes.places.nodes, is_present) <= 2;

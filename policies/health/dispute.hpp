@@ -17,6 +17,10 @@ Dispute dispute_after(const Dispute& before, std::span<const Cast> casts, NodeSe
 Breadth breadth_of(const MemberState& m, std::span<const MemberSlot> siblings,
                    std::span<const MemberState> members, const Cast& before);
 
+/// Whether each node that passes the target has also failed it repeatedly of late. The target is then at
+/// fault.
+bool fails_for_both_sides(const Dispute& dispute, std::span<const Cast> casts, Instant now);
+
 /// With nodes in at most two locations, no majority outvotes a node whose check is broken.
 bool lacks_third_opinion(const Assembly& votes);
 

@@ -28,6 +28,11 @@ void Cast::say(const Ballot& b) {
     evidence = b.evidence;
 }
 
+void Cast::note_row(Instant now) {
+    if (!failing || (rows->latest && rows->number == row)) return;
+    rows.edit() = {.latest = now, .previous = rows->latest, .number = row};
+}
+
 void Cast::object(NodeIndex by, std::uint16_t about_row) {
     if (about_row == row) {
         despite |= only(by);

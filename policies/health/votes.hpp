@@ -24,6 +24,12 @@ namespace fairway::policies {
 /// Somebody else speaks for the target: its newest report counts for all, and nobody votes (L22).
 bool is_told(const Check& check);
 
+/// When this node heard of another's last two rows of failures.
+struct FailureRows {
+    std::optional<Instant> latest, previous;
+    std::uint16_t number = 0; ///< of the latest
+};
+
 /// What one node said last of one member.
 struct Cast {
     Vote vote = Vote::none;
@@ -35,7 +41,9 @@ struct Cast {
     std::uint16_t next_row = 0;
     NodeSet next_despite = 0;
     Sparse<VoteEvidence> evidence{};
+    Sparse<FailureRows> rows{};
 
+    void note_row(Instant now);
     void say(const Ballot& b);                          ///< the node itself
     void object(NodeIndex by, std::uint16_t about_row); ///< another one
     Ballot ballot(MemberId member) const;

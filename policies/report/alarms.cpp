@@ -51,7 +51,8 @@ std::span<const AlarmKind> alarm_kinds() {
      " It is critical if a freeze keeps the address in the answers.",
      "Fix the server that the alarm names, or drain its address."},
     {A::flaky_target, "flaky_target", warning, {},
-     "A target has failed a third of its probes for 5 minutes, but never `fall` in a row. It stays in rotation. It pages"
+     "A target has failed a third of its probes for 5 minutes, but never `fall` in a row, and stays in rotation."
+     " Or it fails now and then for all nodes, and only some find it unhealthy. It pages"
      " after 10 minutes, but not during a drain or maintenance.",
      "Fix the target that the alarm names, or the network to it."},
     {A::target_certificate, "target_certificate", warning, {},

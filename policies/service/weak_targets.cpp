@@ -12,9 +12,6 @@ namespace fairway::policies {
 
 namespace {
 
-/// A restart or a deployment of one server takes less time, and pages nobody.
-constexpr Duration weak_target_pages_after = 10min;
-
 /// Automatic renewal has usually succeeded by then.
 constexpr Duration certificate_pages_within = 7 * 24h;
 
@@ -155,6 +152,8 @@ std::vector<Alarm> flaky_target_alarms(const Model& model, std::span<const Membe
                            " in " + first->spec.datacenter + " has failed " +
                            percent(first->health.failure_rate.share()) +
                            " of its probes in the last 5 minutes. It stays in rotation";
+        if (const std::string& error = first->health.recent_failures->back(); !error.empty())
+            text += ". Error: " + error;
         if (flaky.size() > 1) text += ". The same holds for " + counted(flaky.size() - 1, "other target");
         alarms.push_back(make_alarm(AlarmId::flaky_target, text, since(first), "", first->spec.datacenter));
         alarms.back().quiet = std::ranges::none_of(flaky, [&](const MemberState* m) {

@@ -5,6 +5,9 @@
 
 namespace fairway::policies {
 
+/// A restart or a deployment of one server takes less time, and pages nobody.
+inline constexpr Duration weak_target_pages_after = 10min;
+
 /// Some addresses of an endpoint that is fit are down.
 std::optional<Alarm> dead_address_alarm(const ServiceState& s, const ServiceContext& c, EndpointIndex e);
 
