@@ -337,7 +337,7 @@ std::string key_of(const ProbeSpec& probe) {
     // target_text() writes `target` and `port`, which is the check's port where it has one.
     const auto& [check, target, port, host, sni, datacenter, stateful] = probe;
     const auto& [name, kind, check_port, timing, requirements, watch, source, proxy, all_addresses,
-                 proxy_protocol, any_role] = *check; // `any_role` changes no probe
+                 proxy_protocol, any_role, max_failure_rate] = *check; // `any_role` changes no probe
     KeyText key;
     key.add("target", probe.target_text());
     key.add("host", host);
@@ -350,6 +350,7 @@ std::string key_of(const ProbeSpec& probe) {
     if (proxy) key.add("proxy", proxy->to_string());
     key.add("all_addresses", std::uint64_t{all_addresses});
     if (proxy_protocol) key.add("proxy_protocol", std::uint64_t{1});
+    if (max_failure_rate) key.add("max_failure_rate", std::to_string(*max_failure_rate));
     if (is_told_datacenter(kind)) key.add("datacenter", datacenter);
     if (std::holds_alternative<PushCheck>(kind)) key.add("check", name); // reports name it
     if (stateful && depends_on_tier(kind)) key.add("tier", "stateful");

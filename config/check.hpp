@@ -58,6 +58,7 @@ struct Check {
         false; ///< of a target given by name: each is looked at, not the one that passed last
     bool proxy_protocol = false; ///< begin as a proxy does that stands in front of the target
     bool any_role = false;       ///< it says `role: any`: the service also works beside a standby
+    std::optional<double> max_failure_rate{}; ///< 0 to 1 (L2a)
     bool operator==(const Check&) const = default;
 };
 using CheckPtr = std::shared_ptr<const Check>;

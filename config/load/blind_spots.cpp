@@ -1,8 +1,11 @@
 #include "config/load/blind_spots.hpp"
 
+#include "config/load/draft.hpp"
 #include "config/probe_spec.hpp"
+#include "config/stateless.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace fairway::load {
 namespace {
@@ -60,6 +63,24 @@ void review_internet_clients(const Binding& b) {
                                    " can locate no client on the Internet, so all of them get the first "
                                    "eligible endpoint. Add `clients.geoip`");
         return;
+    }
+}
+
+void review_failure_rates(const Binding& b) {
+    std::set<CheckIndex> reported;
+    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
+        const Service& service = b.model.services[i];
+        if (!b.services[i].usable || is_stateless(service, b.model)) continue;
+        const auto review = [&](CheckIndex c, bool) {
+            const Check& check = *b.model.checks[c];
+            if (!check.max_failure_rate || !reported.insert(c).second) return;
+            b.problems.warning(b.services[i].name,
+                               "`max_failure_rate` of the check `" + check.name + "` does not apply to " +
+                                   service.title() +
+                                   ", because the service or its group has a stateful tier or hooks");
+        };
+        for (const auto* tier : {&service.application, &service.stateful})
+            if (*tier) each_check(**tier, review);
     }
 }
 

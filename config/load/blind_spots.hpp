@@ -8,6 +8,9 @@ namespace fairway::load {
 /// Warns of the first `latency` service that would send all clients on the Internet to one datacenter.
 void review_internet_clients(const Binding& b);
 
+/// Warns of a `max_failure_rate` that a service with a stateful tier or hooks makes ineffective.
+void review_failure_rates(const Binding& b);
+
 /// Warns of a name server in a pod that alone checks a load balancer of its own Kubernetes cluster.
 void review_lone_pod(const Binding& b);
 

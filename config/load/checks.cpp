@@ -83,6 +83,7 @@ NamedCheck& add_check(const Mapping& m, const std::string& said, const Place& pl
         m.choose("addresses", check->all_addresses, {{"one", false}, {"all", true}});
         m.read("port", check->port);
         m.read("watch", check->watch);
+        m.read("max_failure_rate", check->max_failure_rate);
         read_timing(m, check->timing);
         read_reporting(m, *check, b);
         read_requirements(m, check->requirements);

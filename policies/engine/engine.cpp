@@ -385,7 +385,8 @@ void Engine::State::take(const Observation& seen, Effects& out, Now now) {
     if (seen.about_us() && m.health.verdict() == Readiness::unready) facts.meet = !is_succeeded(m, now);
     if (is_silence(seen.reason) || seen.reason == Reason::starting) m.replication.edit().unsampled = seen.ended;
     if (seen.facts->stopping) m.replication.edit().stopping = seen.ended;
-    const auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
+    auto step = m.health.observe(seen, *m.spec.check, doubt.active, facts);
+    limit_failure_rate(slot, step, now);
     if (step.judge && std::ranges::none_of(about_to_fall, [&](auto& b) { return b.slot == slot; }))
         about_to_fall.push_back({.slot = slot});
     const bool loaded = note_load(m, seen);

@@ -366,6 +366,7 @@ struct Engine::State {
     CommandResult run(const Preflight& p, const std::string& who, Effects& out, Now now);
     CommandResult run(const RetryRejoin& r, const std::string& who, Effects& out, Now now);
     Switch drafted(ServiceIndex index, SwitchCause cause, EndpointIndex to, const std::string& who, Now now);
+    void limit_failure_rate(MemberSlot slot, MemberHealth::Step& step, Now now);
     void end_damping(ServiceIndex index, EndpointIndex e, Effects& out, Now now);
     CommandResult request_switch(ServiceIndex index, SwitchCause cause, EndpointIndex to, Accepted accepted,
                                  const std::string& who, Effects& out, Now now);

@@ -28,6 +28,12 @@ void FailureRate::add(bool failed, Instant at) {
         high_since_ = at;
 }
 
+unsigned FailureRate::probes() const {
+    unsigned all = 0;
+    for (const Slice& s : slices_) all += s.probes;
+    return all;
+}
+
 double FailureRate::share() const {
     double probes = 0, failures = 0;
     for (const Slice& s : slices_) probes += s.probes, failures += s.failures;

@@ -9,7 +9,7 @@
 
 namespace fairway::policies {
 
-/// It raises an alarm, and changes no verdict.
+/// It raises an alarm, and shows whether a target can replace one that exceeds `max_failure_rate`.
 class FailureRate {
   public:
     static constexpr Duration window = std::chrono::minutes(5);
@@ -17,6 +17,7 @@ class FailureRate {
     void add(bool failed, Instant at);
     std::optional<Instant> high_since() const { return high_since_; }
     double share() const; ///< of the probes in the window, 0 to 1
+    unsigned probes() const;
 
   private:
     struct Slice {

@@ -287,7 +287,11 @@ void MemberHealth::rise(const Observation& seen, const Check& check, Facts facts
     last_pass = seen.ended;
     proved = true;
     const bool was_down = works.verdict == Readiness::unready;
-    if (!was_down || !leaves_quorum_open(seen, check)) step.works = works.pass(check.timing, seen.ended);
+    CheckTiming timing = check.timing;
+    if (rate_limit->exceeded && recent.failed_share() > check.max_failure_rate.value_or(1) / 2)
+        timing.hold_down = Duration::max();
+    if (!was_down || !leaves_quorum_open(seen, check)) step.works = works.pass(timing, seen.ended);
+    if (rate_limit->exceeded && works.verdict == Readiness::ready) rate_limit.edit().exceeded = false;
     step.meets = take(meets, facts.meet, regaining(check), seen.ended);
     step.keeps_up = take(keeps_up, facts.keep_up, check.timing, seen.ended);
     // A requirement that no probe has met since the outage is lost, also if `rise` is less than `fall`.

@@ -104,6 +104,12 @@ struct StandingError {
     bool restored = false;        ///< they have made it healthy, which says nothing about its role
 };
 
+/// What `max_failure_rate` has done to a target (L2a).
+struct RateLimit {
+    bool exceeded = false; ///< The target is unhealthy because of it.
+    Instant rests_until{};
+};
+
 /// Everything remembered of one member.
 struct MemberHealth {
     Run works;    ///< does it work
@@ -132,6 +138,7 @@ struct MemberHealth {
     std::optional<Shared> shared;                       ///< unset: this node is alone
     FailureRate failure_rate;                           ///< since `works` came up
     RecentProbes recent;
+    Sparse<RateLimit> rate_limit;
     Sparse<StandingError> standing_error;
     Responses responses; ///< to this node or to another one
     Responses passes;    ///< of an application: for this node, or for one in another datacenter

@@ -141,7 +141,8 @@ bool struggles(const ServiceContext& c, EndpointIndex e) {
         for (const MemberSlot slot : b.members) {
             const MemberState& m = c.members[slot];
             if (m.health.verdict() != Readiness::ready) continue;
-            if (!m.health.recent.fail_at(0.2)) return false;
+            if (!m.health.recent.fail_at(std::min(0.2, m.spec.check->max_failure_rate.value_or(1))))
+                return false;
             any = true;
         }
         return any && b.should_pass;

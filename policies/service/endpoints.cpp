@@ -31,6 +31,9 @@ std::string check_text(const MemberState& m) {
 
 std::string member_text(const ServiceContext& c, const MemberState& m) {
     const std::string text = check_text(m);
+    if (m.health.rate_limit->exceeded && m.health.recent.failed_share() > *m.spec.check->max_failure_rate / 2)
+        return text + " fails " + percent(m.health.recent.observed_share()) +
+               " of its probes (max_failure_rate): " + m.health.recent_failures->back();
     if (m.health.verdict() == Readiness::unready && m.health.dispute().fails_somewhere())
         return text + " " + dispute_text(m.health.dispute(), *c.votes);
     const Observation& last = m.health.last;

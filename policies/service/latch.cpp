@@ -62,11 +62,11 @@ void consider_failback(LatchDecision& d, const ServiceState& s, const ServiceCon
                        EndpointIndex better) {
     using Mode = Service::Failback;
     if (s.latch.provisional && !d.confirmed && s.latch.provisional->agreed == better &&
-        (c.service.failback == Mode::manual || is_stateless_in_pair(s, c)) && c.votes &&
+        (c.service.failback == Mode::manual || is_stateless_in_pair(c)) && c.votes &&
         c.votes->hears_most_places())
         return; // the other nodes are about to confirm or refute the move
     const std::string& dc = c.datacenter(better);
-    if (is_stateless_in_pair(s, c) && only_remote_node_fails(c, better)) return;
+    if (is_stateless_in_pair(c) && only_remote_node_fails(c, better)) return;
     std::string ruled = keeps_from_returning(s, c, d.notes.due);
     if (const NodeSet others = nodes_with_reverse_order(c, *s.latch.active, better))
         ruled = "an automatic failback waits until " + c.votes->names(others) + " has the same `order`";

@@ -1,5 +1,6 @@
 #include "policies/service/lone_move.hpp"
 
+#include "config/stateless.hpp"
 #include "policies/service/runbook/shared_database.hpp"
 #include "policies/service/working.hpp"
 
@@ -43,17 +44,12 @@ bool group_is_reached(const ServiceContext& c, EndpointIndex e) {
 
 } // namespace
 
-bool is_stateless_in_pair(const ServiceState& s, const ServiceContext& c) {
-    if (!c.votes || !c.votes->is_pair()) return false;
-    const auto is_stateless = [&](ServiceIndex i) {
-        return c.model.services[i].hooks.empty() && !c.model.services[i].stateful;
-    };
-    return c.service.group ? std::ranges::all_of(c.model.groups[*c.service.group].services, is_stateless)
-                           : is_stateless(s.index);
+bool is_stateless_in_pair(const ServiceContext& c) {
+    return c.votes && c.votes->is_pair() && is_stateless(c.service, c.model);
 }
 
 bool has_held_agreed_site(const ServiceState& s, const ServiceContext& c) {
-    if (!s.latch.active || s.latch.provisional || !is_stateless_in_pair(s, c) || !c.votes->online_since_loss)
+    if (!s.latch.active || s.latch.provisional || !is_stateless_in_pair(c) || !c.votes->online_since_loss)
         return false;
     const EndpointState& site = s.endpoints[*s.latch.active];
     return usable_here(site) && site.work.since &&
@@ -90,7 +86,7 @@ bool only_remote_node_fails(const ServiceContext& c, EndpointIndex e) {
 }
 
 bool blames_link(const ServiceState& s, const ServiceContext& c, EndpointIndex to, Notes& notes) {
-    if (!is_stateless_in_pair(s, c) || !only_remote_node_fails(c, *s.latch.active)) return false;
+    if (!is_stateless_in_pair(c) || !only_remote_node_fails(c, *s.latch.active)) return false;
     if (only_remote_node_fails(c, to)) return true;
     const auto linked = linked_since(*c.votes);
     if (!linked || !c.votes->online_since_loss || c.now.mono >= *linked + stable_after) return false;

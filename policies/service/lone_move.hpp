@@ -7,7 +7,7 @@
 namespace fairway::policies {
 
 /// Whether these rules apply to the service and to its whole group.
-bool is_stateless_in_pair(const ServiceState& s, const ServiceContext& c);
+bool is_stateless_in_pair(const ServiceContext& c);
 
 /// Whether this node has had the agreed site and a reference ever since it last lost its peer.
 bool has_held_agreed_site(const ServiceState& s, const ServiceContext& c);

@@ -19,7 +19,7 @@ bool is_left_by_all(const ServiceState& s, const ServiceContext& c, EndpointInde
         const Override* order = ruling_override(c, from);
         return !order || !order->this_node;
     }
-    if (is_stateless_in_pair(s, c) && !peer_knows_failure(c, from)) return false;
+    if (is_stateless_in_pair(c) && !peer_knows_failure(c, from)) return false;
     return c.votes->hears_most_places() && lacks_quorum(c, from, Loss::target).empty();
 }
 
@@ -35,7 +35,7 @@ bool is_backed(const ServiceState& s, const ServiceContext& c, EndpointIndex to)
 bool review_provisional(LatchDecision& d, const ServiceState& s, const ServiceContext& c) {
     if (!s.latch.provisional) return false;
     const EndpointIndex agreed = s.latch.provisional->agreed;
-    const bool returns = is_stateless_in_pair(s, c)
+    const bool returns = is_stateless_in_pair(c)
                              ? may_undo_lone_move(s, c, d.notes)
                              : c.votes && s.latch.provisional->refuted && movable_here(s.endpoints[agreed]);
     if (returns)

@@ -380,6 +380,7 @@ void draw_checks(Random r, Setup& s) {
                "  agent: {type: agent, port: 8081}\n  usage: {type: push, ttl: 20s, tokens: {" +
                joined(tokens) + "}}\n  db: {" + postgres + ", max_lag: 10s}\n  shard: {" + postgres +
                ", max_lag: 10s}\n  leader: {" + postgres + ", role: primary}\n";
+    if (r.chance(0.3)) s.checks.insert(s.checks.find("path: /healthz"), "max_failure_rate: 20%, ");
     s.checks +=
         "  plain: {" + postgres + ", role: any, require: " + word(r, {"any", "majority", "all"}) + "}\n";
 }

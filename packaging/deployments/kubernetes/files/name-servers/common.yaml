@@ -41,6 +41,7 @@ checks:
     type: http
     port: 80
     path: /healthz
+    max_failure_rate: 20%
 services:
   shop.gtm.example.com:
     policy: weighted
