@@ -5,6 +5,7 @@
 #include "config/stateless.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 namespace fairway::load {
@@ -63,6 +64,27 @@ void review_internet_clients(const Binding& b) {
                                    " can locate no client on the Internet, so all of them get the first "
                                    "eligible endpoint. Add `clients.geoip`");
         return;
+    }
+}
+
+void review_equal_coordinates(const Binding& b) {
+    std::set<DatacenterIndex> reported;
+    for (std::size_t i = 0; i < b.model.services.size(); ++i) {
+        const Service& service = b.model.services[i];
+        if (!b.services[i].usable || !std::holds_alternative<Latency>(service.policy)) continue;
+        std::map<std::pair<double, double>, const Datacenter*> places;
+        for (const Endpoint& e : service.endpoints) {
+            const Datacenter& site = b.model.datacenters[e.datacenter];
+            if (!site.coordinates || e.backup || e.weight == 0) continue;
+            const auto [first, is_new] =
+                places.try_emplace({site.coordinates->latitude, site.coordinates->longitude}, &site);
+            if (is_new || !reported.insert(e.datacenter).second) continue;
+            b.problems.warning(b.services[i].policy,
+                               first->second->name + " and " + site.name +
+                                   " have the same coordinates, so the policy latency of " + service.title() +
+                                   " sends no client to " + site.name +
+                                   " by distance. Correct them, or use `weighted`");
+        }
     }
 }
 

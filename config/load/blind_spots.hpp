@@ -8,6 +8,9 @@ namespace fairway::load {
 /// Warns of the first `latency` service that would send all clients on the Internet to one datacenter.
 void review_internet_clients(const Binding& b);
 
+/// Warns of two datacenters that a `latency` service cannot tell apart by distance.
+void review_equal_coordinates(const Binding& b);
+
 /// Warns of a `max_failure_rate` that a service with a stateful tier or hooks makes ineffective.
 void review_failure_rates(const Binding& b);
 

@@ -462,6 +462,7 @@ void review(Binding& b) {
     review_external_dns(b);
     review_lone_pod(b);
     review_failure_rates(b);
+    review_equal_coordinates(b);
     for (std::size_t z = 0; z < b.zones.size(); ++z) spread_of_name_servers(z, b);
     for (std::size_t z = 0; z < b.zones.size(); ++z) review_secondaries(z, b);
     if (b.model.zones.empty() && b.problems.ok())

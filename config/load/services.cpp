@@ -58,6 +58,26 @@ void read_tier(const Mapping& m, std::string_view key, std::optional<Expression>
     if (!out) d.checks_usable = false;
 }
 
+/// A service's `endpoints` replace those of its template as a whole. A check that loses its targets in this
+/// way silently probes the service's own addresses.
+void review_lost_targets(const Node& service, const Node* common, const Draft& d, Binding& b) {
+    const Node* own = service.find("endpoints");
+    const Node* inherited = common ? common->find("endpoints") : nullptr;
+    if (!own || !inherited) return;
+    for (const Node::Member& endpoint : own->members) {
+        const Node* replaced = inherited->find(endpoint.key.text);
+        const Node* lost = replaced ? replaced->find("targets") : nullptr;
+        const Node* kept = endpoint.value.find("targets");
+        if (!lost) continue;
+        for (const Node::Member& check : lost->members)
+            if (d.used.contains(check.key.text) && !(kept && kept->find(check.key.text)))
+                b.problems.warning(endpoint.key.place(),
+                                   "this endpoint replaces that of the template, so the check `" +
+                                       check.key.text + "` probes the service's own addresses in " +
+                                       endpoint.key.text + ". Repeat the template's `targets` here");
+    }
+}
+
 /// 2, or 50%.
 void read_min_healthy(const Mapping& m, Service& s, Binding& b) {
     const Node* n = m.get("min_healthy");
@@ -87,8 +107,8 @@ bool read_service(const Name& name, const Node::Member& member, Binding& b) {
     Draft d;
     d.service.name = name;
     d.notes.name = member.key.place();
-    const Mapping m(d.notes.name, entries_of(member.value, template_of(member.value, b)), services_path,
-                    b.problems);
+    const Node* common = template_of(member.value, b);
+    const Mapping m(d.notes.name, entries_of(member.value, common), services_path, b.problems);
     Service& s = d.service;
     s.ttl = b.default_ttl;
     if (const Node* ttl = m.get("ttl")) {
@@ -130,6 +150,7 @@ bool read_service(const Name& name, const Node::Member& member, Binding& b) {
     if (!m.has("policy") || !m.has("endpoints")) d.notes.usable = false;
     read_load(m, d, b);
     read_endpoints(m, d, b);
+    review_lost_targets(member.value, common, d, b);
     read_policy(m, d, b);
     review_load(m, d);
     read_switching(m, d, b);
