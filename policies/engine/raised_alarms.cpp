@@ -3,6 +3,7 @@
 #include "policies/choose/all_down.hpp"
 #include "policies/engine/report_parts.hpp"
 #include "policies/engine/state.hpp"
+#include "policies/health/offline_sites.hpp"
 #include "policies/report/alarms.hpp"
 #include "policies/service/overrides.hpp"
 #include "policies/service/rules.hpp"
@@ -131,10 +132,14 @@ std::vector<Alarm> Engine::all_alarms(Now now) const {
                        "Nearly all probes time out, so this name server may be isolated. Timeouts cause no "
                        "failover.",
                        st.doubt.since));
-    if (st.doubt.references_silent)
+    if (st.doubt.references_silent) {
         r.alarms.push_back(make_alarm(AlarmId::references_silent,
                                       "None of the references responds (self_doubt.references).",
                                       st.doubt.references_since));
+        // A node that has the Internet pages of it as `site_offline`.
+        r.alarms.back().quiet = st.votes && offline_since(st.votes.places.names[st.votes.places.own],
+                                                          st.votes, *st.model, st.binding->references);
+    }
     if (const auto window = hold_window(st.model->rules, now.wall))
         r.alarms.push_back(make_alarm(AlarmId::hold_window, window->text(), now.at(window->since)));
     for (const ServiceState& s : st.services) add_service_alarms(r.alarms, s, st.context(s.index, now));

@@ -4,6 +4,7 @@
 #include "config/counted.hpp"
 #include "config/sentence.hpp"
 #include "policies/health/dispute.hpp"
+#include "policies/health/offline_sites.hpp"
 #include "policies/report/alarms.hpp"
 #include "policies/service/runbook/runner.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -20,6 +21,7 @@ namespace fairway::policies {
 namespace {
 
 constexpr Duration time_for_reboot = 5min;
+constexpr Duration offline_warns_after = 30s;
 
 /// Disputed targets that the same name servers fail, in one datacenter or in all of them.
 struct Split {
@@ -159,6 +161,17 @@ void Engine::State::report_nodes(Report& r, Now now) const {
                                           " is unreachable: " + votes.peers[n].why,
                                       votes.peers[n].since));
         r.alarms.back().subject = node.name;
+    }
+    for (std::size_t place = 0; place < votes.places.names.size(); ++place) {
+        const std::string& site = votes.places.names[place];
+        const auto since = offline_since(site, votes, *model, binding->references);
+        if (place == votes.places.own || !since || now.mono - *since < offline_warns_after) continue;
+        r.alarms.push_back(make_alarm(AlarmId::site_offline,
+                                      site + " may have lost the Internet: no reference responds to " +
+                                          votes.names(votes.places.nodes[place] & votes.present()) +
+                                          ", but one does to other name servers. If clients cannot reach " +
+                                          site + ", drain it",
+                                      *since, "", site));
     }
     if (const std::string text = misplaced_node(*model); !text.empty())
         r.alarms.push_back(make_alarm(AlarmId::unknown_datacenter, text, started));

@@ -88,6 +88,7 @@ Incident& Grouping::open_beside_services(const Alarm& a, bool with_node) {
     if (is_of_kind(a, AlarmId::answers_differ)) return open_as(node, "answers_differ");
     if (a.datacenter.empty() || a.id == AlarmId::etcd_member)
         return open_as(node, a.id, a.id == AlarmId::hold_window);
+    if (a.id == AlarmId::site_offline) return open_as(node, a.id + "-" + a.datacenter);
     if (a.id == AlarmId::flaky_target) return open_as(check, a.id + "-" + a.datacenter);
     if (a.id == AlarmId::target_certificate) return open_as(check, a.id + "-" + a.datacenter);
     if (a.id == AlarmId::kubernetes) return open_as(kubernetes, a.datacenter);

@@ -226,7 +226,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "Nearly all probes time out, so this name server may be isolated. Timeouts cause no failover.",
      "Check the network of this name server.", {{C::self_doubt}}, {{C::self_doubt_over}}},
     {A::references_silent, "references_silent", warning, isolation,
-     "None of `self_doubt.references` responds.",
+     "None of `self_doubt.references` responds. It pages only if no other node reports that as `site_offline`.",
      "Correct the references.", {{C::references_silent}}, {{C::references_answer}}},
     {A::own_fault, "own_fault", warning, isolation,
      "Some checks have no result. This machine has a fault, such as a missing route, or Prometheus or a program has no data.",
@@ -325,6 +325,10 @@ std::span<const AlarmKind> alarm_kinds() {
      "This node has reached no other node and no etcd since its start, so it may have missed an override or "
      "a failover.",
      "Fix its network, and compare `fairwayctl status` with another node."},
+    {A::site_offline, "site_offline", warning, clusterwide,
+     "The nodes of a datacenter with endpoints have reached none of their references for 30 s, and this node does. The datacenter"
+     " may have lost the Internet, although its checks pass over a private link.",
+     "Try the site from outside. If clients cannot reach it, `fairwayctl drain` it."},
     {A::seen_differently, "seen_differently", warning, clusterwide | after_loss,
      "A target has failed for some nodes and passed for others for 10 s. In a pair, a site that only its own node "
      "reaches is out of rotation. A node whose check fails in all sites has no vote on it.",

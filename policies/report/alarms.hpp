@@ -31,7 +31,7 @@ enum class AlarmId : std::uint8_t {
     // Secondary name servers
     secondary_behind, secondary_unreachable, secondary_refuses, transfer_withheld,
     // The cluster
-    node_lost, cut_off, old_state, seen_differently, answers_differ, checks_differ, zones_differ, keys_differ,
+    node_lost, cut_off, old_state, site_offline, seen_differently, answers_differ, checks_differ, zones_differ, keys_differ,
     duplicate_name, clock, cluster_certificate, cluster_link, cluster, runbook, shared_records, etcd_member,
 };
 // clang-format on
