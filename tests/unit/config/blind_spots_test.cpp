@@ -48,3 +48,37 @@ TEST_CASE("the default superuser of Cassandra gets a warning") {
     CHECK_FALSE(
         warns("checks: {db: {type: cassandra, user: fairway, password_file: secret}}\n", "at QUORUM"));
 }
+
+TEST_CASE("`max_failure_rate` beside a stateful tier gets a warning") {
+    const std::string keys =
+        "    policy: weighted\n    application: {type: http, max_failure_rate: 20%}\n" + two_sites;
+    const std::string store = "    consistency: eventual\n    stateful: {type: redis, role: any}\n";
+    CHECK(warns(service(keys + store), "does not apply to shop.gtm.example.com"));
+    CHECK_FALSE(warns(service(keys), "does not apply"));
+}
+
+TEST_CASE("an endpoint that replaces the targets of its template gets a warning") {
+    const std::string common = "templates:\n  common:\n    policy: weighted\n    application: {all: [web, "
+                               "{name: uplink, type: tcp, port: 179}]}\n"
+                               "    endpoints: {east: {targets: {uplink: [192.0.2.254]}}}\n";
+    const auto with_east = [&](const std::string& more) {
+        return service("    use: common\n    endpoints: {east: {addresses: [192.0.2.1]" + more + "}}\n") +
+               common;
+    };
+    CHECK(warns(with_east(""), "`uplink` probes the service's own addresses in east"));
+    CHECK_FALSE(warns(with_east(", targets: {uplink: [192.0.2.254]}"), "own addresses"));
+}
+
+TEST_CASE("two datacenters of a latency service in one place get a warning") {
+    const auto with_west_at = [](const std::string& latitude) {
+        std::string yaml = service("    policy: latency\n    application: web\n" + two_sites);
+        const auto place = [&](const std::string& region, const std::string& at) {
+            yaml.insert(yaml.find("region: " + region), "latitude: " + at + ", longitude: 8, ");
+        };
+        place("us-east", "50");
+        place("us-west", latitude);
+        return yaml;
+    };
+    CHECK(warns(with_west_at("50"), "east and west have the same coordinates"));
+    CHECK_FALSE(warns(with_west_at("51"), "same coordinates"));
+}
