@@ -1,6 +1,7 @@
 #include "policies/service/impact.hpp"
 
 #include "policies/choose/all_down.hpp"
+#include "policies/service/roles.hpp"
 #include "policies/service/runbook/data_risk.hpp"
 #include "policies/service/runbook/fault.hpp"
 #include "policies/service/runbook/standbys.hpp"
@@ -59,6 +60,7 @@ std::optional<Instant> database_failing_since(const ServiceState& s, const Servi
     if (!s.followed) return std::nullopt;
     if (s.followed->endpoint != e) return primary_lost(c, e);
     if (primary_has_left(s, c, e)) return primary_lost(c, e).value_or(c.now.mono);
+    if (const auto fault = missing_primary(s, c)) return fault->since;
     return !s.cannot_commit ? std::nullopt : std::optional(s.cannot_commit->since);
 }
 

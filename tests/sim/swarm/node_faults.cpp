@@ -131,6 +131,7 @@ void strike_node(Happening& h) {
     case clock_step:
         if (h.server.impaired.within(stage.now()) || !stage.story.controller(node)) return;
         stage.note("the clock of " + node + " is stepped");
+        stage.has_stepped_clock = true;
         stage.impair(h.server, 6s); // Its next heartbeat stores the new times.
         return stage.story.step_clock(node, one_of<Duration>(h.random, {-24h * 3653, 24h * 3653, -2h, 2h}));
     case uplink: return cut_uplink(h);

@@ -149,8 +149,8 @@ void TruthJudge::judge_downtime(const Subject& s, bool served) {
     if (outage == open.end()) return stage_.violated("Downtime", s.answers() + ", and that is no downtime");
     const Duration counted = stage_.story.clock(s.server.name).wall - outage->second;
     const Duration lasted = stage_.now() - failing.changed;
-    if (stage_.sees_clearly(s.server, lasted) && stage_.changed <= failing.changed + 1s &&
-        counted + stage_.setup.detection() + verdict_slack < lasted)
+    if (!stage_.has_stepped_clock && stage_.sees_clearly(s.server, lasted) &&
+        stage_.changed <= failing.changed + 1s && counted + stage_.setup.detection() + verdict_slack < lasted)
         stage_.violated("Downtime", s.answers() + ", and only " + brief(counted) + " of " + brief(lasted) + " count");
 }
 
