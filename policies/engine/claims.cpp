@@ -94,6 +94,7 @@ void RecordSync::follow_told(ServiceState& s, const SharedClaim& claim) {
     if (!to || frozen_here(s.index) || is_of_another_database(claim, s, context(s.index))) return;
     if (s.followed && !supersedes(claim, shared_claim_of(s, model_))) return;
     if (!s.followed && is_behind_probes(claim, context(s.index))) return;
+    if (is_of_another_file(claim, s, context(s.index))) return;
     const std::string from = s.followed ? shared_claim_of(s, model_).datacenter : "";
     s.reign.term = std::max(s.reign.term, claim.term);
     engine_.follow_accepted(s, {*to, claim.epoch, claim.system, claim.counted_by}, now_);

@@ -61,6 +61,19 @@ bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c) {
     return is_outranked_by_probes(claim, c) && !(e && c.any_member(*e, is_primary));
 }
 
+bool is_of_another_file(const SharedClaim& claim, const ServiceState& s, const ServiceContext& c) {
+    const auto e = c.endpoint_in(claim.datacenter);
+    if (!e || !s.followed || s.followed->endpoint == *e) return false;
+    const Followed& own = *s.followed;
+    if (own.system != claim.system || own.counted_by != claim.counted_by || own.epoch != claim.epoch)
+        return false;
+    const auto reports = [&](EndpointIndex site, Role role) {
+        return c.any_member(
+            site, [&](const MemberState& m) { return m.spec.stateful && m.health.last.facts->role == role; });
+    };
+    return reports(own.endpoint, Role::primary) && reports(*e, Role::standby) && !reports(*e, Role::primary);
+}
+
 std::uint64_t next_term(std::uint64_t term, NodeIndex self) {
     constexpr std::uint64_t nodes = Cluster::most_nodes;
     return (term / nodes + 1) * nodes + self;

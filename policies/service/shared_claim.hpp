@@ -34,6 +34,11 @@ bool is_outranked_by_probes(const SharedClaim& claim, const ServiceContext& c);
 /// And it has found none in the datacenter of the claim.
 bool is_behind_probes(const SharedClaim& claim, const ServiceContext& c);
 
+/// The claim names the history that this node follows, but in a datacenter where this node has just found a
+/// standby. Nothing was promoted then: the nodes have different files, and each would overrule the other for
+/// ever.
+bool is_of_another_file(const SharedClaim& claim, const ServiceState& s, const ServiceContext& c);
+
 /// Returns a higher term that no other node makes.
 std::uint64_t next_term(std::uint64_t term, NodeIndex self);
 

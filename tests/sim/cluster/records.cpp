@@ -115,3 +115,29 @@ TEST_CASE("L27: a node that resolves an alias later does not undo the failback o
     CHECK(s.answers("ns1", "www") == "east");
     CHECK(s.count("ns1", Change::plan_changed, begin) == 1);
 }
+
+TEST_CASE("L27: nodes whose files list the databases in opposite datacenters come to rest") {
+    const auto with_databases = [](const std::string& east, const std::string& west) {
+        return sites_with(2, {"shop", follow},
+                          "east: {addresses: [10.1.0.1], stateful: [" + east +
+                              "]}\nwest: {addresses: [10.2.0.1], stateful: [" + west + "]}",
+                          with_references);
+    };
+    const std::string right = with_databases("10.1.0.7", "10.2.0.7"),
+                      swapped = with_databases("10.2.0.7", "10.1.0.7");
+    ClusterStory s{right, {{"ns1", "east"}, {"ns2", "west"}}, as_pair};
+    s.without_invariants();
+    s.runs(1min);
+    for (const char* node : {"ns1", "ns2"}) s.reload(node, swapped);
+    s.runs(30s);
+    REQUIRE(s.answers("ns1", "shop") == "west");
+    const Moment revert = s.reload("ns2", right);
+    s.runs(2min);
+    CHECK(s.answers("ns2", "shop") == "east");
+    CHECK(s.count("ns1", Change::primary_followed, revert) +
+              s.count("ns2", Change::primary_followed, revert) <=
+          2);
+    s.reload("ns1", right);
+    s.runs(30s);
+    for (const char* node : {"ns1", "ns2"}) CHECK(s.answers(node, "shop") == "east");
+}
