@@ -119,6 +119,11 @@ struct AlertTarget {
     enum class Format { transitions, incidents };
     Format format = Format::transitions;
     bool operator==(const AlertTarget&) const = default;
+
+    std::string host() const {
+        const auto begin = url.find("://") + 3;
+        return url.substr(begin, url.find_first_of("/?#", begin) - begin);
+    }
 };
 
 struct AlertSettings {

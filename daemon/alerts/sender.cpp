@@ -6,17 +6,8 @@
 
 namespace fairway::daemon {
 
-namespace {
-
-std::string host_of_receiver(const std::string& url) {
-    const auto begin = url.find("://") + 3;
-    return url.substr(begin, url.find_first_of("/?#", begin) - begin);
-}
-
-} // namespace
-
 Receiver::Receiver(const char* kind, const AlertTarget& target, const Log& to_log)
-    : via(kind), url(target.url), format(target.format), host(host_of_receiver(target.url)), log(to_log) {}
+    : via(kind), url(target.url), format(target.format), host(target.host()), log(to_log) {}
 
 void Receiver::write(policies::Severity severity, std::string_view id, std::vector<LogField> fields) const {
     fields.insert(fields.begin(), {{"via", via}, {"host", host}});

@@ -84,16 +84,20 @@ int list_keys(Context& c) {
     return ok;
 }
 
+Json comparison_request(const std::string& named, const load::Texts& texts) {
+    return {{"file", std::filesystem::absolute(named).lexically_normal().string()}, {"texts", texts}};
+}
+
 /// What the daemon says that a reload would change; null: it was not asked, or cannot be. It is sent what was
 /// read here: the files may be another machine's, or a pipe that has been emptied.
-Json compared(Context& c, const std::string& named, const load::Texts& texts) {
+Json compared(Context& c, const Json& request) {
     if (c.flag("offline")) return nullptr;
-    const auto file = std::filesystem::absolute(named).lexically_normal().string();
+    const auto file = request.at("file").get<std::string>();
     const auto ask = [&](const Json& body) {
         return c.client.post("/v1/compare", body.dump(-1, ' ', false, Json::error_handler_t::replace),
                              Client::reload);
     };
-    Answer answer = ask({{"file", file}, {"texts", texts}});
+    Answer answer = ask(request);
     const bool older = answer.status == 400 && answer.body.text("error") == "unknown field texts";
     if (older && std::filesystem::is_regular_file(file)) answer = ask({{"file", file}});
     if (answer.ok() && answer.body.is_object()) return parse_json(answer.text);
@@ -347,12 +351,14 @@ int complete_file(Context& c) {
         "The daemon has not reported its file. Name it: fairwayctl check-config /etc/fairway/fairway.yaml");
 }
 
-int print_check_json(Context& c, const ModelPtr& model, const Diagnostics& problems, const Json& running) {
+int print_check_json(Context& c, const ModelPtr& model, const Diagnostics& problems,
+                     const Comparison& comparison) {
+    const Json& running = comparison.response;
     Json document = json(model, problems);
     document["notes"] = model ? notes_on(*model) : std::vector<std::string>();
     document["running"] = running;
     std::optional<Verified> verified;
-    if (model && c.flag("verify")) verified = verify_candidate(c, *model);
+    if (model && c.flag("verify")) verified = verify_candidate(c, *model, comparison);
     if (c.flag("verify")) document["verification"] = verified ? verification_json(*verified) : Json(nullptr);
     c.terminal.document(text(document));
     if (!model || is_refused(running)) return bad_input;
@@ -360,7 +366,8 @@ int print_check_json(Context& c, const ModelPtr& model, const Diagnostics& probl
 }
 
 int print_check(Context& c, const std::string& file, const ModelPtr& model, const Diagnostics& problems,
-                const Json& running) {
+                const Comparison& comparison) {
+    const Json& running = comparison.response;
     for (const auto& p : problems.all()) c.terminal.note(p.to_string());
     if (!model) return bad_input;
     for (const std::string& note : notes_on(*model)) c.terminal.note(file + ": note: " + note);
@@ -372,7 +379,7 @@ int print_check(Context& c, const std::string& file, const ModelPtr& model, cons
     if (!running.is_null() && model->cluster) show_other_nodes(c);
     if (is_refused(running)) return bad_input;
     if (!c.flag("verify")) return ok;
-    const Verified verified = verify_candidate(c, *model);
+    const Verified verified = verify_candidate(c, *model, comparison);
     show_verification(c, verified);
     return verified.exit_code();
 }
@@ -394,12 +401,15 @@ int run_check_config(Context& c) {
     if (piped && texts[file].empty())
         return complain(c, "standard input is empty. `kubectl exec` and `docker exec` pass it on only with -i");
     const ModelPtr model = read(c, file, problems, texts);
-    const Json running = model ? compared(c, file, texts) : Json(nullptr);
+    Comparison comparison{comparison_request(file, texts), nullptr};
+    if (model) comparison.response = compared(c, comparison.request);
+    const Json& running = comparison.response;
     if (model) warn_of_drawn_denials(*model, problems);
     if (model) warn_of_single_primary(*model, problems);
     if (model) warn_of_key_losses(c, *model, running, problems);
     if (model) warn_of_unlinking(*model, running, problems);
-    return c.json ? print_check_json(c, model, problems, running) : print_check(c, file, model, problems, running);
+    return c.json ? print_check_json(c, model, problems, comparison)
+                  : print_check(c, file, model, problems, comparison);
 }
 
 }
@@ -412,7 +422,9 @@ Command check_config() {
         {selector({positional, "file",
                    "The configuration file, or - for standard input (default: the running daemon's file)."}),
          {flag, "offline", "Do not compare with the running configuration."},
-         {flag, "verify", "Probe the new and changed targets, and fail if an endpoint that works now would not."},
+         {flag, "verify",
+          "Probe the new and changed targets, and fail if an endpoint or a service that works now would "
+          "not."},
          {flag, "keys", "List all configuration keys with their types and defaults."}},
         run_check_config};
 }

@@ -5,6 +5,7 @@
 #include "config/text.hpp"
 #include "daemon/ctl/candidate_probes.hpp"
 #include "daemon/ctl/daemon_user.hpp"
+#include "daemon/ctl/verify_sections.hpp"
 #include "daemon/files/check_files.hpp"
 #include "daemon/json/baseline.hpp"
 
@@ -41,13 +42,44 @@ void show_target_findings(Context& c, const std::string& label, const TargetFind
     constexpr std::size_t most = 100;
     for (const auto& f : std::span(findings).first(std::min(findings.size(), most))) {
         std::string text = label + ": ";
-        if (!f.service.empty()) text += f.service + " in " + f.datacenter + ": ";
+        if (!f.service.empty())
+            text += f.service + (f.datacenter.empty() ? "" : " in " + f.datacenter) + ": ";
         if (!f.check.empty()) text += "check " + f.check + " of ";
         if (!f.target.empty()) text += f.target + ": ";
         c.terminal.line(text + unmarked(f.error), colour);
     }
     if (findings.size() > most)
         c.terminal.line("... " + and_more(findings.size() - most, "target") + "; --json lists all");
+}
+
+/// The daemon's engine decides what clients would be answered with these results.
+void ask_engine(Context& c, nlohmann::ordered_json request, const policies::ProbeResults& probed,
+                policies::VerificationResult& result) {
+    request["probed"] = parse_json(daemon::probe_results_json(probed));
+    const Answer answer = c.client.post(
+        "/v1/compare", request.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace),
+        Client::reload);
+    if (!answer.ok() || !answer.body.flag("loads")) {
+        const char* why = answer.ok()            ? "cannot load this file yet"
+                          : answer.status == 400 ? "is too old"
+                                                 : "has not responded";
+        result.unverified.push_back(
+            {.target = "the answers",
+             .error = std::string("they are not previewed, because the running fairwayd ") + why});
+        return;
+    }
+    std::set<std::string> explained;
+    for (const auto& failure : result.failures) explained.insert(failure.service);
+    for (const daemon::JsonValue& harm : answer.body.at("harms").items())
+        if (!explained.contains(harm.text("service")))
+            result.failures.push_back({.service = harm.text("service"), .error = harm.text("text")});
+}
+
+std::vector<std::string> changed_keys(const nlohmann::ordered_json& response) {
+    std::vector<std::string> keys;
+    if (response.contains("keys"))
+        for (const auto& change : response.at("keys")) keys.push_back(change.at("key").get<std::string>());
+    return keys;
 }
 
 } // namespace
@@ -57,7 +89,7 @@ int Verified::exit_code() const {
     return result == Result::failed ? refused : unreachable;
 }
 
-Verified verify_candidate(Context& c, const Model& candidate) {
+Verified verify_candidate(Context& c, const Model& candidate, const Comparison& comparison) {
     using Result = Verified::Result;
     const Answer answer = c.client.post("/v1/baseline", "{}", Client::reload);
     const auto user = exact_integer<uid_t>(answer.body.text("uid"));
@@ -68,12 +100,15 @@ Verified verify_candidate(Context& c, const Model& candidate) {
     policies::Baseline baseline = daemon::read_baseline(answer.body);
     resolve_aliases(policies::unresolved_aliases(candidate, baseline), baseline);
     const daemon::TargetFingerprints fingerprints(daemon::stamp_check_files(candidate));
-    policies::Verification verification(candidate, std::move(baseline), fingerprints);
+    policies::Verification verification(candidate, baseline, fingerprints);
     Verified verified{.probed = verification.pending().size()};
     if (!c.json && verified.probed > 0)
         c.terminal.progress("Probing " + counted(verified.probed, "target") + ".");
     probe_candidate(verification);
     verified.found = verification.result();
+    ask_engine(c, comparison.request, verification.probed(), verified.found);
+    verify_receivers(candidate.alerts, baseline, verified.found);
+    list_untried_sections(changed_keys(comparison.response), verified.found);
     verified.result = verified.found.failures.empty() ? Result::passed : Result::failed;
     return verified;
 }
@@ -96,10 +131,13 @@ void show_verification(Context& c, const Verified& v) {
     show_target_findings(c, "Warning", v.found.warnings, Colour::warn);
     show_target_findings(c, "Failed", v.found.failures, Colour::bad);
     if (v.result == Verified::Result::failed)
-        return c.terminal.error("Verification failed: an endpoint that works now would fail. Correct the "
-                                "file before you install it.");
-    c.terminal.line("Verification passed: " + counted(v.probed, "new or changed target") + " probed.",
-                    Colour::good);
+        return c.terminal.error(
+            "Verification failed: an endpoint or a service that works now would fail. Correct the "
+            "file before you install it.");
+    const std::size_t warnings = v.found.warnings.size(), unverified = v.found.unverified.size();
+    c.terminal.line("Verification passed: " + counted(v.probed, "new or changed target") + " probed, " +
+                        counted(warnings, "warning") + ", " + std::to_string(unverified) + " unverified.",
+                    warnings + unverified == 0 ? Colour::good : Colour::warn);
 }
 
 } // namespace fairway::ctl

@@ -1,4 +1,4 @@
-// check-config --verify: would an endpoint that works now fail under a candidate configuration?
+// check-config --verify: would an endpoint or a service that works now fail under a candidate configuration?
 #pragma once
 
 #include "config/json/parse.hpp"
@@ -17,8 +17,13 @@ struct Verified {
     int exit_code() const;
 };
 
+/// A request to POST /v1/compare, and the response. That is null if the daemon has given none.
+struct Comparison {
+    nlohmann::ordered_json request, response;
+};
+
 /// Root becomes the daemon's user for the rest of the process, so call this last.
-Verified verify_candidate(Context& c, const Model& candidate);
+Verified verify_candidate(Context& c, const Model& candidate, const Comparison& comparison);
 
 nlohmann::ordered_json verification_json(const Verified& verified);
 void show_verification(Context& c, const Verified& verified);

@@ -98,6 +98,13 @@ std::string prospect_json(const Prospect& p, const policies::AnswerChanges& c) {
                         {"assumed", c.assumed}});
 }
 
+/// The response to a verification, which has sent the results of its probes.
+std::string harms_json(const policies::AnswerChanges& c) {
+    Json harms = Json::array();
+    for (const auto& harm : c.harms) harms.push_back({{"service", harm.service}, {"text", harm.text}});
+    return parts::dump({{"loads", true}, {"harms", harms}});
+}
+
 /// Of one that does not. A problem of another file than `file` is counted and not shown: what the daemon may
 /// read, whoever asks need not be allowed to.
 std::string refused_json(const Prospect& p, const std::string& file) {
@@ -138,7 +145,10 @@ HttpResponse compare_with(const std::string& running, const JsonValue& body, con
     if (!p.model) return {200, refused_json(p, name)};
     const auto copy = copy_engine(control, controller);
     if (!copy) return busy();
-    return {200, prospect_json(p, policies::answer_changes(copy->first, p.model, copy->second))};
+    const JsonValue probed = body.at("probed");
+    const auto changes =
+        policies::answer_changes(copy->first, p.model, copy->second, read_probe_results(probed));
+    return {200, probed.is_null() ? prospect_json(p, changes) : harms_json(changes)};
 }
 
 /// Who may not read the passwords gets no hash of them.
@@ -170,7 +180,7 @@ void add_preview_routes(Routes& routes, ControlThread& control, const Controller
     routes.add(
         "POST /v1/compare",
         {.queue = RouteOptions::Queue::comparisons, .max_body = most_compared, .idempotency_key = false},
-        with_fields({"file", "texts"}, [&, configuration](auto& body, auto& asker) {
+        with_fields({"file", "texts", "probed"}, [&, configuration](auto& body, auto& asker) {
             return compare_with(configuration, body, asker, control, controller, loader);
         }));
 }

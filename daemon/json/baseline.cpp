@@ -1,5 +1,6 @@
 #include "daemon/json/baseline.hpp"
 
+#include "config/text.hpp"
 #include "daemon/json/parts.hpp"
 
 #include <algorithm>
@@ -51,7 +52,8 @@ std::string baseline_json(const policies::Baseline& baseline, unsigned uid, unsi
                         {"endpoints", endpoints},
                         {"targets", targets},
                         {"sources", sources},
-                        {"lags", lags}});
+                        {"lags", lags},
+                        {"receivers", baseline.receivers.value_or(std::set<std::string>())}});
 }
 
 policies::Baseline read_baseline(const JsonValue& document) {
@@ -70,9 +72,60 @@ policies::Baseline read_baseline(const JsonValue& document) {
         for (const JsonValue& text : source.at("addresses").items())
             if (const auto address = IpAddress::parse(text.text()))
                 baseline.addresses[source.text("source")].insert(*address);
+    if (!document.at("receivers").is_null()) baseline.receivers.emplace();
+    for (const JsonValue& receiver : document.at("receivers").items())
+        baseline.receivers->insert(receiver.text());
     for (const JsonValue& lag : document.at("lags").items())
         baseline.lags[lag.text("target")] = 1ms * static_cast<std::int64_t>(lag.number("lag_ms").value_or(0));
     return baseline;
+}
+
+std::string probe_results_json(const policies::ProbeResults& results) {
+    using parts::Json;
+    Json list = Json::array();
+    for (const auto& [id, seen] : results) {
+        const Facts& facts = *seen.facts;
+        Json one{{"id", id},
+                 {"outcome", to_string(seen.outcome)},
+                 {"reason", to_string(seen.reason)},
+                 {"detail", seen.detail},
+                 {"system", facts.system},
+                 {"counted_by", facts.counted_by},
+                 {"agreed", facts.agreed},
+                 {"synchronous", facts.synchronous}};
+        if (facts.role) one["primary"] = facts.role == Role::primary;
+        if (facts.quorum) one["quorum"] = *facts.quorum;
+        if (facts.read_only) one["read_only"] = *facts.read_only;
+        if (facts.epoch) one["epoch"] = std::to_string(*facts.epoch);
+        if (facts.lag || facts.role == Role::standby) one["lag_ms"] = parts::whole_ms(facts.lag.value_or(0s));
+        list.push_back(std::move(one));
+    }
+    return parts::dump(list);
+}
+
+policies::ProbeResults read_probe_results(const JsonValue& list) {
+    policies::ProbeResults results;
+    for (const JsonValue& one : list.items()) {
+        Observation& seen = results[one.text("id")];
+        for (const Outcome outcome : {Outcome::pass, Outcome::degraded, Outcome::fail})
+            if (one.text("outcome") == to_string(outcome)) seen.outcome = outcome;
+        seen.reason = parse_reason(one.text("reason")).value_or(Reason::internal);
+        seen.detail = one.text("detail");
+        const auto flag = [&](const char* key) {
+            return one.at(key).is_flag() ? std::optional(one.flag(key)) : std::nullopt;
+        };
+        Facts& facts = seen.facts.edit();
+        if (const auto primary = flag("primary")) facts.role = *primary ? Role::primary : Role::standby;
+        facts.quorum = flag("quorum");
+        facts.read_only = flag("read_only");
+        facts.epoch = exact_integer<std::uint64_t>(one.text("epoch"));
+        facts.system = one.text("system");
+        facts.counted_by = one.text("counted_by");
+        facts.agreed = one.flag("agreed");
+        facts.synchronous = one.flag("synchronous");
+        if (const auto lag = exact_integer<std::uint32_t>(one.text("lag_ms"))) facts.lag = 1ms * *lag;
+    }
+    return results;
 }
 
 } // namespace fairway::daemon

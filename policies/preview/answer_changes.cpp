@@ -1,7 +1,6 @@
 #include "policies/preview/answer_changes.hpp"
 
 #include "config/enclosing.hpp"
-#include "policies/preview/replica.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -41,10 +40,18 @@ std::vector<Kind> kinds_of(const Clients& before, const Clients& after) {
     return list;
 }
 
+std::set<std::string> harmed_services(const Report& report) {
+    std::set<std::string> services;
+    for (const Alarm& a : report.alarms)
+        if (a.harms_clients) services.insert(a.service);
+    return services;
+}
+
 /// One side of the comparison.
 struct Side {
     const Engine& engine;
     Report report;
+    std::set<std::string> harmed = harmed_services(report);
 
     std::string answer(ServiceIndex s, ClientClassIndex client) const;
 };
@@ -111,6 +118,7 @@ struct Found {
     const ServiceReport* report() const { return index ? &side.report.services[*index] : nullptr; }
     std::string answer(ClientClassIndex client) const { return index ? side.answer(*index, client) : ""; }
     std::string preferred() const { return index ? report()->preferred : ""; }
+    bool fails() const { return side.harmed.contains(report()->name); }
     std::uint32_t ttl() const { return index ? report()->ttl : 0; }
 };
 
@@ -147,12 +155,44 @@ std::vector<AnswerChanges::Line> lines_of(const Found& before, const Found& afte
     return lines;
 }
 
+/// An address that the new plan answers, and that is now beside a standby and not beside the primary.
+std::optional<std::pair<IpAddress, std::string>> answered_beside_standby(const Found& before,
+                                                                         const Found& after) {
+    const Model& was = before.side.engine.model();
+    const Service& service = was.services[*before.index];
+    const auto& followed = before.report()->followed;
+    const auto primary = followed ? was.endpoint_in(service, followed->datacenter) : std::nullopt;
+    if (!primary || !after.report()->followed) return std::nullopt;
+    const auto has = [&](EndpointIndex e, const IpAddress& a) {
+        return std::ranges::count(service.endpoints[e].addresses, a) > 0;
+    };
+    for (const Choice& choice : after.side.engine.plan(*after.index).choices)
+        for (const IpAddress& address : choice.addresses)
+            for (EndpointIndex e = 0; e < service.endpoints.size(); ++e)
+                if (has(e, address) && !has(*primary, address))
+                    return std::pair(address, was.datacenter_of(service, e).name);
+    return std::nullopt;
+}
+
+/// Empty if the service is new, is removed, fails already, or keeps working.
+std::string harm_to(const Found& before, const Found& after) {
+    if (!before.index || !after.index || before.fails()) return {};
+    if (after.fails()) return "it works now, and its clients would fail. " + after.report()->reason;
+    const auto misplaced = answered_beside_standby(before, after);
+    if (!misplaced) return {};
+    return "its clients would be sent to " + misplaced->first.to_string() +
+           ", which is now beside the standby in " + misplaced->second +
+           ", although nothing is promoted. If this file corrects such a mistake, install it and run "
+           "`fairwayctl reload`, or give Ansible fairway_verify=false";
+}
+
 } // namespace
 
-AnswerChanges answer_changes(const Engine& running, const ModelPtr& next, Now now) {
+AnswerChanges answer_changes(const Engine& running, const ModelPtr& next, Now now,
+                             const ProbeResults& probed) {
     Replica as_it_is(running, now), reloaded(running, now);
     AnswerChanges out;
-    out.assumed = reloaded.reload(next);
+    out.assumed = reloaded.reload(next, probed);
     const Side before{as_it_is.engine(), as_it_is.runs()}, after{reloaded.engine(), reloaded.runs()};
     const Model &was = before.engine.model(), &is = after.engine.model();
     const auto kinds = kinds_of(*was.clients, *is.clients);
@@ -160,7 +200,10 @@ AnswerChanges answer_changes(const Engine& running, const ModelPtr& next, Now no
     for (const Side* side : {&before, &after})
         for (const ServiceReport& r : side->report.services) names.insert(r.name);
     for (const std::string& name : names) {
-        auto lines = lines_of({before, was.find_titled(name)}, {after, is.find_titled(name)}, kinds);
+        const Found old_service{before, was.find_titled(name)}, new_service{after, is.find_titled(name)};
+        if (std::string harm = harm_to(old_service, new_service); !harm.empty())
+            out.harms.push_back({name, std::move(harm)});
+        auto lines = lines_of(old_service, new_service, kinds);
         out.same += lines.empty();
         std::ranges::move(lines, std::back_inserter(out.lines));
     }

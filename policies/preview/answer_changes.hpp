@@ -4,7 +4,7 @@
 // doing. Pure, and slow for large installations: not for the control thread.
 #pragma once
 
-#include "policies/engine/engine.hpp"
+#include "policies/preview/replica.hpp"
 
 namespace fairway::policies {
 
@@ -18,11 +18,17 @@ struct AnswerChanges {
         std::uint32_t ttl_before = 0, ttl_after = 0;   ///< 0: not served
         std::string why;                               ///< of `after`
     };
+    /// The configuration alone would make the clients of a service fail.
+    struct Harm {
+        std::string service, text;
+    };
+    std::vector<Harm> harms;
     std::vector<Line> lines;          ///< in the order of the services' names
     std::size_t same = 0;             ///< services that are answered as before
     std::vector<std::string> assumed; ///< targets that nobody has looked at: they are taken to be well
 };
 
-AnswerChanges answer_changes(const Engine& running, const ModelPtr& next, Now now);
+AnswerChanges answer_changes(const Engine& running, const ModelPtr& next, Now now,
+                             const ProbeResults& probed = {});
 
 } // namespace fairway::policies

@@ -1,5 +1,6 @@
 #include "policies/preview/baseline.hpp"
 
+#include "config/fingerprint.hpp"
 #include "policies/engine/engine.hpp"
 
 #include <algorithm>
@@ -92,9 +93,16 @@ EndpointCondition EndpointJudge::of(ServiceIndex s, EndpointIndex e) const {
     return is;
 }
 
+std::string receiver_id(const AlertTarget& target) {
+    return TextHash().add(target.url).add(target.token_file).add(target.ca_file).hex();
+}
+
 Baseline baseline_of(const Engine& engine, const TargetFingerprint& fingerprint, Now now) {
     const Report report = engine.report(now);
     Baseline baseline;
+    baseline.receivers.emplace();
+    for (const auto* targets : {&engine.model().alerts.alertmanagers, &engine.model().alerts.webhooks})
+        for (const AlertTarget& target : *targets) baseline.receivers->insert(receiver_id(target));
     std::map<std::string, TargetCondition> by_key;
     for (MemberSlot slot = 0; slot < report.members.size(); ++slot) {
         const MemberReport& m = report.members[slot];

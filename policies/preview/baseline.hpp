@@ -44,7 +44,12 @@ struct Baseline {
     std::map<std::string, TargetCondition> targets{};       ///< by fingerprint
     std::map<std::string, std::set<IpAddress>> addresses{}; ///< by Endpoint::source()
     std::map<std::string, Duration> lags{};                 ///< of the standbys, by address and port
+    /// The receivers of alerts, by receiver_id(). Unset: the daemon is too old to report them.
+    std::optional<std::set<std::string>> receivers{};
 };
+
+/// It does not reveal the URL, which may be a secret.
+std::string receiver_id(const AlertTarget& target);
 
 /// Slow for large installations: not for the control thread.
 Baseline baseline_of(const Engine& engine, const TargetFingerprint& fingerprint, Now now);

@@ -1,5 +1,7 @@
 #include "policies/preview/replica.hpp"
 
+#include "config/fingerprint.hpp"
+
 #include <algorithm>
 #include <map>
 
@@ -37,6 +39,8 @@ Observation caught_up(const MemberReport& standby, const MembersByService& with_
 }
 
 } // namespace
+
+std::string probe_id(const ProbeSpec& spec) { return TextHash().add(spec.key()).hex(); }
 
 std::set<MemberSlot> members_down(const Model& model, const Binding& binding,
                                   std::span<const WhatIfQuestion::Down> down) {
@@ -118,7 +122,7 @@ void Replica::take_down(std::span<const WhatIfQuestion::Down> down) {
     for (Seen& s : seen_) s.lost |= ids.contains(s.last.member);
 }
 
-std::vector<std::string> Replica::reload(const ModelPtr& next) {
+std::vector<std::string> Replica::reload(const ModelPtr& next, const ProbeResults& probed) {
     using Target = std::pair<std::string, std::string>; // kind, target
     std::map<Target, Observation> known;
     for (const MemberReport& m : engine_.report(now_).members)
@@ -133,16 +137,29 @@ std::vector<std::string> Replica::reload(const ModelPtr& next) {
     const auto primaries = first_primaries(engine_.model(), bind(engine_.model()), {});
     const auto members = engine_.members();
     const Report report = engine_.report(now_);
+    std::vector<std::optional<Observation>> results;
+    std::set<std::string> with_primary;
+    for (MemberSlot i = 0; i < members.size(); ++i) {
+        const MemberReport& m = report.members[i];
+        std::optional<Observation>& result = results.emplace_back(m.last);
+        if (const auto same = known.find({m.kind, m.target}); !result && same != known.end())
+            result = same->second;
+        if (const auto own = probed.empty() ? probed.end() : probed.find(probe_id(members[i].spec));
+            own != probed.end())
+            result = own->second;
+        if (result && result->facts->role == Role::primary)
+            with_primary.insert(m.services.begin(), m.services.end());
+    }
     std::vector<std::string> assumed;
     seen_.clear();
     for (MemberSlot i = 0; i < members.size(); ++i) {
         const MemberReport& m = report.members[i];
-        const auto same = known.find({m.kind, m.target});
-        Observation last = m.last                ? *m.last
-                           : same != known.end() ? same->second
-                                                 : well(members[i], primaries.contains(i), now_);
+        const bool has_primary =
+            std::ranges::any_of(m.services, [&](const std::string& s) { return with_primary.contains(s); });
+        Observation last =
+            results[i] ? *results[i] : well(members[i], primaries.contains(i) && !has_primary, now_);
         last.member = members[i].id;
-        if (!m.last && same == known.end()) assumed.push_back(m.check + " " + m.target);
+        if (!results[i]) assumed.push_back(m.check + " " + m.target);
         seen_.push_back({std::move(last), m.datacenter});
     }
     return assumed;

@@ -7,19 +7,24 @@
 #include "policies/health/binding.hpp"
 #include "policies/preview/what_if.hpp"
 
+#include <map>
 #include <set>
 #include <vector>
 
 namespace fairway::policies {
+
+/// What fairwayctl has found at the new and changed targets of a configuration, by probe_id().
+using ProbeResults = std::map<std::string, Observation>;
+std::string probe_id(const ProbeSpec& spec);
 
 class Replica {
   public:
     Replica(const Engine& engine, Now now); ///< its copy
     void lose(const std::set<std::string>& datacenters);
     void take_down(std::span<const WhatIfQuestion::Down> down);
-    /// Goes on with another configuration. A target that another check has looked at says the same there; one
-    /// that nobody has looked at is taken to be well: these are returned.
-    std::vector<std::string> reload(const ModelPtr& next);
+    /// Goes on with another configuration. A target repeats its result in `probed`, or else that of another
+    /// check; one that nobody has looked at is taken to be well: these are returned.
+    std::vector<std::string> reload(const ModelPtr& next, const ProbeResults& probed);
 
     /// For longer than the brake holds, and than an ordinary switchover may take, by default.
     Report runs();

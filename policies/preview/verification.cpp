@@ -7,6 +7,9 @@ namespace fairway::policies {
 
 namespace {
 
+/// It is above the longest timeout of a probe.
+constexpr Duration longest_stall = 90s;
+
 std::set<MemberSlot> verified_slots(const BoundEndpoint& bound) {
     std::set<MemberSlot> all(bound.load.begin(), bound.load.end());
     for (const auto* tier : {&bound.application, &bound.stateful})
@@ -145,6 +148,15 @@ std::string Verification::why_unverified(ServiceIndex s, EndpointIndex e) const 
 void Verification::observe(const Observation& seen) {
     const MemberSlot slot = seen.member;
     if (!pending_.contains(slot)) return;
+    if (progress_ == Instant{} || seen.reason != Reason::local_limit) progress_ = seen.ended;
+    if (seen.reason == Reason::local_limit) {
+        // It is tried again, and gets its turn when other probes have ended.
+        if (seen.ended - progress_ < longest_stall) return;
+        starved_.insert(slot);
+        pending_.erase(slot);
+        return;
+    }
+    probed_[probe_id(spec(slot))] = seen;
     targets_[slot] = probed_condition(spec(slot), seen, baseline_);
     const unsigned results = ++results_[slot];
     if (targets_[slot].condition == Condition::works ||
@@ -168,8 +180,20 @@ Verification::Findings Verification::unverified(ServiceIndex s, EndpointIndex e)
     Findings all;
     if (endpoint.object && endpoint.addresses.empty()) all.push_back(finding(s, e, std::nullopt, why));
     for (const MemberSlot slot : verified_slots(binding_.services[s][e]))
-        if (changed_.contains(slot) && (!why.empty() || is_push_target(spec(slot))))
+        if (starved_.contains(slot))
+            all.push_back(finding(s, e, slot, "fairwayctl lacks the resources to probe it"));
+        else if (changed_.contains(slot) && (!why.empty() || is_push_target(spec(slot))))
             all.push_back(finding(s, e, slot, why.empty() ? "a push check cannot be probed" : why));
+    return all;
+}
+
+Verification::Findings Verification::programs_passed(ServiceIndex s, EndpointIndex e) const {
+    Findings all;
+    for (const MemberSlot slot : verified_slots(binding_.services[s][e]))
+        if (std::holds_alternative<ExecCheck>(spec(slot).check->kind) && results_.contains(slot) &&
+            targets_[slot].condition >= Condition::responds)
+            all.push_back(
+                finding(s, e, slot, "the program has passed, but outside the sandbox of the daemon's unit"));
     return all;
 }
 
@@ -226,6 +250,7 @@ void Verification::judge_service(ServiceIndex s, const EndpointJudge& judge,
         if (std::ranges::any_of(verified_slots(binding_.services[s][e]), is_changed))
             result.changed_services.insert(model_.services[s].title());
         std::ranges::move(unverified(s, e), std::back_inserter(result.unverified));
+        std::ranges::move(programs_passed(s, e), std::back_inserter(result.unverified));
         if (!why_unverified(s, e).empty()) continue;
         const Baseline::Site* site = running_site(s, e);
         const bool decisive = site ? is_regression(site->is, after[e]) : goes_down;

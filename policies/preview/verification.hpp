@@ -3,12 +3,13 @@
 #pragma once
 
 #include "policies/preview/baseline.hpp"
+#include "policies/preview/replica.hpp"
 
 namespace fairway::policies {
 
 struct VerificationResult {
     struct Finding {
-        std::string service{}, datacenter{}; ///< empty for a reference
+        std::string service{}, datacenter{}; ///< empty where the finding is about none
         std::string check{}, target{}, error{};
     };
     std::vector<Finding> failures, warnings, unverified;
@@ -29,6 +30,7 @@ class Verification {
     void observe(const Observation& seen);
 
     VerificationResult result() const; ///< once nothing is pending
+    const ProbeResults& probed() const { return probed_; }
 
   private:
     using Findings = std::vector<VerificationResult::Finding>;
@@ -42,6 +44,7 @@ class Verification {
     VerificationResult::Finding finding(ServiceIndex s, EndpointIndex e, std::optional<MemberSlot> slot,
                                         std::string error) const;
     Findings unverified(ServiceIndex s, EndpointIndex e) const;
+    Findings programs_passed(ServiceIndex s, EndpointIndex e) const;
     Findings faults(ServiceIndex s, EndpointIndex e, bool decisive) const;
     Findings changed_roles(ServiceIndex s, std::span<const EndpointCondition> after) const;
     void judge_service(ServiceIndex s, const EndpointJudge& judge, VerificationResult& result) const;
@@ -52,6 +55,9 @@ class Verification {
     std::vector<TargetCondition> targets_; ///< by slot
     std::set<MemberSlot> changed_, pending_;
     std::map<MemberSlot, unsigned> results_; ///< how many each has had
+    ProbeResults probed_;
+    std::set<MemberSlot> starved_; ///< This process never had the resources to probe them.
+    Instant progress_{};           ///< The last result that was about a target came then.
 };
 
 } // namespace fairway::policies

@@ -6,6 +6,7 @@ import os
 import pwd
 import shutil
 import subprocess
+import time
 from typing import Any
 
 from world import HEAD, SHOP, WWW, Fairwayd, Lab, Skip, check, equal, story, tell, wait_until
@@ -52,7 +53,9 @@ class World:
 
     def respond(self, request: Request) -> None:
         self.paths.append(request.path)
-        works = request.path == "/healthz" or (request.path == "/stumbles" and self.paths.count(request.path) > 2)
+        if is_slow := request.path.startswith("/slow"):
+            time.sleep(1)
+        works = is_slow or request.path == "/healthz" or (request.path == "/stumbles" and self.paths.count(request.path) > 2)
         request.reply(200 if works else 404)
 
     def candidate(self, *changes: tuple[str, str]) -> str:
@@ -114,6 +117,46 @@ def _(w: World) -> None:
     Postgres(w.lab, "other", w.lab.address(5), w.fairway.words["db_port"]).start_primary()
     failures = w.verify(1, (f"stateful: [{w.west}]", copy))["failures"]
     equal([f["error"] for f in failures], ["the service would have two primaries"], "the errors")
+
+
+@story("swapped databases or addresses fail, and so does the removal of the primary; renames and the removal of a standby pass")
+def _(w: World) -> None:
+    east, west = (f"{site}: {{addresses: [{address}], stateful: [{address}]}}" for site, address in (("east", w.east), ("west", w.west)))
+    for key in ("stateful", "addresses"):
+        swap = (f"{key}: [{w.east}]", "@"), (f"{key}: [{w.west}]", f"{key}: [{w.east}]"), ("@", f"{key}: [{w.west}]")
+        failures = w.verify(1, *swap)["failures"]
+        check([f["service"] for f in failures] == [SHOP] and "fairway_verify=false" in failures[0]["error"], str(failures))
+    check("clients would fail" in w.verify(1, (f"{east}, ", ""))["failures"][0]["error"], "the outage is named")
+    w.verify(0, (f", {west}", ""))
+    w.verify(0, ("east:", "north:"))
+    w.verify(0, ("shop.gtm", "store.gtm"))
+
+
+@story("an Alertmanager that does not respond and the loss of the last receiver are warnings, and other sections are unverified")
+def _(w: World) -> None:
+    receiver = WebServer(w.east, 0, lambda request: request.reply(200))
+    working, dead = (f'alerts: {{alertmanager: ["http://{w.east}:{port}"]}}\n' for port in (receiver.port, 9))
+    equal(w.verify(0, ("checks:\n", working + "checks:\n"))["warnings"], [], "the warnings")
+    output = w.fairway.ctl("check-config", "--verify", w.candidate(("checks:\n", dead + "probes: {threads: 2}\nchecks:\n")))
+    check(f"Warning: Alertmanager at {w.east}:9" in output and "Unverified: probes" in output and "1 warning, 1 unverified" in output, output)
+    shutil.copy(w.candidate(("checks:\n", working + "checks:\n")), w.fairway.config)
+    w.fairway.ctl("reload")
+    check("last receiver" in w.verify(0, (working, ""))["warnings"][0]["error"], "the removal is named")
+
+
+@story("a program that passes is unverified, because the daemon's sandbox may differ")
+def _(w: World) -> None:
+    result = w.verify(0, ("all: [web]", "all: [web, {type: exec, command: [/bin/true]}]"))
+    check(all("sandbox" in f["error"] for f in result["unverified"]) and len(result["unverified"]) == 2, str(result))
+
+
+@story("a low limit of open files fails no target")
+def _(w: World) -> None:
+    checks = ", ".join(f"{{type: https, port: {w.port}, path: /slow/{n}, tls: {{ca: ca.pem}}, sni: web}}" for n in range(60))
+    candidate = w.candidate(("all: [web]", f"all: [web, {checks}]"))
+    result = subprocess.run(["prlimit", "--nofile=64:64", program("fairwayctl"), "--socket", w.fairway.socket, "--json", "check-config", "--verify", candidate],
+                            capture_output=True, text=True, check=False)
+    equal((result.returncode, json.loads(result.stdout)["verification"]["failures"]), (0, []), "the status and the failures")
 
 
 @story("a lost probe is no verdict, and a long interval delays none")
