@@ -91,6 +91,13 @@ std::optional<Integrations> integrations_of(std::set<std::string> receivers, std
     return receivers.empty() ? std::optional(found) : std::nullopt;
 }
 
+bool have_all_begun(const DeliveryCounters& before, const DeliveryCounters& after,
+                    const std::optional<Integrations>& expected) {
+    DeliveryCounters counted = counted_since(before, after);
+    if (!expected) return std::ranges::any_of(counted, [](const auto& one) { return one.second.begun > 0; });
+    return std::ranges::all_of(*expected, [&](const std::string& name) { return counted[name].begun > 0; });
+}
+
 PageDelivery judge_delivery(const DeliveryCounters& before, const DeliveryCounters& after,
                             const std::optional<Integrations>& expected) {
     using enum PageDelivery::Result;

@@ -32,6 +32,10 @@ std::optional<DeliveryCounters> delivery_counters(std::string_view metrics);
 /// Reads the configuration as GET /api/v2/status prints it. Nullopt: a receiver was not found.
 std::optional<Integrations> integrations_of(std::set<std::string> receivers, std::string_view configuration);
 
+/// Whether each of the `expected` integrations has begun a notification, or any if they are unknown.
+bool have_all_begun(const DeliveryCounters& before, const DeliveryCounters& after,
+                    const std::optional<Integrations>& expected);
+
 /// Each of the `expected` integrations has to notify. If they are unknown, any one is enough.
 PageDelivery judge_delivery(const DeliveryCounters& before, const DeliveryCounters& after,
                             const std::optional<Integrations>& expected);

@@ -1,6 +1,7 @@
 #include "daemon/alerts/test_page.hpp"
 
 #include "config/sentence.hpp"
+#include "daemon/alerts/muted_routes.hpp"
 #include "daemon/base/clock.hpp"
 #include "daemon/json/parts.hpp"
 #include "daemon/json/value.hpp"
@@ -15,6 +16,9 @@ namespace {
 constexpr auto test_page_age = 5min;
 /// An earlier success may be that of another alert, while this member waits for its turn in the cluster.
 constexpr Duration shortest_page_test = 5s;
+/// A notification that begins later may be that of another alert. Each member of a cluster waits for those
+/// before it (the default of --cluster.peer-timeout).
+constexpr Duration notifies_within = 12s, member_waits = 15s;
 /// Alertmanager resolves the page this long after the timeout, if the daemon has stopped meanwhile.
 constexpr auto test_page_grace = 30s;
 constexpr int test_page_attempts = 2;
@@ -34,25 +38,28 @@ TestPageSender::TestPageSender(const client::Context& context, Sender::Setup set
     task_.start();
 }
 
+std::map<std::string, std::string> TestPageSender::labels() const {
+    return {{"alertname", "FairwayIncident"},
+            {"severity", "critical"},
+            {"test", "true"},
+            {"page", order_.id},
+            {"incident", order_.id},
+            {"incident_uid", order_.id},
+            {"revision", "1"},
+            {"instance", setup_.node}};
+}
+
 std::string TestPageSender::message(bool firing) const {
     using parts::Json;
     const WallTime now = clock_now().wall + ahead_;
     const WallTime expires = now + std::chrono::ceil<std::chrono::seconds>(order_.timeout) + test_page_grace;
-    const Json labels{{"alertname", "FairwayIncident"},
-                      {"severity", "critical"},
-                      {"test", "true"},
-                      {"page", order_.id},
-                      {"incident", order_.id},
-                      {"incident_uid", order_.id},
-                      {"revision", "1"},
-                      {"instance", setup_.node}};
     const std::string summary = "Test page from " + setup_.node + " through Alertmanager at " +
                                 receiver_.host +
                                 (firing ? ". No action is needed." : ". The test has ended.");
     Json annotations{{"summary", summary},
                      {"description", order_.operator_name + " ran fairwayctl test-page."}};
     if (report_ && !report_->status_url.empty()) annotations["status_url"] = report_->status_url;
-    const Json alert{{"labels", labels},
+    const Json alert{{"labels", labels()},
                      {"annotations", annotations},
                      {"startsAt", fairway::to_string(now - test_page_age)},
                      {"endsAt", fairway::to_string(firing ? expires : now)}};
@@ -99,7 +106,14 @@ Task<std::string> TestPageSender::review_route() {
     Task<client::Response> asking = get("/api/v2/status");
     const client::Response response = co_await asking;
     const JsonValue status = JsonValue::parse_sorted(response.body).value_or(JsonValue());
-    integrations_ = integrations_of(receivers, status.at("config").text("original"));
+    const std::string configuration = status.at("config").text("original");
+    members_ = std::max(1, static_cast<int>(status.size_at("/cluster/peers")));
+    const auto muted = muted_receivers(configuration, labels(), clock_now().wall + ahead_);
+    may_be_muted_ = !muted;
+    if (muted) std::erase_if(receivers, [&](const std::string& name) { return muted->contains(name); });
+    if (receivers.empty())
+        co_return "It sent no notification, because a time interval mutes the route of the page.";
+    integrations_ = integrations_of(receivers, configuration);
     if (!integrations_ || !integrations_->empty()) co_return "";
     co_return "It sent no notification, because the page is routed to the empty receiver `" +
         *receivers.begin() + "`.";
@@ -109,13 +123,24 @@ Task<std::string> TestPageSender::review_route() {
 Task<PageDelivery> TestPageSender::await_delivery(DeliveryCounters before) {
     Loop& loop = context_.loop;
     const Instant deadline = loop.now().mono + order_.timeout;
+    const Instant prompt = loop.now().mono + notifies_within + (members_ - 1) * member_waits;
+    bool is_prompt = false;
     PageDelivery delivery{.settled = false};
     for (Duration pause = shortest_page_test; !delivery.settled && loop.now().mono < deadline; pause = 1s) {
         co_await sleep(loop, pause);
         if (before.empty()) continue;
         Task<std::optional<DeliveryCounters>> reading = read_counters();
         const std::optional<DeliveryCounters> after = co_await reading;
-        if (after) delivery = judge_delivery(before, *after, integrations_);
+        if (!after) continue;
+        is_prompt |= loop.now().mono <= prompt && have_all_begun(before, *after, integrations_);
+        delivery = judge_delivery(before, *after, integrations_);
+    }
+    if (delivery.result == PageDelivery::Result::delivered && (!is_prompt || may_be_muted_)) {
+        delivery.result = PageDelivery::Result::unconfirmed;
+        add_sentence(delivery.detail,
+                     is_prompt ? "That may have been another alert, because a time interval may mute the "
+                                 "page. Check the pager."
+                               : "That came late, and may have been another alert. Check the pager.");
     }
     if (unreadable_.empty()) co_return delivery;
     delivery.result = PageDelivery::Result::unconfirmed;

@@ -25,12 +25,15 @@ class TestPageSender : Sender {
     Task<std::string> send(bool firing);
     Task<std::string> review_route();
     Task<PageDelivery> await_delivery(DeliveryCounters before);
+    std::map<std::string, std::string> labels() const;
     std::string message(bool firing) const;
 
     const Order order_;
     WallTime::duration ahead_{}; ///< how far Alertmanager's clock is ahead of ours
     std::string unreadable_;     ///< why the counters were not read
     std::optional<Integrations> integrations_;
+    bool may_be_muted_ = false; ///< Its time intervals cannot be evaluated.
+    int members_ = 1;           ///< of its cluster
     Task<void> task_ = run();
 };
 

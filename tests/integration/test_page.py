@@ -4,6 +4,8 @@
 import concurrent.futures
 import json
 import re
+import threading
+import urllib.request
 from typing import Any
 
 from world import HEAD, Fairwayd, Lab, check, equal, story, tell, wait_until
@@ -72,6 +74,30 @@ def _(w: World) -> None:
     check("empty receiver `nobody`" in w.test(1)[0]["detail"], "the receiver is named")
     w.use(member.address)
     wait_until("the heartbeat ends", lambda: not member.alerts(), 40, every=0.5)
+
+
+@story("a muted route fails, intervals that do not apply change nothing, and a late notification is unconfirmed")
+def _(w: World) -> None:
+    pager = Pager()
+    intervals = [{"name": "always", "time_intervals": [{"weekdays": ["sunday:saturday"], "days_of_month": ["1:-1"], "months": ["january:december"],
+                                                        "times": [{"start_time": "00:00", "end_time": "24:00"}], "location": "Europe/Berlin"}]},
+                 {"name": "past", "time_intervals": [{"years": ["2001"]}]}]
+    pages = {"matchers": ['alertname="FairwayIncident"', 'severity=~"crit.*"']}
+    warnings = {"match": {"severity": "warning"}, "mute_time_intervals": ["always"]}
+    for n, (routes, status, words) in enumerate((([{**pages, "mute_time_intervals": ["always"]}], 1, "mutes"),
+                                                 ([{**pages, "active_time_intervals": ["past"]}], 1, "mutes"),
+                                                 ([warnings, {**pages, "mute_time_intervals": ["past"], "active_time_intervals": ["always"]}], 0, "webhook"),
+                                                 ([{**pages, "group_wait": "1h"}, {"group_wait": "0s", "group_by": ["alertname"]}], 4, "late"))):
+        member = Alertmanager(w.lab, f"alertmanager-{n}", json.dumps({
+            "route": {"receiver": "pager", "routes": routes}, "time_intervals": intervals,
+            "receivers": [{"name": "pager", "webhook_configs": [{"url": pager.url}]}]}))
+        w.use(member.address)
+        other = urllib.request.Request(f"http://{member.address}/api/v2/alerts", b'[{"labels": {"alertname": "Other"}}]', {"Content-Type": "application/json"})
+        later = threading.Timer(15, lambda request=other: urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close())
+        later.start()
+        detail = w.test(status)[0]["detail"]
+        later.cancel()
+        check(words in detail, detail)
 
 
 @story("unreadable counters leave the page unconfirmed, and an unreachable Alertmanager fails")
