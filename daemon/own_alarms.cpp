@@ -93,7 +93,9 @@ bool OwnAlarms::set(Alarm alarm, bool announced) {
 
 void OwnAlarms::raise_for(Duration time, AlarmId id, const std::string& text) {
     ends_[id] = loop_.now().mono + time;
-    set(make_alarm(id, text));
+    policies::Alarm alarm = make_alarm(id, text);
+    alarm.quiet = id == AlarmId::http_host; // Any visitor can cause it.
+    set(std::move(alarm));
 }
 
 void OwnAlarms::end(AlarmId id) {

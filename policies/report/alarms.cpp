@@ -271,7 +271,7 @@ std::span<const AlarmKind> alarm_kinds() {
      "The process that runs hooks died. The alarm ends 10 minutes after another one has started.",
      "Check what the interrupted hooks did before you approve their switch.", {{}, "hook-helper-died"}},
     {A::http_host, "http_host", warning, {},
-     "The status page was requested with an unknown `Host`. An hour or a reload ends the alarm.",
+     "The status page was requested with an unknown `Host`. It pages nobody. An hour or a reload ends the alarm.",
      "If the name is yours, add it to `http.hosts`.", {{}, "host-refused"}},
     {A::remote_control, "remote_control", warning, {},
      "The certificate, key or tokens of remote control are unusable. After a reload the old ones stay. "

@@ -190,7 +190,7 @@ groups:
           summary: "None of the references of {{ $labels.instance }} responds."
           description: "Without them it cannot detect that it is isolated. Correct self_doubt.references."
       - alert: FairwayAlarm
-        expr: fairway_alarm{severity=~"warning|critical", id!~"all_down|all_excluded|no_primary|two_primaries|stale_claim|partial_failure|approval|self_doubt|store|descriptors|endpoint_unfit|braked|suppressed|frozen|references_silent|redundancy_lost|objectives|secondary_behind|secondary_unreachable"} == 1
+        expr: fairway_alarm{severity=~"warning|critical", id!~"all_down|all_excluded|no_primary|two_primaries|stale_claim|partial_failure|approval|self_doubt|store|descriptors|endpoint_unfit|braked|suppressed|frozen|references_silent|http_host|redundancy_lost|objectives|secondary_behind|secondary_unreachable"} == 1
         for: 1m
         labels: {severity: "{{ $labels.severity }}"}
         annotations:
