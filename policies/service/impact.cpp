@@ -72,9 +72,21 @@ std::optional<ClientFailure> failure_for_clients(const ServiceState& s, const Se
     return ClientFailure{std::min(application.value_or(Instant::max()), database.value_or(Instant::max())), database};
 }
 
+/// The site is unhealthy, and single passes since then prove no recovery.
+static bool has_yet_to_rise(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
+    const auto passes = [&](Measure measure) {
+        return both_tiers(assess(c.service, c.service.endpoints[e], c.bound[e], c.members, measure)) ==
+               Readiness::ready;
+    };
+    const auto is_down = [](const MemberState& m) { return m.health.verdict() == Readiness::unready; };
+    return s.endpoints[e].observed.readiness == Readiness::unready && c.any_needed_member(e, is_down) &&
+           !(passes(Measure::risen) && passes(Measure::recovering));
+}
+
 bool fails_clients(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {
     const auto is_answered = [&](const Choice& k) { return k.endpoint == e; };
-    return std::ranges::any_of(s.plan.choices, is_answered) && failure_for_clients(s, c, e);
+    return std::ranges::any_of(s.plan.choices, is_answered) &&
+           (failure_for_clients(s, c, e) || has_yet_to_rise(s, c, e));
 }
 
 bool primary_has_left(const ServiceState& s, const ServiceContext& c, EndpointIndex e) {

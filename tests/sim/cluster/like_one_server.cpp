@@ -42,7 +42,7 @@ TEST_CASE("L27: a drill with hooks fails over in a cluster, and outlasts its own
     }
 }
 
-TEST_CASE("L27: a node that adopts a frozen SERVFAIL raises all_down") {
+TEST_CASE("L27: a node that adopts a frozen SERVFAIL reports that clients fail") {
     ClusterStory s{sites(2, {{"www", weighted + "on_all_down: servfail\n"}}, with_references), outside};
     s.allow_outages();
     s.runs(1min);
@@ -55,7 +55,7 @@ TEST_CASE("L27: a node that adopts a frozen SERVFAIL raises all_down") {
     s.start_node("ns3");
     s.runs(30s);
     REQUIRE(s.answers("ns3", "www") == "SERVFAIL");
-    CHECK(s.alarm("ns3", "all_down") != "");
+    CHECK(s.report("ns3").services.front().failing);
 }
 
 TEST_CASE("L27: a clock that is set just before a node connects ends no override") {

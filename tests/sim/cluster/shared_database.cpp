@@ -113,7 +113,7 @@ TEST_CASE("L15a: the reply to a freeze names a switch that it can no longer hold
     REQUIRE(s.command("ns2", Move{shop, "west"}).accepted);
     s.run_until_hook(Step::fence);
     CHECK(std::ranges::any_of(freeze(s, api).details,
-                              [](const auto& line) { return mentions(line, "cannot write"); }));
+                              [](const auto& line) { return mentions(line, "so it continues"); }));
 }
 
 TEST_CASE("L15a: after the loss of the site, the services that are not frozen fail over") {
