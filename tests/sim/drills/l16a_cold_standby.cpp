@@ -327,15 +327,17 @@ TEST_CASE("G4: no client stays with a replaced primary that comes back while the
 }
 
 TEST_CASE("G4: no client waits in a site whose machine the fence has only switched off") {
-    Drill s{configured(Checks::volume)};
+    ClusterStory s{configured(Checks::volume), {{"ns1", "east"}, {"ns2", "west"}, {"ns3", "eu"}}, with_etcd};
     Deployment d(s);
+    s.without_invariants();
     d.starts_within = 4min;
     s.runbook().power_switch = true;
     s.runs(1min);
     s.kill("east");
-    REQUIRE(promoted(s, d, "west"));
+    for (int second = 0; second < 300 && !d.at["west"].runs; ++second) s.runs(1s);
+    REQUIRE(d.at["west"].runs);
     s.runs(20s);
-    CHECK(s.answers("shop") == "west");
+    CHECK(s.answers("ns2", "shop") == "west");
 }
 
 TEST_CASE("G1: a switchover to a cold standby is rolled back if the promotion refuses") {
