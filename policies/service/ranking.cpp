@@ -140,12 +140,17 @@ void rank_sites(Turn& t) {
         SiteRank& rank = t.s.endpoints[e].rank;
         rank.current = class_of_site(t.s, t.c, e);
         if (rank.current == SiteClass::failing && latest &&
-            *latest - last_pass_of(t.s, t.c, e) > passes_now_and_then)
-            rank.current = SiteClass::long_dead;
+            *latest - last_pass_of(t.s, t.c, e) > passes_now_and_then) {
+            // During an outage, the other site may only be the first of several that recover together.
+            if (!rank.outlived)
+                rank.outlived = t.c.now.mono + (t.s.outage.all_down ? round_of_probes(t.c, e) : Duration{});
+            if (t.c.now.mono >= *rank.outlived) rank.current = SiteClass::long_dead;
+            else t.due(*rank.outlived);
+        } else rank.outlived.reset();
         const bool improves = rank.current < rank.settled && !t.s.endpoints[e].fit && t.was_served;
         if (improves && !rank.settles) rank.settles = t.c.now.mono + round_of_probes(t.c, e);
         if (improves && t.c.now.mono < *rank.settles) t.due(*rank.settles);
-        else rank = {rank.current, rank.current};
+        else rank = {rank.current, rank.current, std::nullopt, rank.outlived};
     }
 }
 

@@ -23,6 +23,8 @@ struct SiteRank {
     SiteClass current = SiteClass::working;
     SiteClass settled = SiteClass::working;
     std::optional<Instant> settles{};
+    std::optional<Instant>
+        outlived{}; ///< Another site has passed much more recently, and that counts from then on.
 };
 
 } // namespace fairway::policies

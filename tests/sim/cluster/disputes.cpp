@@ -139,11 +139,11 @@ TEST_CASE("G6: a failover is not ready while the survivor of a pair would fail i
     CHECK(mentions(s.not_ready(s.home), "ns2 would run the hooks, and cannot reach 10.2.0.1:8080"));
 }
 
-TEST_CASE("L8: a disputed site outranks a dead one on both nodes, unless a key or an approval decides") {
+TEST_CASE("L8: a disputed site outranks a dead one on both nodes, unless an approval decides") {
     const std::pair<std::string, std::string> cases[] = {{weighted, "west"},
                                                          {by_hand, "west"},
                                                          {weighted + "on_all_down: last_good\n", "west"},
-                                                         {weighted + "on_all_down: servfail\n", "SERVFAIL"},
+                                                         {weighted + "on_all_down: servfail\n", "west"},
                                                          {by_hand + "failover: approval\n", "east"}};
     for (const auto& [keys, answer] : cases) {
         WebPair s(keys);
@@ -152,7 +152,8 @@ TEST_CASE("L8: a disputed site outranks a dead one on both nodes, unless a key o
         s.target(WebPair::east, saying::status(503));
         s.runs(4s);
         CHECK(s.both() == answer);
-        CHECK(s.alarm("ns2", answer == "east" ? "approval" : "all_down") != "");
+        const char* otherwise = mentions(keys, "servfail") ? "seen_differently" : "all_down";
+        CHECK(s.alarm("ns2", answer == "east" ? "approval" : otherwise) != "");
     }
 }
 

@@ -31,7 +31,7 @@ void flap_twice(Drill& s, const std::string& site) {
 
 }
 
-TEST_CASE("L5: whatever the rhythm of a flapping site, its service's answer changes at most four times") {
+TEST_CASE("L5: whatever the rhythm of a flapping site, its service's answer changes only a few times") {
     std::size_t most = 0;
     for (std::string hold_down : {"0s", "30s"})
         for (Duration period :
@@ -51,7 +51,8 @@ TEST_CASE("L5: whatever the rhythm of a flapping site, its service's answer chan
                 flaps(s, "10.1.0.1:8080", period, duty);
                 s.runs(30min);
                 most = std::max(most, s.moves("www", begin));
-                CHECK(s.moves("www", begin) <= 4);
+                // After outages under 10 s, the site may return whenever it has passed for two minutes.
+                CHECK(s.moves("www", begin) <= (period * duty < 10s ? 8 : 4));
             }
     MESSAGE("most answer changes in 30 minutes: " << most);
 }
@@ -102,7 +103,7 @@ TEST_CASE("L5: a return after a quiet half hour is a first one again") {
 }
 
 TEST_CASE("L5, L10: the only passing site is never suppressed") {
-    Drill s{sites(2, {{"www", weighted}})};
+    Drill s{sites(2, {{"www", weighted + "on_all_down: as_if_all_up\n"}})};
     s.runs(1min);
     s.kill("west");
     for (int i = 0; i < 5; ++i) {

@@ -59,9 +59,9 @@ TEST_CASE("where nothing is fit and the answer stays, the reason does not") {
     s.runs(1min);
     REQUIRE(s.report("batch").state == fairway::policies::ServiceStatus::all_down);
     CHECK(why(s, "batch")
-              .starts_with(
-                  "All sites are unhealthy. DNS keeps answering as if they were healthy (on_all_down). west "
-                  "is unhealthy"));
+              .starts_with("All sites are unhealthy. DNS answers with those that are most likely to work "
+                           "(on_all_down). west "
+                           "is unhealthy"));
     s.application_works("west");
     s.runs(1min);
     CHECK(why(s, "batch") == "west is healthy.");
