@@ -113,6 +113,8 @@ class Walk {
         if (rolls_back && (s_.rolled_back() || s_.waits()) && view_.source_serves) return end_rolled_back();
         if (view_.held) return stay_held();
         if (s_.awaits_automatic_promotion()) return follow(decide_after_fence(s_, view_));
+        if (s_.waits() && s_.last_hook && s_.last_hook->step == SwitchStep::unfence && view_.source_serves)
+            return follow({.action = AfterFence::Action::end});
         if (has_unended_fence(s_) && view_.service.follows_primary())
             return follow(decide_after_interruption(s_, view_));
         if (rolls_back && s_.rollback->automatic && s_.waits_for(Wait::Cause::blocker) &&
